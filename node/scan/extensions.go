@@ -12,6 +12,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
+// optional returns dep as T, an interface with methods that a dependency need not have, or nil if dep lacks them. Only
+// constructors call it. A released interface cannot gain a method, so each later method is optional.
+func optional[T any](dep any) T {
+	extended, _ := dep.(T)
+	return extended
+}
+
 // partitionSkipper is an Orders that knows which partitions have new entries.
 type partitionSkipper interface {
 	Unread(ctx context.Context) ([]bool, error)
@@ -32,7 +39,7 @@ type laneSkipper interface {
 	OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
 }
 
-// These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
+// After a changed signature, the constructors would otherwise choose the fallback without notice.
 var (
 	_ partitionSkipper = (*reconciler.Reconciler)(nil)
 	_ bulkOrders       = (*reconciler.Reconciler)(nil)

@@ -71,6 +71,8 @@ type Cases interface {
 type Integrity struct {
 	cfg      IntegrityConfig
 	verifier Verifier
+	pages    pageVerifier   // nil if verifier cannot check unchanged buckets together
+	bulk     bulkVerifier   // nil if verifier cannot replay buckets together
 	wallets  *audit.Auditor // see FollowWallets
 	cases    Cases
 	exec     Executor
@@ -121,7 +123,18 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("integrity config: %w", err)
 	}
-	g := &Integrity{cfg: cfg, verifier: v, cases: cases, exec: exec, log: log, lastRecheck: map[string]time.Time{}}
+
+	g := &Integrity{
+		cfg:         cfg,
+		verifier:    v,
+		pages:       optional[pageVerifier](v),
+		bulk:        optional[bulkVerifier](v),
+		cases:       cases,
+		exec:        exec,
+		log:         log,
+		lastRecheck: map[string]time.Time{},
+	}
+
 	g.incremental.round, g.fullReplay.round = schema.RoundNew, schema.RoundAll
 	for _, s := range []*sweep{&g.incremental, &g.fullReplay} {
 		s.loop = newLoop("integrity", cfg.Interval, noStall, func(ctx context.Context) (bool, error) { return g.pass(ctx, s) }, log)

@@ -21,17 +21,17 @@ type pageVerifier interface {
 // counts as one entry against the rate limit. The others are verified individually, also after an error.
 func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
 	s.verified = map[ledger.BucketID]bool{}
-	v, ok := g.verifier.(pageVerifier)
-	if !ok {
+	if g.pages == nil {
 		return nil
 	}
+
 	var buckets []ledger.Bucket
 	for i := range budgets {
 		buckets = append(buckets, budgets[i].Buckets...)
 	}
 	buckets = slices.DeleteFunc(buckets, func(b ledger.Bucket) bool { return !ownsBucket(ctx, b.ID) })
 
-	unverified, err := v.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
+	unverified, err := g.pages.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
 	if err != nil {
 		return err
 	}
@@ -59,15 +59,14 @@ const bucketsPerTx = 8
 // verifyTogether replays the new entries of buckets in shared transactions, and adds the consistent ones to s.verified. It
 // leaves problems, and replays under a rate, to verifyBucket.
 func (g *Integrity) verifyTogether(ctx context.Context, s *sweep, ids []ledger.BucketID) error {
-	v, ok := g.verifier.(bulkVerifier)
-	if !ok || s.round != schema.RoundNew || s.rate != 0 || !db.IsRemote(ctx) {
+	if g.bulk == nil || s.round != schema.RoundNew || s.rate != 0 || !db.IsRemote(ctx) {
 		return nil
 	}
 
 	groups := slices.Collect(slices.Chunk(ids, db.BatchSize(ctx, bucketsPerTx)))
 	verified := make([][]ledger.BucketID, len(groups))
 	err := db.Overlap(ctx, len(groups), db.ScanWidth(ctx), func(i int) (err error) {
-		verified[i], err = g.verifyGroup(ctx, s, v, groups[i])
+		verified[i], err = g.verifyGroup(ctx, s, groups[i])
 		return err
 	})
 
@@ -78,9 +77,9 @@ func (g *Integrity) verifyTogether(ctx context.Context, s *sweep, ids []ledger.B
 }
 
 // verifyGroup runs up to maxSteps steps, and returns the buckets that are consistent up to their heads.
-func (g *Integrity) verifyGroup(ctx context.Context, s *sweep, v bulkVerifier, ids []ledger.BucketID) (verified []ledger.BucketID, _ error) {
+func (g *Integrity) verifyGroup(ctx context.Context, s *sweep, ids []ledger.BucketID) (verified []ledger.BucketID, _ error) {
 	for n := 0; n < maxSteps && len(ids) > 0; n++ {
-		steps, err := v.VerifyNew(ctx, ids)
+		steps, err := g.bulk.VerifyNew(ctx, ids)
 		if err != nil {
 			return verified, err
 		}

@@ -181,7 +181,7 @@ type storedBudgets interface{ DB() *db.DB }
 var _ storedBudgets = (*store.Store)(nil)
 
 func formatOf(source Budgets) func() uint64 {
-	if stored, ok := source.(storedBudgets); ok {
+	if stored := optional[storedBudgets](source); stored != nil {
 		return stored.DB().KnownFormat
 	}
 	return func() uint64 { return 0 }

@@ -74,11 +74,13 @@ type Orders interface {
 // resolved cases close promptly. Its methods other than Run are safe for concurrent use. Concurrent
 // scanners are safe, because they open identical cases.
 type Reconcile struct {
-	cfg    ReconcileConfig
-	orders Orders
-	loop   loop
-	log    zerolog.Logger
-	settle settleFunc // see RetryExceptions
+	cfg     ReconcileConfig
+	orders  Orders
+	bulk    bulkOrders       // nil if orders reads one partition at a time
+	skipper partitionSkipper // nil if orders cannot tell which partitions have new entries
+	loop    loop
+	log     zerolog.Logger
+	settle  settleFunc // see RetryExceptions
 
 	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
 	unfinished  time.Time                    // the cutoff of the last pass, if that left a backlog
@@ -111,7 +113,15 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("reconcile config: %w", err)
 	}
-	x := &Reconcile{cfg: cfg, orders: orders, log: log, counters: ReconcileStatus{Found: map[casefile.Kind]uint64{}}}
+
+	x := &Reconcile{
+		cfg:      cfg,
+		orders:   orders,
+		bulk:     optional[bulkOrders](orders),
+		skipper:  optional[partitionSkipper](orders),
+		log:      log,
+		counters: ReconcileStatus{Found: map[casefile.Kind]uint64{}},
+	}
 	x.loop = newLoop("reconcile", cfg.Interval, noStall, x.pass, log)
 	x.loop.priority = kv.PriorityBatch
 	return x, nil
@@ -197,15 +207,15 @@ func (x *Reconcile) followPartitions(ctx context.Context, cutoff time.Time) erro
 	}
 
 	// Under a rate, the orders of all partitions could take minutes, and a restart would repeat them.
-	if _, ok := x.orders.(bulkOrders); ok && x.cfg.Rate == 0 {
+	if x.bulk != nil && x.cfg.Rate == 0 {
 		return db.Together(ctx, partitions, follow)
 	}
 	return db.Overlap(ctx, len(partitions), db.ScanWidth(ctx), func(i int) error { return follow(partitions[i : i+1]) })
 }
 
 func (x *Reconcile) entries(ctx context.Context, partitions []uint64, cutoff time.Time) (reconciler.Part, []time.Time, error) {
-	if bulk, ok := x.orders.(bulkOrders); ok {
-		return bulk.EntriesOf(ctx, partitions, cutoff)
+	if x.bulk != nil {
+		return x.bulk.EntriesOf(ctx, partitions, cutoff)
 	}
 
 	part, err := x.orders.Entries(ctx, partitions[0], cutoff)
@@ -258,8 +268,8 @@ func (x *Reconcile) nextCutoff() time.Time {
 // unreadPartitions reports which partitions have new entries. It returns nil if it cannot tell, for example after a
 // store error. The caller then reads every partition, and any error surfaces there.
 func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
-	if o, ok := x.orders.(partitionSkipper); ok {
-		if unread, err := o.Unread(ctx); err == nil {
+	if x.skipper != nil {
+		if unread, err := x.skipper.Unread(ctx); err == nil {
 			return unread
 		}
 	}

@@ -57,6 +57,14 @@ type Shares struct {
 	loop   loop
 	log    zerolog.Logger
 
+	// The optional methods of store and remote. Each is nil if they are missing.
+	settings      settingStore
+	definitions   definitionStore
+	demand        demandStore
+	localHistory  historyStore
+	remoteHistory RegionHistorian
+	syncer        RegionSyncer
+
 	rates       capped.Map[ledger.BudgetID, *spendRate]
 	limitRates  capped.Map[ledger.BudgetID, map[string]*spendRate]
 	unreachable []string // regions that did not respond in this pass
@@ -71,9 +79,22 @@ func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote Regio
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("regions config: %w", err)
 	}
+
 	s := &Shares{
-		cfg: cfg, walker: budgetWalker{read: campaignsOf(source), limit: sharesPassLimit, rate: sharesRate}, store: store, remote: remote, exec: exec, log: log,
+		cfg:    cfg,
+		walker: budgetWalker{read: campaignsOf(source), limit: sharesPassLimit, rate: sharesRate},
+		store:  store,
+		remote: remote,
+		exec:   exec,
+		log:    log,
 		totals: map[ledger.BudgetID]region.Sum{},
+
+		settings:      optional[settingStore](store),
+		definitions:   optional[definitionStore](store),
+		demand:        optional[demandStore](store),
+		localHistory:  optional[historyStore](store),
+		remoteHistory: optional[RegionHistorian](remote),
+		syncer:        optional[RegionSyncer](remote),
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)
 	return s, nil
@@ -173,8 +194,8 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, otherRegions m
 		cmds = s.planTransfers(v.ID, shares)
 	}
 	err = s.runTransfers(ctx, cmds)
-	if store, ok := s.store.(settingStore); ok {
-		err = errors.Join(err, store.ReportOverspending(ctx, v.ID, shares))
+	if s.settings != nil {
+		err = errors.Join(err, s.settings.ReportOverspending(ctx, v.ID, shares))
 	}
 
 	// This comes last, so that a code that cannot be copied holds up no funds.

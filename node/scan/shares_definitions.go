@@ -36,8 +36,7 @@ func (s *Shares) adoptPolled(ctx context.Context, id ledger.BudgetID, p poll) er
 // adoptDefinitions copies what other regions have created for all, and opens a case for whatever differs or cannot be
 // copied. complete is set if every region that is not drained has just responded.
 func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, shares []region.Share, complete bool) error {
-	store, ok := s.store.(definitionStore)
-	if !ok {
+	if s.definitions == nil {
 		return nil
 	}
 
@@ -56,23 +55,23 @@ func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, share
 
 	for _, name := range region.BecomeUnlimited(shares) {
 		found[name] = "" // its uses no longer differ, and the next pass compares the rest
-		note(name, store.AdoptUnlimited(ctx, id, name))
+		note(name, s.definitions.AdoptUnlimited(ctx, id, name))
 	}
 
 	copies := region.CopiesFor(id, shares)
 	for _, name := range slices.Sorted(maps.Keys(copies.Limits)) {
-		list, err := store.CopyLimit(ctx, id, copies.Limits[name])
+		list, err := s.definitions.CopyLimit(ctx, id, copies.Limits[name])
 		if err == nil {
 			err = s.exec.DoAll(ctx, []ledger.Command{list})[0].Err
 		}
 		note(name, err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(copies.Codes)) {
-		note(name, store.CopyCode(ctx, copies.Codes[name]))
+		note(name, s.definitions.CopyCode(ctx, copies.Codes[name]))
 	}
 
 	comparedAll := complete && len(errs) == 0
-	return errors.Join(append(errs, store.ReportDifferences(ctx, id, found, comparedAll))...)
+	return errors.Join(append(errs, s.definitions.ReportDifferences(ctx, id, found, comparedAll))...)
 }
 
 // resolvesItself reports whether the rejection of a copy needs no case, because a later pass succeeds or an approval

@@ -30,8 +30,7 @@ func (p *spendRate) observeHourly(at time.Time, b ledger.Balances) int64 {
 
 // publishDemand measures and stores the rates of the local parts of a budget's limits and codes.
 func (s *Shares) publishDemand(ctx context.Context, id ledger.BudgetID, local *region.Share) error {
-	store, ok := s.store.(demandStore)
-	if !ok || local.Demand == nil {
+	if s.demand == nil || local.Demand == nil {
 		return nil
 	}
 
@@ -47,5 +46,5 @@ func (s *Shares) publishDemand(ctx context.Context, id ledger.BudgetID, local *r
 	}
 
 	s.limitRates.Put(id, averages, maxCachedBudgets)
-	return store.UpdateDemand(ctx, id, rates)
+	return s.demand.UpdateDemand(ctx, id, rates)
 }

@@ -31,11 +31,11 @@ var errNoHistory = errors.New("earlier shares cannot be read")
 // Histories returns the shares of all regions of a budget at the given times. A region that does not report them is listed
 // as missing, and so are those in skip, which are not asked. Any node may call it.
 func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time.Time, skip []string) (*region.Histories, error) {
-	store, ok := s.store.(historyStore)
-	if !ok {
+	if s.localHistory == nil {
 		return nil, errNoHistory
 	}
-	own, err := store.History(ctx, id, times)
+
+	own, err := s.localHistory.History(ctx, id, times)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time
 	histories, errs := make([]region.History, len(names)), slices.Repeat([]error{errNoHistory}, len(names))
 	var wg sync.WaitGroup
 	for i, name := range names {
-		if historian, ok := s.remote.(RegionHistorian); ok && !slices.Contains(skip, name) {
+		if s.remoteHistory != nil && !slices.Contains(skip, name) {
 			wg.Go(func() {
 				timeout := regionCallTimeout
 				if peers[name].Error != "" { // a region that is known to be down must not outlast the caller's patience
@@ -61,7 +61,7 @@ func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time
 
 				callCtx, cancel := context.WithTimeout(ctx, timeout)
 				defer cancel()
-				histories[i], errs[i] = historian.History(callCtx, peers[name], id, times)
+				histories[i], errs[i] = s.remoteHistory.History(callCtx, peers[name], id, times)
 			})
 		}
 	}

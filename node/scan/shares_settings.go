@@ -45,14 +45,13 @@ type RegionSyncer interface {
 
 // applySettings applies the changes that other regions reported in a poll.
 func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, complete bool) error {
-	store, ok := s.store.(settingStore)
-	if !ok {
+	if s.settings == nil {
 		return errNoSettings
 	}
-	if err := store.MergeSettings(ctx, id, p.responses, complete); err != nil {
+	if err := s.settings.MergeSettings(ctx, id, p.responses, complete); err != nil {
 		return err
 	}
-	cmds, err := store.StateCommands(ctx, id)
+	cmds, err := s.settings.StateCommands(ctx, id)
 	if err != nil || len(cmds) == 0 {
 		return err
 	}
@@ -90,11 +89,10 @@ func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirme
 // ConfirmLimit makes the other regions fetch the changes to a limit, and reports which regions have every
 // change. Both lists are empty if no shared budget lists the limit.
 func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
-	store, ok := s.store.(settingStore)
-	if !ok {
+	if s.settings == nil {
 		return nil, nil, errNoSettings
 	}
-	id, err := store.SharedBudget(ctx, tenant, name)
+	id, err := s.settings.SharedBudget(ctx, tenant, name)
 	if err != nil || id.IsZero() {
 		return nil, nil, err
 	}
@@ -136,9 +134,9 @@ func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(o
 		return nil, slices.Sorted(maps.Keys(otherRegions)), nil
 	}
 	own, fetch := &shares[0], s.remote.Share
-	if syncer, ok := s.remote.(RegionSyncer); ok {
+	if s.syncer != nil {
 		fetch = func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
-			return syncer.Sync(ctx, target, id, own.Region)
+			return s.syncer.Sync(ctx, target, id, own.Region)
 		}
 	}
 	callCtx, cancel := context.WithTimeout(ctx, confirmTimeout)

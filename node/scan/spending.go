@@ -125,7 +125,7 @@ func NewSpending(cfg SpendingConfig, source Budgets, exec Executor, log zerolog.
 	}
 	s := &Spending{cfg: cfg, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec}
 	s.walker.concurrent = true
-	if indexed, ok := source.(indexedBudgets); ok {
+	if indexed := optional[indexedBudgets](source); indexed != nil {
 		s.wallets = s.walker
 		s.wallets.read = indexed.WatchedWallets
 	}

@@ -55,49 +55,62 @@ const (
 // NewTransfers returns a dedicated scanner that delivers transfers to other regions until they are confirmed. After a
 // crash, the next leader resends the pending ones.
 func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote RegionCaller, log zerolog.Logger) (*Work, error) {
-	return newExternalWork("transfers", regions.LaneTransfer, func(ctx context.Context, tenant string, n int) (int, error) {
-		due, err := store.Due(ctx, tenant, n)
-		if err != nil || len(due) == 0 {
-			return 0, err
-		}
-		otherRegions, err := store.All(ctx)
-		if err != nil {
-			return 0, err
-		}
-		var g errgroup.Group
-		g.SetLimit(maxConcurrentSends)
-		for _, transfer := range due {
-			g.Go(func() error { return send(ctx, store, remote, otherRegions, transfer) })
-		}
-		return len(due), g.Wait()
-	}, cfg, idx, log)
+	s := transferSender{store: store, settings: optional[settingStore](store), remote: remote}
+	return newExternalWork("transfers", regions.LaneTransfer, s.sendDue, cfg, idx, log)
+}
+
+// transferSender delivers transfers to other regions.
+type transferSender struct {
+	store    RegionStore
+	settings settingStore // nil if store records no takeovers
+	remote   RegionCaller
+}
+
+// sendDue attempts up to n of a tenant's transfers. It is a Handler.
+func (s transferSender) sendDue(ctx context.Context, tenant string, n int) (int, error) {
+	due, err := s.store.Due(ctx, tenant, n)
+	if err != nil || len(due) == 0 {
+		return 0, err
+	}
+
+	otherRegions, err := s.store.All(ctx)
+	if err != nil {
+		return 0, err
+	}
+
+	var g errgroup.Group
+	g.SetLimit(maxConcurrentSends)
+	for _, transfer := range due {
+		g.Go(func() error { return s.send(ctx, otherRegions, transfer) })
+	}
+	return len(due), g.Wait()
 }
 
 // send makes one attempt to deliver a transfer. If the attempt fails but no funds remain in transit, the transfer is
 // complete anyway. That happens in two cases: the receiver took over the funds while this region was presumed lost,
 // or the receiver is lost and its share was taken over.
-func send(ctx context.Context, store RegionStore, remote RegionCaller, otherRegions map[string]region.Region, transfer region.Pending) error {
+func (s transferSender) send(ctx context.Context, otherRegions map[string]region.Region, transfer region.Pending) error {
 	to, ok := otherRegions[transfer.To]
 	err := error(regions.NotFound(transfer.To))
 	if ok {
 		callCtx, cancel := context.WithTimeout(ctx, regionCallTimeout)
-		err = remote.Take(callCtx, to, &transfer)
+		err = s.remote.Take(callCtx, to, &transfer)
 		cancel()
 	}
 	switch {
 	case err == nil:
-		return store.Arrived(ctx, transfer)
+		return s.store.Arrived(ctx, transfer)
 	case ctx.Err() != nil:
 		return errors.Join(ctx.Err(), err)
 	}
-	shares, sharesErr := store.Shares(ctx, transfer.Budget)
+	shares, sharesErr := s.store.Shares(ctx, transfer.Budget)
 	if sharesErr == nil && !slices.ContainsFunc(region.Add(shares).InTransit, func(w region.Move) bool { return w.From == transfer.From && w.To == transfer.To }) {
 		if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the receiver already has the funds
-			return store.Arrived(ctx, transfer)
+			return s.store.Arrived(ctx, transfer)
 		}
-		if settings, ok := store.(settingStore); ok && region.Drained(shares, transfer.To) {
-			return settings.CompleteByTakeover(ctx, transfer)
+		if s.settings != nil && region.Drained(shares, transfer.To) {
+			return s.settings.CompleteByTakeover(ctx, transfer)
 		}
 	}
-	return errors.Join(sharesErr, store.Failed(ctx, transfer, err.Error()))
+	return errors.Join(sharesErr, s.store.Failed(ctx, transfer, err.Error()))
 }

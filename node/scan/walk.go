@@ -30,10 +30,12 @@ type pageReader func(ctx context.Context, cursor []byte, limit int, filter func(
 
 // campaignsOf returns a reader that has at least the campaigns of source.
 func campaignsOf(source Budgets) pageReader {
+	if indexed := optional[indexedBudgets](source); indexed != nil {
+		return indexed.Campaigns
+	}
+
+	// The method value source.AllBudgets would panic here if source is nil, which a scanner that never runs may pass.
 	return func(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error) {
-		if indexed, ok := source.(indexedBudgets); ok {
-			return indexed.Campaigns(ctx, cursor, limit, filter)
-		}
 		return source.AllBudgets(ctx, cursor, limit, filter)
 	}
 }

@@ -78,6 +78,7 @@ type Settler interface {
 type Work struct {
 	cfg     WorkConfig
 	idx     WorkIndex
+	skipper laneSkipper // nil if idx cannot tell which lanes have work
 	settler Settler
 	lanes   []jobs.Lane // built-in lanes
 	loop    loop
@@ -144,8 +145,17 @@ func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log ze
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("work config: %w", err)
 	}
-	w := &Work{cfg: cfg, idx: idx, settler: settler, lanes: lanes, after: map[jobs.Lane]work.Place{}, handlers: map[jobs.Lane]Handler{}}
-	w.settling = make(chan struct{}, maxSettling)
+
+	w := &Work{
+		cfg:      cfg,
+		idx:      idx,
+		skipper:  optional[laneSkipper](idx),
+		settler:  settler,
+		lanes:    lanes,
+		after:    map[jobs.Lane]work.Place{},
+		handlers: map[jobs.Lane]Handler{},
+		settling: make(chan struct{}, maxSettling),
+	}
 	w.loop = newLoop(name, cfg.Interval, cfg.StallAfter, w.pass, log)
 	return w, nil
 }
@@ -188,8 +198,8 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 // returns every lane, and any error surfaces when the lane is scanned.
 func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
-	if idx, ok := w.idx.(laneSkipper); ok && len(lanes) > 1 {
-		if occupied, err := idx.OccupiedLanes(ctx, lanes); err == nil {
+	if w.skipper != nil && len(lanes) > 1 {
+		if occupied, err := w.skipper.OccupiedLanes(ctx, lanes); err == nil {
 			return occupied
 		}
 	}
