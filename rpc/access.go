@@ -36,7 +36,9 @@ type gate struct {
 func newGate(cfg Config, deps *Deps) *gate {
 	g := &gate{defaultTenant: cfg.DefaultTenant, onAuth: deps.Called, log: deps.Log}
 	g.tokens, g.provider = deps.Tokens, deps.Provider
-	g.sessions, g.aliases.approvals = deps.Sessions, deps.Approvals
+	g.sessions = deps.Sessions
+	g.aliases = aliasRecorder{hasApprovals: deps.Approvals != nil, store: optional[aliasStore](deps.Approvals)}
+
 	if deps.Keys != nil {
 		g.keys = apikeys.New(deps.Keys)
 	}

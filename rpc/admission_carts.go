@@ -54,7 +54,7 @@ func (g *cartGates) of(tenant string) *shedding.Gate {
 	return g.byTenant[tenant]
 }
 
-// do is [shedding.Gate.Do] for the caller's tenant.
+// do runs work once the gate of the caller's tenant lets it in, or returns why it is refused. See [shedding.Gate.Do].
 func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work func()) *ledger.Rejection {
 	r := g.of(tenantOf(ctx)).Do(ctx, kind, items, work)
 	if r != nil && r.Code == ledger.Overloaded {
@@ -63,18 +63,21 @@ func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work 
 	return r
 }
 
-// gatedExecutor sends the calls that only hold carts through their tenant's gate.
+// gatedExecutor is the wrapper that makes new carts wait at their tenant's gate during an overload, and refuses those that
+// cannot start in time. It holds back only calls that consist of HoldOrder commands. Others, such as a CommitOrder, pass
+// at once, so that paid orders go first.
 type gatedExecutor struct {
-	Executor
+	next  Executor
 	gates *cartGates
 }
 
+// DoAll implements Executor.
 func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replies []ledger.Reply) {
 	if !areNewCarts(cmds) {
-		return e.Executor.DoAll(ctx, cmds)
+		return e.next.DoAll(ctx, cmds)
 	}
 
-	r := e.gates.do(ctx, shedding.Hold, len(cmds), func() { replies = e.Executor.DoAll(ctx, cmds) })
+	r := e.gates.do(ctx, shedding.Hold, len(cmds), func() { replies = e.next.DoAll(ctx, cmds) })
 	if r == nil {
 		return replies
 	}
@@ -86,6 +89,7 @@ func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replie
 	return replies
 }
 
+// areNewCarts reports whether a call only holds orders, and is no bulk load.
 func areNewCarts(cmds []ledger.Command) bool {
 	for i := range cmds {
 		if cmds[i].Op != ledger.OpHoldOrder {

@@ -29,7 +29,8 @@ var _ aliasStore = (*approvals.Approvals)(nil)
 
 // aliasRecorder stores a person's names before they act, without a transaction for each call with a JWT.
 type aliasRecorder struct {
-	approvals Approvals // nil if the server has no approvals
+	hasApprovals bool
+	store        aliasStore // nil if the server has no approvals, or they keep no aliases
 
 	mu     sync.Mutex
 	recent capped.Map[string, sentAliases]
@@ -41,7 +42,7 @@ type sentAliases struct {
 }
 
 func (r *aliasRecorder) record(ctx context.Context, id access.Identity) error {
-	if len(id.Aliases) == 0 || r.approvals == nil {
+	if len(id.Aliases) == 0 || !r.hasApprovals {
 		return nil
 	}
 
@@ -52,11 +53,10 @@ func (r *aliasRecorder) record(ctx context.Context, id access.Identity) error {
 		return nil
 	}
 
-	store, ok := r.approvals.(aliasStore)
-	if !ok {
+	if r.store == nil {
 		return errors.New("the store of approvals keeps no aliases")
 	}
-	if err := store.AddAliases(ctx, id.Person, id.Aliases); err != nil {
+	if err := r.store.AddAliases(ctx, id.Person, id.Aliases); err != nil {
 		return err
 	}
 

@@ -43,6 +43,28 @@ type approvalService struct {
 	privacy      *privacy.Store // may be nil
 }
 
+func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approvalService {
+	nonLedgerOps := map[ledger.Op]func(context.Context, *approval.Request) error{}
+	if deps.Limits != nil {
+		nonLedgerOps[ledger.OpLimit] = redoLimitOrCode(deps.Limits, deps.Coupons)
+	}
+	if deps.hasPayments() {
+		nonLedgerOps[ledger.OpChannel] = deps.PaymentStore.RedoChannel
+		nonLedgerOps[ledger.OpSettlePayment] = deps.Payments.Redo
+	}
+
+	return &approvalService{
+		approvals:    deps.Approvals,
+		exec:         exec,
+		reads:        deps.Reader,
+		auth:         auth,
+		nonLedgerOps: nonLedgerOps,
+		sharing:      newSharing(deps.Sharing),
+		codes:        deps.Coupons,
+		privacy:      deps.Privacy,
+	}
+}
+
 func (s *approvalService) GetApprovalPolicy(ctx context.Context, _ *cofferv1.GetApprovalPolicyRequest) (*cofferv1.GetApprovalPolicyResponse, error) {
 	p, err := s.approvals.Policy(ctx, tenantOf(ctx))
 	if err != nil {

@@ -17,6 +17,26 @@ type budgetService struct {
 	// refreshShare fetches and applies another region's changes to a shared budget.
 	refreshShare func(ctx context.Context, id ledger.BudgetID, region string) error
 	sharing      sharing
+
+	// The optional methods of reads and regions. Each is nil if they are missing.
+	subsets   subsetReader
+	historian historian
+	heir      limitHeir
+}
+
+func newBudgetService(deps *Deps, exec Executor) *budgetService {
+	return &budgetService{
+		exec:         exec,
+		reads:        deps.Reader,
+		loads:        deps.Loads,
+		regions:      deps.Regions,
+		refreshShare: deps.Hear,
+		sharing:      newSharing(deps.Sharing),
+
+		subsets:   optional[subsetReader](deps.Reader),
+		historian: optional[historian](deps.Regions),
+		heir:      optional[limitHeir](deps.Regions),
+	}
 }
 
 // runExternal runs a budget command whose idempotency key was supplied by the caller. It returns the updated budget and
@@ -65,7 +85,7 @@ func (s *budgetService) GetBudget(ctx context.Context, m *cofferv1.GetBudgetRequ
 }
 
 func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgetsRequest) (*cofferv1.ListBudgetsResponse, error) {
-	views, next, err := listBudgets(ctx, s.reads, ledger.KindPromotion, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	views, next, err := listBudgets(ctx, s.reads, s.subsets, ledger.KindPromotion, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

@@ -14,59 +14,76 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/internal/shedding"
 )
 
-// cartService is the part of reservationService that serves HoldCart. It reads what package pricing needs to know.
+// cartService is the part of reservationService that serves HoldCart. It reads what package pricing needs to know, and
+// holds the result. The ledger has no command for a cart: what it gets is a HoldOrder.
 type cartService struct {
 	gates *cartGates
-	// ungated runs the holds, because a cart enters its gate only once.
-	ungated     Executor
-	codes       couponService
-	wallets     creditService
-	orders      orderReader                 // may be nil
-	requireLive func(context.Context) error // may be nil
+	// ungated is executorChain.ungated. HoldCart enters its gate itself, and must not wait there again for each hold.
+	ungated Executor
+
+	reads   Reader
+	orders  orderReader // may be nil
+	checks  codeChecks
+	wallets walletFinder
+	regions locator
+
+	recordRefusal func(store.CodeQuery, *ledger.Rejection) // may be nil
+	requireLive   func(context.Context) error              // may be nil
 }
 
-func newCartService(deps *Deps, gates *cartGates) *cartService {
-	regions := locator{deps.Locator}
-	orders, _ := deps.Reader.(orderReader)
-
+func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService {
 	return &cartService{
-		gates: gates, ungated: regions.wrap(deps.Executor), orders: orders, requireLive: deps.RequireLive,
-		codes:   couponService{checker: deps.CodeChecker, refused: deps.RefusedCheck, regions: regions},
-		wallets: creditService{reads: deps.Reader, privacy: deps.Privacy},
+		gates:   gates,
+		ungated: ungated,
+
+		reads:   deps.Reader,
+		orders:  optional[orderReader](deps.Reader),
+		checks:  newCodeChecks(deps.CodeChecker),
+		wallets: walletFinder{privacy: deps.Privacy},
+		regions: locator{deps.Locator},
+
+		recordRefusal: deps.RefusedCheck,
+		requireLive:   deps.RequireLive,
 	}
 }
 
+// HoldCart prices a cart, and holds its discounts, gift cards and store credit as a revision of its order.
 func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest) (res *cofferv1.HoldCartResponse, err error) {
 	cart, r := pricing.New(m)
 	if r != nil {
 		return nil, r
 	}
 
-	r = s.gates.do(ctx, shedding.Hold, 1, func() { res, err = s.serveCart(ctx, m, cart) })
-	if r != nil {
+	// The cart enters the gate once, for all of its reads and holds. An overload refuses it here, and not half way.
+	serve := func() { res, err = s.serveCart(ctx, m, cart) }
+	if r := s.gates.do(ctx, shedding.Hold, 1, serve); r != nil {
 		return nil, r
 	}
 	return res, err
 }
 
+// serveCart does the work of a HoldCart that has entered its gate.
 func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) (*cofferv1.HoldCartResponse, error) {
-	// Even a resent call waits, because it would give the number of a lost revision to another cart.
+	// A store in standby refuses even a resent call, because it would give the number of a lost revision to another cart.
 	if s.requireLive != nil {
 		if err := s.requireLive(ctx); err != nil {
 			return nil, err
 		}
 	}
 
+	// Pricing reads nothing itself, so it first learns the terms of the codes and the balance of the wallet.
 	if err := s.identifyCodes(ctx, m.GetOrderId(), cart); err != nil {
 		return nil, err
 	}
 	if err := s.addWallet(ctx, m, cart); err != nil {
 		return nil, err
 	}
+
 	return s.holdWhatFits(ctx, cart)
 }
 
-// holdWhatFits repeats the hold without what is rejected. Each round uses up a benefit, or one of its keys.
+// holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, or one
+// of its keys.
 func (s *cartService) holdWhatFits(ctx context.Context, cart *pricing.Cart) (*cofferv1.HoldCartResponse, error) {
 	for {
 		priced := cart.Price()
@@ -75,11 +92,15 @@ func (s *cartService) holdWhatFits(ctx context.Context, cart *pricing.Cart) (*co
 			return nil, r
 		}
 
-		res, err := execute(ctx, s.ungated, hold)
+		result, err := execute(ctx, s.ungated, hold)
 		if err == nil {
-			return respondToCart(priced, convert.OrderOf(&res))
+			return respondToCart(priced, convert.OrderOf(&result))
 		}
-		if !priced.Reject(convert.RejectionOf(err)) {
+
+		// Goods of 100 have a coupon of 10, whose campaign has run out. The next round prices them without it, so that a
+		// gift card pays 100 and not 90. An error that will pass, such as an overload, fails the call instead.
+		pricesAgain := priced.Reject(convert.RejectionOf(err))
+		if !pricesAgain {
 			return nil, err
 		}
 	}
@@ -90,7 +111,10 @@ func (s *cartService) holdWhatFits(ctx context.Context, cart *pricing.Cart) (*co
 func respondToCart(priced *pricing.Priced, o *cofferv1.Order) (*cofferv1.HoldCartResponse, error) {
 	if paid := o.GetVerdictRevision(); paid != 0 {
 		return nil, &ledger.Rejection{
-			Code: ledger.OrderPaid, Field: "revision", Value: fmt.Sprint(paid), Message: "of order " + ledger.Excerpt(o.GetOrderId()) + " is paid",
+			Code:    ledger.OrderPaid,
+			Field:   "revision",
+			Value:   fmt.Sprint(paid),
+			Message: "of order " + ledger.Excerpt(o.GetOrderId()) + " is paid",
 		}
 	}
 	return priced.Response(o), nil
@@ -114,15 +138,18 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 			b.Refuse(ledger.RefuseCode(ledger.CodeUnknown))
 		case check.NeedsLogin:
 			b.RequireLogin()
-		case !b.Refuse(check.Refusal):
-			return check.Refusal
+		default:
+			if leftOut := b.Refuse(check.Refusal); !leftOut {
+				return check.Refusal
+			}
 		}
 	}
 	return nil
 }
 
+// checkCodes returns a check for each code of the cart, and records the refusals for support staff.
 func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricing.Cart) ([]store.CodeCheck, error) {
-	if len(cart.Codes) > 0 && s.codes.checker == nil {
+	if len(cart.Codes) > 0 && s.checks.checker == nil {
 		return nil, ledger.Invalid("codes", "set", "none", "are not supported by this server")
 	}
 
@@ -130,19 +157,23 @@ func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricin
 	attributes := convert.AttributesOf(cart.Attributes)
 	for _, b := range cart.Codes {
 		queries = append(queries, store.CodeQuery{
-			Tenant: tenantOf(ctx), Code: b.Code, Attributes: attributes, Order: order, Count: store.CountNever,
+			Tenant:     tenantOf(ctx),
+			Code:       b.Code,
+			Attributes: attributes,
+			Order:      order,
+			Count:      store.CountNever,
 		})
 	}
 
-	checks, errs := s.codes.runChecks(ctx, queries)
+	checks, errs := s.checks.run(ctx, queries)
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
 
-	s.codes.regions.redirectChecks(ctx, queries, checks)
+	s.regions.redirectChecks(ctx, queries, checks)
 	for i := range checks {
-		if r := checks[i].Refusal; r != nil && s.codes.refused != nil {
-			s.codes.refused(queries[i], r)
+		if r := checks[i].Refusal; r != nil && s.recordRefusal != nil {
+			s.recordRefusal(queries[i], r)
 		}
 	}
 	return checks, nil
@@ -151,7 +182,8 @@ func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricin
 // checkStaysHere returns the redirect of one code if the whole cart must follow it. An order that has begun here stays,
 // because the other region would number its revisions from 1 again. So does a cart that would lose another code there.
 func (s *cartService) checkStaysHere(ctx context.Context, order string, redirect *ledger.Rejection, checks []store.CodeCheck) error {
-	if redirect.Field == "attributes."+ledger.HomeAttribute {
+	namesOtherHome := redirect.Field == "attributes."+ledger.HomeAttribute
+	if namesOtherHome {
 		return redirect
 	}
 
@@ -161,10 +193,14 @@ func (s *cartService) checkStaysHere(ctx context.Context, order string, redirect
 	}
 
 	_, err := s.orders.OrderSummary(ctx, tenantOf(ctx), order)
-	if err == nil || isFailure(err) {
+	switch {
+	case err == nil: // the order has begun here
+		return nil
+	case isFailure(err):
 		return err
+	default:
+		return redirect
 	}
-	return redirect
 }
 
 // addWallet adds the customer's store credit, if the request asks for it and there is any.
@@ -173,15 +209,19 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 		return nil
 	}
 
-	wallet, err := s.wallets.findWallet(ctx, m.GetCustomer(), s.wallets.reads.Budget)
+	wallet, err := s.wallets.find(ctx, m.GetCustomer(), s.reads.Budget)
 	if isFailure(err) {
 		return err
 	}
-	if wallet == nil || wallet.Kind != ledger.KindWallet {
-		return s.codes.regions.checkHome(ctx, m.GetOrderId(), cart.Attributes[ledger.HomeAttribute])
+
+	// The cart goes on without store credit, unless it names another region as its home, which may have the wallet.
+	hasWallet := wallet != nil && wallet.Kind == ledger.KindWallet
+	if !hasWallet {
+		return s.regions.checkHome(ctx, m.GetOrderId(), cart.Attributes[ledger.HomeAttribute])
 	}
 
-	// What is reserved may be this order's own hold.
+	// What is reserved may be this order's own hold. A wallet of 50 has 0 available once the cart holds all of it, and a
+	// reload of the cart must still get the 50.
 	if most := wallet.Total.Available + wallet.Total.Reserved; most > 0 {
 		cart.AddWallet(wallet.ID.String(), wallet.Currency, most)
 	}
@@ -190,7 +230,13 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 
 // checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.
 func (by *caller) checkFromCart(c *ledger.Command) *ledger.Rejection {
-	if c.Cart == nil || !c.Cart.FromCart || by.Resent && c.Cart.Revision > 0 {
+	if c.Cart == nil || !c.Cart.FromCart {
+		return nil
+	}
+
+	// After a restore, the shop resends the HoldOrder that HoldCart has returned, which has the mark.
+	resendsCart := by.Resent && c.Cart.Revision > 0
+	if resendsCart {
 		return nil
 	}
 	return ledger.Invalid("from_cart", "true", "false", "is only for a call that has a revision and is resent after a restore")

@@ -15,7 +15,7 @@ import (
 )
 
 type couponService struct {
-	checker CodeChecker
+	checks  codeChecks
 	codes   *coupons.Store
 	metrics *metrics
 	rules   rules

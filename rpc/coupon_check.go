@@ -27,6 +27,29 @@ type groupChecker interface {
 
 var _ groupChecker = (*store.Store)(nil)
 
+// codeChecks checks codes for CouponService and for HoldCart.
+type codeChecks struct {
+	checker CodeChecker  // nil if the server checks no codes
+	group   groupChecker // nil if checker takes one query at a time
+}
+
+func newCodeChecks(checker CodeChecker) codeChecks {
+	return codeChecks{checker: checker, group: optional[groupChecker](checker)}
+}
+
+// run returns a check and an error for each query.
+func (c codeChecks) run(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error) {
+	if c.group != nil && len(queries) > 1 {
+		return c.group.CheckCodes(ctx, queries)
+	}
+
+	checks, errs := make([]store.CodeCheck, len(queries)), make([]error, len(queries))
+	for i, q := range queries {
+		checks[i], errs[i] = c.checker.CheckCode(ctx, q)
+	}
+	return checks, errs
+}
+
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	q, r := codeQueryOf(ctx, m)
 	if r != nil {
@@ -78,24 +101,12 @@ func (s *couponService) admitChecks(ctx context.Context, queries []store.CodeQue
 		return nil, nil
 	}
 
-	r := s.carts.do(ctx, shedding.Check, len(queries), func() { checks, errs = s.runChecks(withGuesser(ctx), queries) })
+	r := s.carts.do(ctx, shedding.Check, len(queries), func() { checks, errs = s.checks.run(withGuesser(ctx), queries) })
 	if r != nil {
 		return nil, slices.Repeat([]error{r}, len(queries))
 	}
 
 	s.regions.redirectChecks(ctx, queries, checks)
-	return checks, errs
-}
-
-func (s *couponService) runChecks(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error) {
-	if group, ok := s.checker.(groupChecker); ok && len(queries) > 1 {
-		return group.CheckCodes(ctx, queries)
-	}
-
-	checks, errs := make([]store.CodeCheck, len(queries)), make([]error, len(queries))
-	for i, q := range queries {
-		checks[i], errs[i] = s.checker.CheckCode(ctx, q)
-	}
 	return checks, errs
 }
 

@@ -18,10 +18,37 @@ import (
 type creditService struct {
 	exec    Executor
 	reads   Reader
-	charges reservationService // runs the commands on charges
-	cards   *store.Store       // nil if the server sells no gift cards
-	privacy *privacy.Store     // may be nil
+	wallets walletFinder
+	cards   *store.Store // nil if the server sells no gift cards
+	metrics *metrics
 	regions locator
+
+	// The optional methods of reads. Each is nil if they are missing.
+	subsets  subsetReader
+	queries  statementQueries
+	byCharge jobStatements
+	totals   storedTotals
+}
+
+func newCreditService(deps *Deps, exec Executor, m *metrics) *creditService {
+	return &creditService{
+		exec:    exec,
+		reads:   deps.Reader,
+		wallets: walletFinder{privacy: deps.Privacy},
+		cards:   deps.Imports,
+		metrics: m,
+		regions: locator{deps.Locator},
+
+		subsets:  optional[subsetReader](deps.Reader),
+		queries:  optional[statementQueries](deps.Reader),
+		byCharge: optional[jobStatements](deps.Reader),
+		totals:   optional[storedTotals](deps.Reader),
+	}
+}
+
+// runChargeCommand runs a command on a charge and returns its outcome.
+func (s *creditService) runChargeCommand(ctx context.Context, c ledger.Command) (*cofferv1.Outcome, error) {
+	return executeForOutcome(ctx, s.exec, s.metrics, c)
 }
 
 // runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
@@ -81,7 +108,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	v, err := s.findWallet(ctx, m.GetWallet(), s.reads.Wallet)
+	v, err := s.wallets.find(ctx, m.GetWallet(), s.reads.Wallet)
 	if err != nil {
 		return nil, err
 	}
@@ -100,8 +127,13 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 // budgetRead is [Reader.Wallet] or [Reader.Budget], which does not read all of a wallet's grants.
 type budgetRead func(context.Context, ledger.BudgetID) (*views.Budget, error)
 
-// findWallet reads a wallet by its name, or by the ID of its customer.
-func (s *creditService) findWallet(ctx context.Context, name string, read budgetRead) (*views.Budget, error) {
+// walletFinder finds wallets for CreditService and for HoldCart.
+type walletFinder struct {
+	privacy *privacy.Store // may be nil
+}
+
+// find reads a wallet by its name, or by the ID of its customer.
+func (f walletFinder) find(ctx context.Context, name string, read budgetRead) (*views.Budget, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
 	if r := checkBudget(id); r != nil {
 		return nil, r
@@ -109,13 +141,13 @@ func (s *creditService) findWallet(ctx context.Context, name string, read budget
 
 	v, err := read(ctx, id)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-		return s.goodwillWallet(ctx, name, read, err)
+		return f.goodwillWallet(ctx, name, read, err)
 	}
 	return v, err
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
-	wallets, next, err := listBudgets(ctx, s.reads, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	wallets, next, err := listBudgets(ctx, s.reads, s.subsets, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +159,7 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
-	o, err := s.charges.runCommand(ctx, convert.ChargeOf(tenantOf(ctx), m))
+	o, err := s.runChargeCommand(ctx, convert.ChargeOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +171,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.charges.runCommand(ctx, c)
+	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +179,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 }
 
 func (s *creditService) Reclaim(ctx context.Context, m *cofferv1.CreditServiceReclaimRequest) (*cofferv1.CreditServiceReclaimResponse, error) {
-	o, err := s.charges.runCommand(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
+	o, err := s.runChargeCommand(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +191,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.charges.runCommand(ctx, c)
+	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +199,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 }
 
 func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
-	o, err := s.charges.runCommand(ctx, convert.SettleOf(tenantOf(ctx), m))
+	o, err := s.runChargeCommand(ctx, convert.SettleOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +207,7 @@ func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (
 }
 
 func (s *creditService) ReleaseHold(ctx context.Context, m *cofferv1.ReleaseHoldRequest) (*cofferv1.ReleaseHoldResponse, error) {
-	o, err := s.charges.runCommand(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
+	o, err := s.runChargeCommand(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}

@@ -94,20 +94,19 @@ func (s *creditService) statementPage(ctx context.Context, req statementRequest)
 }
 
 func (s *creditService) readStatement(ctx context.Context, req statementRequest) (*views.Statement, string, error) {
-	queries, canQuery := s.reads.(statementQueries)
-	jobs, canGroup := s.reads.(jobStatements)
+	canQuery, canGroup := s.queries != nil, s.byCharge != nil
 
 	switch {
 	case canQuery && req.zone != nil:
-		return queries.StatementByDay(ctx, req.StatementQuery, req.zone, req.page)
+		return s.queries.StatementByDay(ctx, req.StatementQuery, req.zone, req.page)
 	case canQuery:
-		return queries.QueryStatement(ctx, req.StatementQuery, req.page)
+		return s.queries.QueryStatement(ctx, req.StatementQuery, req.page)
 	case req.WithArchive:
 		return nil, "", ledger.Invalid("include_archive", "true", "false, without newest_first and by_day", "is not supported by this server")
 	case !req.ByJob:
 		return s.reads.Statement(ctx, req.Wallet, req.From, req.Cutoff, req.page)
 	case canGroup:
-		return jobs.StatementByJob(ctx, req.Wallet, req.From, req.Cutoff, req.page)
+		return s.byCharge.StatementByJob(ctx, req.Wallet, req.From, req.Cutoff, req.page)
 	}
 	return nil, "", ledger.Invalid("by_job", "true", "false", "is not supported by this server")
 }
@@ -137,14 +136,13 @@ func (s *creditService) statementTotals(ctx context.Context, req statementReques
 
 // addStoredTotals adds a page of a large wallet's totals. It returns nil if the rows must be summed instead.
 func (s *creditService) addStoredTotals(ctx context.Context, req statementRequest, totals statementTotals) (*cofferv1.StatementResponse, error) {
-	stored, ok := s.reads.(storedTotals)
-	if !ok {
+	if s.totals == nil {
 		return nil, nil
 	}
 
-	v, next, err := stored.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+	v, next, err := s.totals.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
 	if awaitCutoff(ctx, err) {
-		v, next, err = stored.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+		v, next, err = s.totals.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
 	}
 	if err != nil || v == nil {
 		return nil, err

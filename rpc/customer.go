@@ -100,13 +100,13 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 }
 
 // goodwillWallet reads the wallet that the console has created for a customer, or returns notFound.
-func (s *creditService) goodwillWallet(ctx context.Context, customer string, read budgetRead, notFound error) (*views.Budget, error) {
+func (f walletFinder) goodwillWallet(ctx context.Context, customer string, read budgetRead, notFound error) (*views.Budget, error) {
 	// A key's restriction was checked against the name in the request.
-	if s.privacy == nil || callerFrom(ctx).key.Restricted() {
+	if f.privacy == nil || callerFrom(ctx).key.Restricted() {
 		return nil, notFound
 	}
 
-	name, err := s.privacy.AssignedWallet(ctx, tenantOf(ctx), customer)
+	name, err := f.privacy.AssignedWallet(ctx, tenantOf(ctx), customer)
 	if err != nil || name == "" {
 		return nil, cmp.Or(err, notFound)
 	}

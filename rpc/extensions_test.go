@@ -8,14 +8,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/scan"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/internal/apikeys"
 )
 
-// These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
+// After a changed signature, the constructors would otherwise choose the fallback without notice.
 var (
 	_ subsetReader     = (*audit.Auditor)(nil)
 	_ orderReader      = (*audit.Auditor)(nil)
@@ -36,8 +36,9 @@ func TestRestrictedKeyListsNothingThroughAWrappedReader(t *testing.T) {
 	key.Funders = []string{"brand"}
 	ctx := withCaller(t.Context(), &caller{tenant: secret.Tenant, key: key})
 
-	listed, _, err := listBudgets(ctx, struct{ Reader }{s.Auditor()}, ledger.KindPromotion, db.Page{})
-	if len(listed) != 0 {
+	budgets := newBudgetService(&Deps{Reader: struct{ Reader }{s.Auditor()}}, nil)
+	res, err := budgets.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{})
+	if listed := res.GetBudgets(); len(listed) != 0 {
 		t.Errorf("the key sees %d budgets, want 0", len(listed))
 	}
 	storetest.WantCode(t, ledger.PermissionDenied, err)
@@ -45,7 +46,7 @@ func TestRestrictedKeyListsNothingThroughAWrappedReader(t *testing.T) {
 
 func TestRevocationIsNotConfirmedThroughAWrapper(t *testing.T) {
 	t.Parallel()
-	wrapped := sharing{stateOnly{}}
+	wrapped := newSharing(stateOnly{})
 
 	regions, err := wrapped.confirmRevocation(t.Context(), &coupon.Code{Kind: coupon.Shared, Text: "SAVE20"})
 	if got := fmt.Sprint(regions.GetConfirmed(), regions.GetUnconfirmed(), err); got != "[] [eu us] <nil>" {

@@ -34,8 +34,9 @@ type exceptionLister interface {
 var _ exceptionLister = (*limits.Limits)(nil)
 
 type limitService struct {
-	limits  Limits
-	sharing sharing
+	limits     Limits
+	exceptions exceptionLister // nil if limits cannot list them
+	sharing    sharing
 }
 
 func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitRequest) (*cofferv1.CreateLimitResponse, error) {
@@ -110,12 +111,11 @@ func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsReq
 func (s *limitService) ListLimitExceptions(
 	ctx context.Context, m *cofferv1.ListLimitExceptionsRequest,
 ) (*cofferv1.ListLimitExceptionsResponse, error) {
-	lister, ok := s.limits.(exceptionLister)
-	if !ok {
+	if s.exceptions == nil {
 		return nil, &ledger.Rejection{Code: ledger.Internal, Message: "this server cannot list the exceptions of limits"}
 	}
 
-	page, next, err := lister.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	page, next, err := s.exceptions.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

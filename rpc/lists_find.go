@@ -44,13 +44,12 @@ func (s *reservationService) findAttribute(ctx context.Context, m *cofferv1.Find
 	if token := m.GetPageToken(); token != "" {
 		return lists.Finding{}, ledger.Invalid("page_token", ledger.Excerpt(token), "empty", "cannot be combined with attribute")
 	}
-	finder, ok := s.lists.(attributeFinder)
-	if !ok {
+	if s.attributes == nil {
 		return lists.Finding{}, errors.New("find reservations: the server's lists cannot search attributes")
 	}
 
 	attribute := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetId()}
-	return finder.FindAttribute(ctx, tenantOf(ctx), attribute, cmp.Or(int(m.GetPageSize()), defaultFound))
+	return s.attributes.FindAttribute(ctx, tenantOf(ctx), attribute, cmp.Or(int(m.GetPageSize()), defaultFound))
 }
 
 // ordersWithOpenFact returns the orders on which a payment or refund has not had its effect. One that has moved nothing,

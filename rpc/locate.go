@@ -35,21 +35,16 @@ func (s *ledgerService) Locate(ctx context.Context, m *cofferv1.LocateRequest) (
 	return s.regions.Answer(ctx, tenantOf(ctx), m)
 }
 
-// wrap returns an executor whose replies name the region of a misdirected command.
-func (l locator) wrap(exec Executor) Executor {
-	if l.Locator == nil {
-		return exec
-	}
-	return locatingExecutor{exec, l.Locator}
-}
-
+// locatingExecutor is the wrapper that names the right region in the reply to a command that has missed an order, wallet
+// or code of another region. It changes only replies, and sends no command elsewhere.
 type locatingExecutor struct {
-	exec    Executor
+	next    Executor
 	regions Locator
 }
 
+// DoAll implements Executor.
 func (e locatingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	replies := e.exec.DoAll(ctx, cmds)
+	replies := e.next.DoAll(ctx, cmds)
 	if len(replies) == len(cmds) {
 		e.regions.Redirect(ctx, cmds, replies)
 	}

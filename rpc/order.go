@@ -12,15 +12,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// runOrderCommand runs a command on a whole order.
-func (s *reservationService) runOrderCommand(ctx context.Context, c ledger.Command) (*cofferv1.Order, error) {
-	res, err := execute(ctx, s.exec, c)
-	if err != nil {
-		return nil, err
-	}
-	return convert.OrderOf(&res), nil
-}
+// Each handler of a whole order converts its request to one command. Package ledger/order decides what the command does.
 
+// HoldOrder holds the benefits of a revision whose amounts the shop has computed. HoldCart computes them for the shop.
 func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrderRequest) (*cofferv1.HoldOrderResponse, error) {
 	c, r := convert.HoldOrderOf(tenantOf(ctx), m)
 	if r != nil {
@@ -37,51 +31,71 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 	return &cofferv1.HoldOrderResponse{Order: o}, nil
 }
 
+// CommitOrder spends the holds of a revision, and returns the order with its verdict. It never waits at the gate.
 func (s *reservationService) CommitOrder(ctx context.Context, m *cofferv1.CommitOrderRequest) (*cofferv1.CommitOrderResponse, error) {
-	o, err := s.runOrderCommand(ctx, convert.CommitOrderOf(tenantOf(ctx), m))
+	c := convert.CommitOrderOf(tenantOf(ctx), m)
+
+	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.CommitOrderResponse{Order: o}, nil
 }
 
+// ReleaseOrder gives back the holds that nobody has paid for.
 func (s *reservationService) ReleaseOrder(ctx context.Context, m *cofferv1.ReleaseOrderRequest) (*cofferv1.ReleaseOrderResponse, error) {
-	o, err := s.runOrderCommand(ctx, convert.ReleaseOrderOf(tenantOf(ctx), m))
+	c := convert.ReleaseOrderOf(tenantOf(ctx), m)
+
+	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.ReleaseOrderResponse{Order: o}, nil
 }
 
+// RefundOrder refunds all or part of an order, or undoes such a refund.
 func (s *reservationService) RefundOrder(
 	ctx context.Context, m *cofferv1.RefundOrderRequest,
 ) (*cofferv1.RefundOrderResponse, error) {
-	o, err := s.runRefund(ctx, convert.RefundOrderOf(tenantOf(ctx), m), m.GetReason())
+	c := convert.RefundOrderOf(tenantOf(ctx), m)
+	if r := s.keepReason(ctx, &c, m.GetReason()); r != nil {
+		return nil, r
+	}
+
+	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.RefundOrderResponse{Order: o}, nil
 }
 
+// ReversePayment records a payment that goes back without any goods, such as a chargeback.
 func (s *reservationService) ReversePayment(
 	ctx context.Context, m *cofferv1.ReversePaymentRequest,
 ) (*cofferv1.ReversePaymentResponse, error) {
-	c, r := convert.CommandOf(tenantOf(ctx), &cofferv1.Command{Command: &cofferv1.Command_ReversePayment{ReversePayment: m}})
+	request := &cofferv1.Command{Command: &cofferv1.Command_ReversePayment{ReversePayment: m}}
+	c, r := convert.CommandOf(tenantOf(ctx), request)
 	if r != nil {
 		return nil, r
 	}
-	o, err := s.runRefund(ctx, c, m.GetReason())
+	if r := s.keepReason(ctx, &c, m.GetReason()); r != nil {
+		return nil, r
+	}
+
+	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.ReversePaymentResponse{Order: o}, nil
 }
 
-func (s *reservationService) runRefund(ctx context.Context, c ledger.Command, reason string) (*cofferv1.Order, error) {
-	if r := s.keepReason(ctx, &c, reason); r != nil {
-		return nil, r
+// runOrderCommand sends a command on a whole order to executorChain.gated, and returns the order after its last phase.
+func (s *reservationService) runOrderCommand(ctx context.Context, c ledger.Command) (*cofferv1.Order, error) {
+	result, err := execute(ctx, s.exec, c)
+	if err != nil {
+		return nil, err
 	}
-	return s.runOrderCommand(ctx, c)
+	return convert.OrderOf(&result), nil
 }
 
 // keepReason stores the reason of a refund or reversal, if it has one, where an erasure can reach it.
@@ -109,22 +123,25 @@ type orderReader interface {
 	OrderSummary(ctx context.Context, tenant, id string) (*order.Summary, error)
 }
 
+// GetOrder returns the summary of an order.
 func (s *reservationService) GetOrder(
 	ctx context.Context, m *cofferv1.GetOrderRequest,
 ) (*cofferv1.GetOrderResponse, error) {
-	if r := ledger.CheckID("order_id", m.GetOrderId()); r != nil {
+	id := m.GetOrderId()
+	if r := ledger.CheckID("order_id", id); r != nil {
 		return nil, r
 	}
-	reader, ok := s.reads.(orderReader)
-	if !ok {
+	if s.orders == nil {
 		return nil, errors.New("get order: the server's reader has no whole orders")
 	}
-	summary, err := reader.OrderSummary(ctx, tenantOf(ctx), m.GetOrderId())
+
+	summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), id)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.regions.checkOrder(ctx, m.GetOrderId(), summary); err != nil {
+
+	if err := s.regions.checkOrder(ctx, id, summary); err != nil {
 		return nil, err
 	}
-	return convert.OrderSummaryOf(m.GetOrderId(), summary), nil
+	return convert.OrderSummaryOf(id, summary), nil
 }

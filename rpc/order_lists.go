@@ -23,12 +23,11 @@ var _ debtReader = (*views.Views)(nil)
 func (s *reservationService) ListOwingOrders(
 	ctx context.Context, m *cofferv1.ListOwingOrdersRequest,
 ) (*cofferv1.ListOwingOrdersResponse, error) {
-	reader, ok := s.reads.(debtReader)
-	if !ok {
+	if s.debts == nil {
 		return nil, errors.New("list owing orders: the server's reader has no debts")
 	}
 
-	debts, next, err := reader.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	debts, next, err := s.debts.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -52,8 +51,7 @@ type paidOrderReader interface {
 var _ paidOrderReader = (*views.Views)(nil)
 
 func (s *reservationService) ListOrders(ctx context.Context, m *cofferv1.ListOrdersRequest) (*cofferv1.ListOrdersResponse, error) {
-	reader, ok := s.reads.(paidOrderReader)
-	if !ok {
+	if s.paidOrders == nil {
 		return nil, errors.New("list orders: the server's reader has no paid orders")
 	}
 
@@ -65,7 +63,7 @@ func (s *reservationService) ListOrders(ctx context.Context, m *cofferv1.ListOrd
 	}
 
 	q := views.OrderQuery{Tenant: tenantOf(ctx), Customer: m.GetCustomer(), Period: period}
-	page, err := reader.PaidOrders(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	page, err := s.paidOrders.PaidOrders(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

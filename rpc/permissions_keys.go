@@ -205,12 +205,11 @@ type subsetReader interface {
 	BudgetsAmong(context.Context, []ledger.BudgetID, ledger.BudgetKind, db.Page) ([]views.Budget, string, error)
 }
 
-// listBudgets lists the budgets or wallets that the caller may see.
-func listBudgets(ctx context.Context, reads Reader, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
+// listBudgets lists the budgets or wallets that the caller may see. subsets may be nil.
+func listBudgets(ctx context.Context, reads Reader, subsets subsetReader, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
 	by := callerFrom(ctx)
 	if by.key.Restricted() {
-		subsets, ok := reads.(subsetReader)
-		if !ok {
+		if subsets == nil {
 			return nil, "", keyDenied(by.key, "is restricted to some budgets, and this server can list only all of them")
 		}
 		return subsets.BudgetsAmong(ctx, coveredBy(by.key), kind, p)

@@ -20,10 +20,10 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
-// repairGuard is an executor that verifies that a case repair is still needed before running it. A repair may wait
-// days for confirmation or approval, and its order may be refunded in the meantime.
+// repairGuard is the wrapper that runs the repair of a case only if the order still needs it. A repair may wait days for
+// confirmation or approval, and its order may be refunded in the meantime. All other commands pass unchanged.
 type repairGuard struct {
-	Executor
+	next   Executor
 	orders Orders
 	cases  Cases
 	reads  Reader
@@ -38,7 +38,7 @@ func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.
 		}
 	}
 	if len(repairIndexes) == 0 {
-		return g.Executor.DoAll(ctx, cmds)
+		return g.next.DoAll(ctx, cmds)
 	}
 	replies := make([]ledger.Reply, len(cmds))
 	for part := range slices.Chunk(repairIndexes, reconciler.MaxOrders) {
@@ -53,7 +53,7 @@ func (g repairGuard) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.
 	if len(allowed) == 0 {
 		return replies
 	}
-	results := g.Executor.DoAll(ctx, allowed)
+	results := g.next.DoAll(ctx, allowed)
 	for i := range replies {
 		if replies[i].Err == nil {
 			replies[i], results = results[0], results[1:]
@@ -142,7 +142,7 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 			Op: ledger.OpResolve, Target: c.Op, Key: c.Key, Attempt: c.Attempt, ID: c.ID,
 			Correlation: c.Correlation, By: ledger.Caller{Person: c.By.Person},
 		}
-		if res, err := execute(ctx, g.Executor, void); err != nil || !res.Void {
+		if res, err := execute(ctx, g.next, void); err != nil || !res.Void {
 			return err // err is nil if a duplicate of c was applied before the repair could be voided
 		}
 	}

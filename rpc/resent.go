@@ -87,15 +87,17 @@ func (g restoreGuard) isResent(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// waitingExecutor marks the commands that a store in standby must refuse, including those that the caller approves.
-type waitingExecutor struct{ Executor }
+// standbyExecutor is the wrapper that marks new spending with NeedsLive, including the commands that the caller approves.
+// It neither waits nor refuses. The store refuses a marked command while it is in standby; see restoreGuard for why.
+type standbyExecutor struct{ next Executor }
 
-func (e waitingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+// DoAll implements Executor.
+func (e standbyExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	waits := callerFrom(ctx).waitsForLive
 	for i := range cmds {
 		cmds[i].NeedsLive = waits && isNewSpending(&cmds[i])
 	}
-	return e.Executor.DoAll(ctx, cmds)
+	return e.next.DoAll(ctx, cmds)
 }
 
 // isNewSpending reports whether c asks for funds that are not held for it. Reports of what has already happened, such as

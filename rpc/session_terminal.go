@@ -44,12 +44,11 @@ type terminalAnswer struct {
 }
 
 func (s *Server) mountTerminalLogins(mux connecthttp.ServeMux) {
-	provider, ok := s.gate.provider.(access.TerminalProvider)
-	if !ok {
+	if s.terminal == nil {
 		return
 	}
 
-	t := terminalLogins{s, provider}
+	t := terminalLogins{server: s, provider: s.terminal}
 	mux.Handle("POST /cli/begin", t.handler(t.begin))
 	mux.Handle("POST /cli/finish", t.handler(t.finish))
 	mux.Handle("POST /cli/refresh", t.handler(t.refresh))

@@ -23,8 +23,8 @@ func (s *couponService) shareNewCode(ctx context.Context, c *coupon.Code, res *c
 	}
 
 	var regions *cofferv1.RegionConfirmations
-	if spreader, ok := s.sharing.Sharing.(codeSpreader); ok {
-		regions, err = confirmations(spreader.ShareCode(ctx, c.Budget, region.CodeName(c)))
+	if s.sharing.spreader != nil {
+		regions, err = confirmations(s.sharing.spreader.ShareCode(ctx, c.Budget, region.CodeName(c)))
 	} else {
 		regions, err = s.sharing.noneConfirmed(ctx, c.Budget)
 	}

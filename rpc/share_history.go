@@ -42,8 +42,7 @@ func (s *budgetService) history(ctx context.Context, id ledger.BudgetID, cutoffs
 	if !hasRoleOrIsOperator(ctx, access.Region) {
 		return nil, &ledger.Rejection{Code: ledger.PermissionDenied, Field: "cutoff_times", Message: "requires the role region or operator"}
 	}
-	store, ok := s.regions.(historian)
-	if !ok {
+	if s.historian == nil {
 		return nil, noHistory()
 	}
 
@@ -55,17 +54,16 @@ func (s *budgetService) history(ctx context.Context, id ledger.BudgetID, cutoffs
 		}
 	}
 
-	h, err := store.History(ctx, id, times)
+	h, err := s.historian.History(ctx, id, times)
 	if awaitCutoff(ctx, err) {
-		h, err = store.History(ctx, id, times)
+		h, err = s.historian.History(ctx, id, times)
 	}
 	return convert.HistoryMessages(h), err
 }
 
 // addAllRegions adds the rows of all regions of the shared budgets to a report.
 func (s *reportService) addAllRegions(ctx context.Context, q reports.Query, res *cofferv1.GetReportResponse) error {
-	collector, ok := s.sharing.Sharing.(historyCollector)
-	if !ok {
+	if s.sharing.histories == nil {
 		return noHistory()
 	}
 
@@ -77,7 +75,7 @@ func (s *reportService) addAllRegions(ctx context.Context, q reports.Query, res 
 		skip := slices.Clone(missing)
 		mu.Unlock()
 
-		h, err := collector.Histories(ctx, id, times, skip)
+		h, err := s.sharing.histories.Histories(ctx, id, times, skip)
 		if err != nil {
 			return nil, err
 		}

@@ -53,8 +53,8 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 	}
 
 	var taken []string
-	if heir, ok := s.regions.(limitHeir); ok && takesLimits {
-		if taken, err = heir.TakeOverLimits(ctx, id, lost.Name, callerFrom(ctx).Caller); err != nil {
+	if s.heir != nil && takesLimits {
+		if taken, err = s.heir.TakeOverLimits(ctx, id, lost.Name, callerFrom(ctx).Caller); err != nil {
 			return nil, err
 		}
 	}

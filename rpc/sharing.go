@@ -30,7 +30,23 @@ type codeSharing interface {
 }
 
 // sharing wraps a Sharing that may be nil.
-type sharing struct{ Sharing }
+type sharing struct {
+	Sharing
+
+	// Its optional methods. Each is nil if they are missing.
+	codes     codeSharing
+	spreader  codeSpreader
+	histories historyCollector
+}
+
+func newSharing(s Sharing) sharing {
+	return sharing{
+		Sharing:   s,
+		codes:     optional[codeSharing](s),
+		spreader:  optional[codeSpreader](s),
+		histories: optional[historyCollector](s),
+	}
+}
 
 // confirmState asks the other regions to confirm a budget's state. It returns nil unless the budget is shared.
 func (s sharing) confirmState(ctx context.Context, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
@@ -54,13 +70,12 @@ func (s sharing) confirmRevocation(ctx context.Context, c *coupon.Code) (*coffer
 	if s.Sharing == nil || c.Kind != coupon.Shared {
 		return nil, nil
 	}
-	codes, ok := s.Sharing.(codeSharing)
-	if !ok {
+	if s.codes == nil {
 		return s.noneConfirmed(ctx, c.Budget)
 	}
 
 	text, _ := coupon.Canonical("", c.Text)
-	return confirmations(codes.ConfirmRevocation(ctx, c.Budget, text))
+	return confirmations(s.codes.ConfirmRevocation(ctx, c.Budget, text))
 }
 
 // confirmCode is like confirmRevocation for the updates of the code with the given ID, which may be empty.
@@ -73,11 +88,10 @@ func (s sharing) confirmCode(ctx context.Context, codes *coupons.Store, id strin
 		return nil, err
 	}
 
-	regions, ok := s.Sharing.(codeSharing)
-	if !ok {
+	if s.codes == nil {
 		return s.noneConfirmed(ctx, v.Budget)
 	}
-	return confirmations(regions.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
+	return confirmations(s.codes.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
 }
 
 // noneConfirmed names every other region of a budget as unconfirmed, for a Sharing that cannot ask about codes. No

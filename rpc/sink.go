@@ -69,6 +69,7 @@ type SinkDrivers interface {
 type sinkService struct {
 	sinks   Sinks
 	drivers SinkDrivers
+	warner  sinkWarner // nil if drivers has no warnings
 }
 
 // sinkIDOf returns the ID of a sink, always within the caller's tenant.
@@ -112,8 +113,8 @@ type sinkWarner interface {
 
 func (s *sinkService) sinkWithWarning(ctx context.Context, k *schema.Sink) (*cofferv1.Sink, error) {
 	out, err := s.sinkOf(k)
-	if warner, ok := s.drivers.(sinkWarner); ok && err == nil {
-		out.Warning = warner.Warning(ctx, k)
+	if s.warner != nil && err == nil {
+		out.Warning = s.warner.Warning(ctx, k)
 	}
 	return out, err
 }

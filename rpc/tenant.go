@@ -52,18 +52,19 @@ func withAliases(ctx context.Context) context.Context {
 	return db.WithAliases(ctx, by.key.Aliases(by.Person))
 }
 
-// attributingExecutor is an Executor that sets each command's By field to the caller.
-type attributingExecutor struct{ Executor }
+// attributingExecutor is the wrapper that names the caller in each command's By field. The ledger records that name, and
+// decides by it whether the command needs an approval.
+type attributingExecutor struct{ next Executor }
 
 // DoAll implements Executor.
-func (s attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+func (e attributingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	by := callerFrom(ctx).Caller
 	for i := range cmds {
 		proposed := cmds[i].By.Proposes // see checkBatched
 		cmds[i].By = by
 		cmds[i].By.Proposes = by.Proposes || proposed
 	}
-	return s.Executor.DoAll(ctx, cmds)
+	return e.next.DoAll(ctx, cmds)
 }
 
 // tenantInterceptor reads and checks the tenant header before any payload is
