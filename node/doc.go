@@ -5,10 +5,12 @@
 // server, and starts serving. It also runs fact intake, the event relay, heartbeats and the leader election. The
 // leader runs the scanners (node/scan).
 //
+// To follow a node's life, read run in node.go, node_assemble.go and node_serve.go. http_api.go connects the API.
+//
 // When its context is canceled, Run drains the node:
 //
-//  1. It fails /readyz, waits for shutdown.delay and hands its buckets to other nodes.
-//  2. It stops the scanners and the relay, ends streams, and stops accepting commands and connections.
+//  1. It stops the scanners and the relay, fails /readyz, waits for shutdown.delay and hands its buckets to other nodes.
+//  2. It ends streams, and stops accepting commands and connections.
 //  3. It finishes every accepted command.
 //  4. It closes the store and returns.
 //

@@ -17,7 +17,8 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// meteredExecutor counts an executor's replies by operation and outcome.
+// meteredExecutor is the wrapper that times commands, and counts their replies by operation and outcome. It is the
+// innermost one, so each phase and step of a whole order counts.
 type meteredExecutor struct {
 	next     rpc.Executor
 	commands *prometheus.CounterVec

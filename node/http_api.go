@@ -1,0 +1,195 @@
+package node
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/node/console"
+	"github.com/coffer-ledger/coffer/rpc"
+)
+
+// handler returns the handler for all of the node's endpoints: the API, the console and the diagnostics.
+func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, error) {
+	deps, err := n.apiDeps(p, reg)
+	if err != nil {
+		return nil, err
+	}
+	if p.api, err = rpc.NewServer(n.cfg.API, deps); err != nil {
+		return nil, err
+	}
+
+	// The console calls the API in process, with the same roles as any client.
+	pages, err := console.New(p.api, n.cfg.API.DefaultTenant, n.partLog("console"))
+	if err != nil {
+		return nil, err
+	}
+
+	mux := http.NewServeMux()
+	p.api.Mount(mux)
+	pages.Mount(mux)
+	n.mountDiagnostics(mux, p, reg)
+	if n.deps.Faults != nil {
+		mux.Handle("GET /faults", n.deps.Faults)
+	}
+	return mux, nil
+}
+
+// apiDeps connects the API to the node's components, in the groups of rpc.Deps.
+func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (rpc.Deps, error) {
+	provider, err := n.newProvider(p)
+	if err != nil {
+		return rpc.Deps{}, err
+	}
+
+	database := p.ledger.DB()
+	deps := rpc.Deps{
+		Executor:  p.clients,
+		Reader:    p.ledger.Auditor(),
+		Lists:     p.ledger.Lists,
+		Previewer: p.ledger,
+
+		Limits:       p.ledger.Limits,
+		Coupons:      p.ledger.Coupons,
+		CodeChecker:  p.ledger,
+		RefusedCheck: p.record.RefusedCheck,
+		Imports:      p.ledger,
+		Loads:        p.exec,
+		Distance:     p.ledger.Distance,
+
+		Queue:        p.ledger.Jobs,
+		Facts:        p.facts,
+		FactLists:    p.ledger.Jobs,
+		Payments:     p.payments,
+		PaymentStore: p.ledger.Jobs,
+		Sagas:        p.sagas,
+		SagaLists:    p.ledger.Jobs,
+
+		Events:          p.ledger.Outbox,
+		EventSignals:    p.signals,
+		Sinks:           p.ledger.Outbox,
+		SinkDrivers:     p.drivers,
+		EventAttributes: p.ledger.Outbox.AddAttributes,
+
+		Cases:      p.ledger.Cases,
+		Orders:     p.ledger.Reconciler,
+		Approvals:  p.ledger.Approvals,
+		Reports:    p.ledger.Reports(),
+		Privacy:    p.ledger.Privacy,
+		Refusals:   p.ledger.Calls,
+		FlushCalls: p.record.FlushOrder,
+
+		Regions: p.ledger.Regions,
+		Hear:    p.shares.Refresh,
+		Sharing: p.shares,
+		Locator: p.locator,
+
+		RecordsResent: database.RecordsResent,
+
+		Tokens:   p.tokenSource(),
+		Keys:     database,
+		Provider: provider,
+		Sessions: p.ledger.Cluster,
+		Called:   recordAuth,
+
+		Status:     func(ctx context.Context) rpc.Status { return n.status(ctx, p) },
+		Ready:      func() bool { return n.ready(context.Background(), p) == nil },
+		Leaving:    n.drainStarted,
+		Maintainer: drainableMaintainer{Maintainer: p.ledger.Auditor(), drainStarted: n.drainStarted},
+		Archive:    p.archive,
+		Snapshot:   n.snapshot(p.engine),
+		Cluster:    clusterView{n, p},
+		Peers:      n.peerService(p),
+
+		Tracer:     n.tracer,
+		Registerer: reg,
+		Log:        n.partLog("rpc"),
+	}
+
+	if n.cfg.Restore.Wait {
+		deps.RequireLive = func(ctx context.Context) error { return database.Read(ctx, database.RequireLive) }
+	}
+	if n.deps.Faults != nil {
+		deps.Outermost = n.deps.Faults.Intercept
+	}
+	if n.hasTestClock() {
+		deps.TestClock = &testClock{n: n, p: p}
+	}
+	return deps, nil
+}
+
+// status returns the node status shown to operators.
+func (n *Node) status(ctx context.Context, p *components) rpc.Status {
+	expiry := p.expiry.Status(ctx)
+
+	return rpc.Status{
+		Version:        n.deps.Version,
+		NodeID:         n.cfg.NodeID,
+		Store:          n.deps.StoreKind,
+		Draining:       n.draining.Load(),
+		QueuedCommands: uint64(max(0, p.exec.Stats().Pending)),
+		OldestOverdue:  expiry.OldestOverdue,
+		LastExpiryPass: expiry.SincePass,
+	}
+}
+
+// drainableMaintainer cancels long-running ledger operations when the node drains. Other calls are not canceled; the
+// drain waits for them to finish.
+type drainableMaintainer struct {
+	rpc.Maintainer
+	drainStarted <-chan struct{}
+}
+
+// Audit checks every invariant. It is canceled when the node drains.
+func (m drainableMaintainer) Audit(ctx context.Context, progress func(phase string, done uint64)) (r *audit.Report, err error) {
+	err = m.cancelOnDrain(ctx, func(ctx context.Context) error {
+		r, err = m.Maintainer.Audit(ctx, progress)
+		return err
+	})
+	return r, err
+}
+
+// RebuildExpiry rebuilds the expiry index. It is canceled when the node drains.
+func (m drainableMaintainer) RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error {
+	return m.cancelOnDrain(ctx, func(ctx context.Context) error { return m.Maintainer.RebuildExpiry(ctx, progress) })
+}
+
+// cancelOnDrain runs work, and cancels it when the drain begins.
+func (m drainableMaintainer) cancelOnDrain(ctx context.Context, work func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	go func() {
+		select {
+		case <-m.drainStarted:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+
+	err := work(ctx)
+	if err == nil || !m.isDraining() {
+		return err
+	}
+
+	// The caller has not canceled anything, so it learns that another node can do the work.
+	return &ledger.Rejection{
+		Code:       ledger.Draining,
+		Message:    "this node is shutting down",
+		RetryAfter: time.Second,
+		Cause:      err,
+	}
+}
+
+func (m drainableMaintainer) isDraining() bool {
+	select {
+	case <-m.drainStarted:
+		return true
+	default:
+		return false
+	}
+}
