@@ -4,13 +4,42 @@
 // Package rpc/convert maps messages to and from the domain, and rpc/codec decodes requests. Header names and wire
 // limits come from rpc/client. The executor and the store are supplied through small interfaces.
 //
-//	HTTP ──▶ mux ──▶ observe ──▶ edge ──▶ access ──▶ limits ─▶ validate ──▶ service ──▶ Executor (changes)
+//	HTTP ──▶ mux ──▶ observe ──▶ edge ──▶ access ──▶ limits ─▶ validate ──▶ service ──▶ wrappers ──▶ Executor (changes)
 //	          │      metrics,    panics,  token,     slots     schema         │
-//	          │      log         errors   tenant               rules          └───────▶ Reader   (reads)
+//	          │      log         errors   tenant               rules          └────────────────────▶ Reader   (reads)
 //	          └────▶ health, reflection
 //
-// One mux serves Connect (binary and JSON), gRPC and gRPC-Web. The services only translate; package ledger decides
-// whether a command is valid.
+// One mux serves Connect (binary and JSON), gRPC and gRPC-Web. The figure has the main interceptors, and newInterceptors
+// lists them all. The services translate, and package ledger decides whether a command is valid. The exception is
+// HoldCart, whose discounts and taxes are computed here, by rpc/internal/pricing.
+//
+// # Executors
+//
+// Up to five wrappers stand between a service and [Deps.Executor]. newExecutorChain (executors.go) stacks them, and its
+// result shows which service enters where. From the outside in:
+//
+//	locatingExecutor     names the right region in the reply to a misdirected command     locate.go
+//	gatedExecutor        makes new carts wait during an overload, or refuses them         admission_carts.go
+//	attributingExecutor  names the caller in each command                                 tenant.go
+//	repairGuard          stops the repair of a case if the order no longer needs it       repair.go
+//	standbyExecutor      marks new spending, which a restored store refuses until live    resent.go
+//
+// On a node, Deps.Executor has the four further wrappers of package shard/executors. Behind those, package shard batches
+// the commands, and ledger/store decides and commits each batch in one transaction.
+//
+// # A checkout
+//
+//   - HoldCart (cart.go) enters its tenant's gate, reads the cart's codes and wallet, and has package pricing turn the
+//     cart into a HoldOrder. That command skips gatedExecutor, because the call is already inside the gate. If the order
+//     rejects a benefit, the handler prices and holds the cart again without it.
+//   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
+//     A client that combines calls sends the same command through Execute (execute.go).
+//
+// # Optional methods
+//
+// The interfaces of [Deps] are released, and cannot gain methods. A later method has its own small interface, which a
+// service's constructor resolves once with optional. If the dependency lacks the method, the field is nil, and the
+// handler takes a slower way to the same result or returns an error.
 //
 // # Errors
 //

@@ -1,13 +1,17 @@
-// Package executors assembles the chain of executors between a node's services and its store. From the outside in:
+// Package executors assembles the inner half of the chain of executors, between a node's services and its store. Four
+// wrappers lead to package shard. From the outside in:
 //
-//	record  logs duplicate and rejected commands
-//	intake  settles an order's pending facts after one of its commands succeeds
-//	orders  drives commands on whole orders through their phases
+//	record  logs duplicate and rejected commands                                   Chain.Clients enters here
+//	intake  schedules an order's pending facts after one of its commands succeeds  Chain.Internal enters here
+//	orders  drives commands on whole orders through their phases                   facts enter here
 //	meter   counts commands, including each phase and step of an order
-//	shard   admits, routes and batches commands
+//	shard   admits, routes and batches commands, and has the store commit them     forwarded commands enter here
 //
-// rpc.NewServer adds two more around the chain, because they need the caller: one names the caller in each command, and
-// one checks that a case's repair is still needed.
+// The outer half belongs to a call, so package rpc stacks it on Chain.Clients, in newExecutorChain. Its five wrappers
+// name the region of a misdirected command, make new carts wait during an overload, name the caller in each command,
+// stop repairs that are no longer needed, and mark the spending that a store in standby refuses.
+//
+// Pricing is no wrapper. The handler of HoldCart prices a cart with rpc/internal/pricing, and the chain gets a HoldOrder.
 package executors
 
 import (
@@ -54,15 +58,19 @@ func New(cfg Config, st *store.Store, log zerolog.Logger) (c Chain, err error) {
 	if c.Shard, err = shard.New(cfg.Shard, st); err != nil {
 		return Chain{}, err
 	}
+
 	var metered Executor = c.Shard
 	if cfg.Meter != nil {
 		metered = cfg.Meter(c.Shard)
 	}
+
 	c.Orders = orders.New(metered, st)
+
 	if c.Facts, err = intake.New(cfg.Facts, st.Jobs, c.Orders, log.With().Str("part", "facts").Logger()); err != nil {
 		return Chain{}, err
 	}
 	c.Internal = c.Facts.Wrap(c.Orders)
+
 	c.Record = record.New(st.Calls, st.Now, log.With().Str("part", "record").Logger())
 	c.Record.KeepRefusals(st)
 	c.Clients = c.Record.Wrap(c.Internal)

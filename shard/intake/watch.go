@@ -103,6 +103,8 @@ func (in *Intake) Run(ctx context.Context) error {
 // while it has pending facts. It adds one map lookup per command and never blocks.
 func (in *Intake) Wrap(next Executor) Executor { return watchingExecutor{next, in} }
 
+// watchingExecutor is the wrapper that schedules an order's pending facts after one of its commands has succeeded. It
+// changes no command and no reply.
 type watchingExecutor struct {
 	next Executor
 	in   *Intake

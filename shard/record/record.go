@@ -86,6 +86,7 @@ func (r *Record) Dropped() uint64 {
 // Wrap returns an executor that wraps the executor next and records its replies. It never waits for the store.
 func (r *Record) Wrap(next Executor) Executor { return recordingExecutor{next, r} }
 
+// recordingExecutor is the wrapper that logs duplicate and rejected commands. It changes no command and no reply.
 type recordingExecutor struct {
 	next     Executor
 	recorder *Record
