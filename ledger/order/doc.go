@@ -35,6 +35,11 @@
 //   - cart-prices: HoldCart applies discounts, one coupon, tax, and then gift cards. (package pricing, leaveMinimumCharge)
 //   - cart-refusals: HoldCart leaves out what is refused, but fails on what will pass. (package pricing)
 //   - cart-revisions: An unchanged cart keeps its revision, which is safe to pay. (keepsRevision, checkUnpaid, checkCartCommit)
+//   - order-customer: An order without a benefit keeps its attributes in its row. (keepAttributes, CurrentAttributes)
+//   - order-history: Each refund and undo keeps its time, actor and reason. (attribute, attributeUndo)
+//   - paid-orders: A paid order is listed under its first payment. (Stamp)
+//   - abandoned-carts: An unchanged cart without a benefit or money is deleted. (Stamp, package archiver)
+//   - campaign-sales: A campaign counts an order's total once. (saleToRecord)
 //   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
 //   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
 //   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)

@@ -41,6 +41,19 @@
 //	lines ORDER                   prints who has paid for its priced lines, in minor units
 //	raise                         raises the store to the newest format
 //
+// # Records
+//
+// These words do the background work that searches, sales and retention need, and show its results:
+//
+//	follow                   brings the order index and the sums up to date
+//	backfill                 lists the orders that were paid before the raise to format 8
+//	delete-carts DURATION    deletes the carts that are abandoned under that retention
+//	drop-attributes DURATION drops the attributes that are older than that
+//	erasures                 runs the erasures that "customer erase --no-wait" has started
+//	export DATASET FLAGS     is like "coffer export", and prints the file
+//	find ID|NAME=VALUE       prints the orders that the search finds without a benefit
+//	records CUSTOMER         prints the kinds of the records of "coffer customer export"
+//
 // # Reconciliation
 //
 // These words take further flags of their commands:
@@ -50,6 +63,8 @@
 //	repair KIND                                   repairs the oldest open case of a kind, or prints that it has no repair
 //
 // # Wallets
+//
+// The words revenue and ended fail unless the sums and a replay of the ledger agree.
 //
 // A void or its undo prints the minor units that it has moved, and a refund or release those that have expired at once. These
 // words show more:

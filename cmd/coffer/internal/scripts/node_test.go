@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -45,6 +46,8 @@ type node struct {
 	detail detail
 	// person sends the current command, unless it is empty.
 	person string
+	// output, if not nil, gets what the current command writes.
+	output io.Writer
 	// interlude, if not nil, runs after the next transaction.
 	interlude func()
 }

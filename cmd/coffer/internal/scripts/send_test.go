@@ -146,8 +146,8 @@ func (n *node) runCommandLine(ctx context.Context, args []string) error {
 	}
 
 	return parsed.Run(&cli.Context{
-		Ctx: ctx, Args: args, Flags: cli.FlagsOf(parsed), Globals: cli.Globals{JSON: true},
-		Screen:      terminal.Screen{Out: io.Discard, Err: io.Discard, Quiet: true},
+		Ctx: ctx, Args: args, Flags: cli.FlagsOf(parsed), Globals: cli.Globals{JSON: n.output == nil},
+		Screen:      terminal.Screen{Out: cmp.Or(n.output, io.Discard), Err: io.Discard, Quiet: true},
 		ServerFlags: cli.ServerFlags{Server: "http://localhost", Timeout: time.Hour},
 		ClientOptions: []client.Option{
 			client.WithHTTPClient(&http.Client{Transport: n.services}), client.WithoutBatching(), client.WithMaxAttempts(1),

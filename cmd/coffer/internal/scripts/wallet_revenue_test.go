@@ -20,7 +20,7 @@ func showRevenue(n *node, args []string) error {
 	}
 
 	defer n.closePeriod()()
-	earnings, err := n.store.Reports().Earnings(n.ctx, reports.Query{Tenant: tenant, Period: period}, false)
+	earnings, err := n.readEarnings(period)
 
 	for _, r := range earnings.Revenue {
 		n.showFigures(fmt.Sprint(r.Period.Month(), " ", r.Kind, " ", r.Currency),
@@ -31,6 +31,24 @@ func showRevenue(n *node, args []string) error {
 		n.showFigures(u.Period.Month()+" "+u.Unit, "free,unpriced,unpaid", u.Free, u.Unpriced, u.Unpaid)
 	}
 	return cmp.Or(err, n.compareDetails(reports.Query{Tenant: tenant, Period: period}, earnings.Revenue))
+}
+
+// readEarnings returns a report, which must be the same whether it replays the ledger or reads the sums.
+func (n *node) readEarnings(period report.Period) (reports.Earnings, error) {
+	q := reports.Query{Tenant: tenant, Period: period}
+	replayed, err := n.store.Reports().UseIndex(nil).Earnings(n.ctx, q, false)
+	if err != nil {
+		return replayed, err
+	}
+
+	if err := follow(n, nil); err != nil {
+		return replayed, err
+	}
+	summed, err := n.store.Reports().Earnings(n.ctx, q, false)
+	if err == nil && fmt.Sprint(summed) != fmt.Sprint(replayed) {
+		err = fmt.Errorf("the sums give\n%+v\nand the ledger\n%+v", summed, replayed)
+	}
+	return replayed, err
 }
 
 // showFigures prints the amounts that are not 0, each with its part of names.
@@ -52,7 +70,7 @@ func showEnded(n *node, args []string) error {
 	}
 
 	defer n.closePeriod()()
-	earnings, err := n.store.Reports().Earnings(n.ctx, reports.Query{Tenant: tenant, Period: period}, false)
+	earnings, err := n.readEarnings(period)
 
 	for _, r := range earnings.Revenue {
 		ended := "unknown"

@@ -35,6 +35,15 @@ var words = map[string]func(n *node, args []string) error{
 	"repeat":   repeat,
 	"wait":     wait,
 
+	"backfill":        backfill,
+	"delete-carts":    deleteCarts,
+	"drop-attributes": dropAttributes,
+	"erasures":        runErasures,
+	"export":          showExport,
+	"find":            find,
+	"records":         showRecords,
+	"follow":          follow,
+
 	"compare": compareOrder,
 	"repair":  repairCase,
 	"stripe":  importReport,

@@ -1,0 +1,122 @@
+package scripts
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/bounds"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+)
+
+// follow lets the order index and the sums catch up. Until a script asks for that, reports replay the ledger.
+func follow(n *node, _ []string) (err error) {
+	for more := true; more && err == nil; {
+		_, more, err = n.store.Lists.Follow(n.ctx)
+	}
+	return err
+}
+
+func backfill(n *node, _ []string) (err error) {
+	for more := true; more && err == nil; {
+		more, err = n.store.Jobs.ListEarlierOrders(n.ctx)
+	}
+	return err
+}
+
+func runErasures(n *node, _ []string) (err error) {
+	for found := true; found && err == nil; {
+		found, err = n.store.Privacy.Advance(n.ctx)
+	}
+	return err
+}
+
+// cutoff returns the time before which a retention has passed.
+func (n *node) cutoff(retention []string) (time.Time, error) {
+	d, err := bounds.ParseDuration(strings.Join(retention, " "))
+	return n.now.Add(-d), err
+}
+
+func deleteCarts(n *node, args []string) error {
+	cutoff, err := n.cutoff(args)
+	for seen := 1; seen > 0 && err == nil; {
+		seen, err = n.store.Archiver().DeleteCarts(n.ctx, cutoff)
+	}
+	return err
+}
+
+func dropAttributes(n *node, args []string) error {
+	cutoff, err := n.cutoff(args)
+	if err != nil {
+		return err
+	}
+
+	sweep, err := n.store.Privacy.Sweep(n.ctx, cutoff)
+	for more := true; more && err == nil; {
+		more, err = sweep.Step(n.ctx)
+	}
+	return err
+}
+
+// showExport prints the file of "coffer export", and leaves its period open.
+func showExport(n *node, args []string) error {
+	defer n.closePeriod()()
+
+	file, x, err := n.capture(append([]string{"export"}, args...))
+	if x.rejection != nil {
+		return errors.Join(err, n.printResponse(x, []string{"field"}))
+	}
+
+	n.result += strings.ReplaceAll(file, "\r\n", "\n")
+	return err
+}
+
+// capture returns what a command writes.
+func (n *node) capture(args []string) (string, exchange, error) {
+	var output strings.Builder
+	n.output = &output
+	defer func() { n.output = nil }()
+
+	x, err := n.send(args)
+	return output.String(), x, err
+}
+
+// showRecords prints the kinds of the records of "coffer customer export", and the IDs of the orders among them.
+func showRecords(n *node, args []string) error {
+	file, _, err := n.capture(append([]string{"customer", "export"}, args...))
+	if err != nil && !strings.Contains(err.Error(), "has nothing about") {
+		return err
+	}
+
+	var records []string
+	for line := range strings.Lines(file) {
+		var r struct{ Kind, ID string }
+		if err := json.Unmarshal([]byte(line), &r); err != nil {
+			return err
+		}
+
+		if r.Kind == "order" {
+			r.Kind += " " + r.ID
+		}
+		records = append(records, r.Kind)
+	}
+
+	slices.Sort(records)
+	n.printf("%s", list("records", records))
+	return nil
+}
+
+// find prints the orders that the search finds by their own records.
+func find(n *node, args []string) error {
+	request := &cofferv1.FindReservationsRequest{Id: strings.Join(args, " ")}
+	if name, value, isAttribute := strings.Cut(request.GetId(), "="); isAttribute {
+		request.Attribute, request.Id = name, value
+	}
+
+	res, err := cofferv1connect.NewReservationServiceClient(n.client).FindReservations(n.ctx, request)
+	n.printf("%s", list("found", res.GetOrderIds()))
+	return err
+}
