@@ -51,6 +51,10 @@ func TestReleasedStoresContinue(t *testing.T) {
 					w.finishTotals()
 					w.finishVoids()
 				}
+				if version.Name() >= "0.8.0" {
+					w.finishCheckouts()
+					w.finishPacks()
+				}
 				if version.Name() >= "0.7.0" {
 					w.finishLines()
 					w.finishPrices()
@@ -62,9 +66,13 @@ func TestReleasedStoresContinue(t *testing.T) {
 				}
 				w.audit()
 
+				w.store.Clock.Advance(48 * time.Hour) // past the story's wrong clock
 				if raise {
-					w.store.Clock.Advance(48 * time.Hour) // past the story's wrong clock
 					w.wantSums()
+				}
+				if version.Name() >= "0.8.0" {
+					w.wantCheckoutSales()
+					w.wantPackRevenue()
 				}
 			})
 		}

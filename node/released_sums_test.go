@@ -53,11 +53,7 @@ func (w release) raiseAndBuildSums() {
 
 // wantSums requires that the sums give the report of the whole year, and that it equals the replay.
 func (w release) wantSums() {
-	for more := true; more; {
-		var err error
-		_, more, err = w.store.Lists.Follow(w.Context())
-		w.must(nil, err)
-	}
+	w.followLedger()
 
 	period, _ := report.ParsePeriod("2026-01", "", "", w.store.Now().Add(-2*time.Second))
 	summary, err := storetest.CompareSums(w.Context(), w.store.Store, reports.Query{Tenant: "t1", Period: period})
