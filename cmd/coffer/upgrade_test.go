@@ -44,6 +44,7 @@ var (
 	release050 = oldRelease{"0.5.0", 5, 5}
 	release060 = oldRelease{"0.6.0", 6, 6}
 	release070 = oldRelease{"0.7.0", 7, 7}
+	release080 = oldRelease{"0.8.0", 8, 8}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -66,6 +67,7 @@ func TestUpgradeDrill(t *testing.T) {
 	t.Run(release050.name, func(t *testing.T) { runDrill(t, release050) })
 	t.Run(release060.name, func(t *testing.T) { runDrill(t, release060) })
 	t.Run(release070.name, func(t *testing.T) { runDrill(t, release070) })
+	t.Run(release080.name, func(t *testing.T) { runDrill(t, release080) })
 }
 
 // runDrill upgrades from a release. That release and the earlier ones must then refuse the store.

@@ -3,7 +3,7 @@ package main
 import "runtime/debug"
 
 // release is the version of this source tree. deploy/release reads this line.
-const release = "0.8.0"
+const release = "0.9.0"
 
 // version and commit can be set with -ldflags -X. If set, version overrides the release constant above, and commit
 // overrides the revision in Go's build information.

@@ -8,8 +8,8 @@ import (
 
 func TestVersionNamesTheRelease(t *testing.T) {
 	t.Parallel()
-	contains(t, must(t, "version"), "coffer 0.8.0 (", "store format 8")
-	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.8.0" || v["format"] != "8" {
+	contains(t, must(t, "version"), "coffer 0.9.0 (", "store format 9")
+	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.9.0" || v["format"] != "9" {
 		t.Errorf("version --json: %v", v)
 	}
 	changelog, err := os.ReadFile("../../CHANGELOG.md")

@@ -22,8 +22,10 @@ const (
 	Format7 = 7
 	// Format8 is the format of release 0.8.0.
 	Format8 = 8
+	// Format9 is the format of release 0.9.0.
+	Format9 = 9
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format8
+	MaxFormat = Format9
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
