@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/books"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
@@ -98,8 +99,8 @@ func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
 			}
 		}
 	}()
-	if b.s.hook != nil {
-		b.s.hook(c)
+	if hook := hooks.Of(b.s).BeforeDecide; hook != nil {
+		hook(c)
 	}
 	if c.Term != 0 && c.Term != b.leader.Term {
 		out.Err = b.leader.StaleTerm(c.Term)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -89,7 +90,7 @@ func TestPanicHarmsNoNeighbour(t *testing.T) {
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	bucket := ledger.BucketID{Budget: budgetID("spring")}
-	*b.Hook() = func(c *ledger.Command) {
+	hooks.Of(b).BeforeDecide = func(c *ledger.Command) {
 		if strings.HasPrefix(c.Key.Order, "panic") {
 			panic("provoked")
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -15,8 +16,8 @@ import (
 func race(s *storetest.Store, c ledger.Command, rival func(peer *storetest.Store)) error {
 	s.Helper()
 	peer, before := s.OpenPeer(s.Engine, store.Options{Writer: "n2"}), s.Retries()
-	*s.Hook() = func(*ledger.Command) {
-		*s.Hook() = nil
+	hooks.Of(s).BeforeDecide = func(*ledger.Command) {
+		hooks.Of(s).BeforeDecide = nil
 		rival(peer)
 	}
 	err := s.Batch(ledger.BucketID{Budget: c.Budget}, c)[0].Err

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -169,7 +170,7 @@ func TestClaimInTheMiddle(t *testing.T) {
 	b.Must(reserve("hot", "1", 100))
 	b.Clock.Advance(time.Hour)
 	claimed := false
-	*b.Hook() = func(c *ledger.Command) { // after the batch has read, before it commits
+	hooks.Of(b).BeforeDecide = func(c *ledger.Command) { // after the batch has read, before it commits
 		if c.Op == ledger.OpExpire && !claimed {
 			claimed = true
 			if err := b.Cluster.Claim(ctx, 2, "n2"); err != nil {

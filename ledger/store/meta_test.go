@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -76,7 +77,7 @@ func TestIncarnationConflictsWithBatch(t *testing.T) {
 	b := newBench(t)
 	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	calls := 0
-	*b.Hook() = func(*ledger.Command) {
+	hooks.Of(b).BeforeDecide = func(*ledger.Command) {
 		if calls++; calls != 2 { // the first call only finds the bucket
 			return
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -29,7 +30,7 @@ func TestRedemptionGrantedBeforeFormat6IsNotReturned(t *testing.T) {
 		w.Must(request.Command)
 
 		w.RaiseFormat()
-		return w.ReturnRedemptions(ctx, due)
+		return hooks.Of(w).ReturnRedemptions(ctx, due)
 	})
 
 	wantCode(t, ledger.ApprovalRequired, w.redeemIntoAcme("MEETUP", "late", "c-1", 30))

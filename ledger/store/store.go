@@ -19,6 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/vault"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
@@ -99,9 +100,12 @@ type Store struct {
 	liveIncarnation atomic.Uint64
 	// backup caches the result of batch.backupEnd.
 	backup atomic.Pointer[restoredBackup]
-	// hook, if not nil, is called before each command is decided. Tests use it to inject panics and races.
-	hook func(*ledger.Command)
+
+	testHooks
 }
+
+// testHooks is an alias so that the embedded field has an unexported name.
+type testHooks = hooks.Holder
 
 // Retries returns the number of command transaction retries, caused by conflicts or other retryable engine errors.
 func (s *Store) Retries() uint64 { return s.retries.Load() }
@@ -145,6 +149,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Jobs.UseArchive(s.Views)
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
 	s.Approvals.OnEnd(s.returnRedemptions)
+	hooks.Of(s).ReturnRedemptions = s.returnRedemptions
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
 	s.Coupons = coupons.New(database, s.Limits, func() (bool, time.Duration) { return false, s.RoundTrip() })
 	s.Coupons.UseApprovals(approvalStore)

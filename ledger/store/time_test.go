@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -83,8 +84,9 @@ func TestCutoffIsFinalForWhatIsUnderWay(t *testing.T) {
 	at := b.Now()
 	var replayed *audit.Replay
 	var stated *views.Statement
-	*b.Hook() = func(*ledger.Command) {
-		if *b.Hook() = nil; replayed == nil {
+	hooks.Of(b).BeforeDecide = func(*ledger.Command) {
+		hooks.Of(b).BeforeDecide = nil
+		if replayed == nil {
 			b.Clock.Advance(2 * time.Second)
 			replayed = b.replay(budgetID("acme"), at)
 			stated = b.statement("acme", time.Time{}, at)
