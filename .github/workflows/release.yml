@@ -38,7 +38,7 @@ jobs:
           check-latest: true
           cache: false # a release is built from source alone
       - name: Check that the tag is the version of the source
-        run: grep -Fx "const release = \"${GITHUB_REF_NAME#v}\"" cmd/coffer/version.go
+        run: grep -Fx "const Release = \"${GITHUB_REF_NAME#v}\"" cmd/coffer/internal/app/release.go
       - name: Install FoundationDB's client
         working-directory: ${{ runner.temp }}
         run: |

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
 )
 
 // fakeRelease runs deploy/release on a pretended linux/amd64 machine whose C compiler is cc. A fake go command records
@@ -36,7 +38,7 @@ func fakeRelease(t *testing.T, cc string, platforms ...string) (dir, output stri
 
 // The binary with FoundationDB is built where its client is installed. Otherwise the script gives the reason.
 func TestDeployReleaseWithFoundationDB(t *testing.T) {
-	name := "coffer-" + release + "-linux-amd64-fdb"
+	name := "coffer-" + app.Release + "-linux-amd64-fdb"
 	dir, _ := fakeRelease(t, "cc-with-fdb", "linux/amd64")
 	for file, want := range map[string]string{name: "linux/amd64 cgo=1 build -trimpath -buildvcs=false -tags fdb ", "SHA256SUMS": name} {
 		got, err := os.ReadFile(filepath.Join(dir, file))
@@ -78,13 +80,13 @@ func TestDeployRelease(t *testing.T) {
 func TestDeployReleaseMustBeComplete(t *testing.T) {
 	dir, _ := fakeRelease(t, "cc-with-fdb")
 	check := func() ([]byte, error) {
-		return exec.CommandContext(t.Context(), filepath.Join(repoRoot, ".ci", "check-release"), dir, release).CombinedOutput()
+		return exec.CommandContext(t.Context(), filepath.Join(repoRoot, ".ci", "check-release"), dir, app.Release).CombinedOutput()
 	}
 
 	for _, suffix := range []string{
 		".tgz", "-image-amd64.tar.gz", "-image-arm64.tar.gz", "-image-amd64-fdb.tar.gz", "-image-arm64-fdb.tar.gz", "-linux-arm64-fdb",
 	} {
-		name := "coffer-" + release + suffix
+		name := "coffer-" + app.Release + suffix
 		out, err := check()
 		if err == nil {
 			t.Errorf("the release passes without %s", name)

@@ -23,13 +23,13 @@ bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
 bench/pgserver: bench/internal/loopback
 bench/tigerbeetle: bench ledger
-cmd: cmd/coffer/internal/app cmd/coffer/internal/heap cmd/coffer/internal/procs
+cmd: cmd/coffer/internal/app
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
 cmd/coffer/ingest: rpc/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
 cmd/coffer/internal: internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
-cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/terminal ledger/store/schema
+cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
 cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client rpc/importer
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:

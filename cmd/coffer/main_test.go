@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
@@ -40,10 +41,15 @@ func TestMain(m *testing.M) {
 	}
 	if os.Getenv(childEnv) != "" {
 		_ = os.Unsetenv(childEnv)
-		main()
+		os.Exit(app.Main("", ""))
 	}
 	testengine.MoreParallel()
 	testengine.Main(m)
+}
+
+// run runs a command line in this process, and returns the exit code. args[0] is the program name as invoked.
+func run(ctx context.Context, args []string, stdout, stderr io.Writer, env []string) int {
+	return app.Run(ctx, app.Process{Args: args, Env: env, Stdout: stdout, Stderr: stderr, Version: app.Release})
 }
 
 // coffer runs one command line in this process.

@@ -4,6 +4,8 @@ import (
 	"os"
 	"runtime/debug"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
 )
 
 func TestVersionNamesTheRelease(t *testing.T) {
@@ -16,7 +18,7 @@ func TestVersionNamesTheRelease(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	contains(t, string(changelog), "\n## "+release)
+	contains(t, string(changelog), "\n## "+app.Release)
 }
 
 func TestVersionCommit(t *testing.T) {
@@ -27,7 +29,7 @@ func TestVersionCommit(t *testing.T) {
 		"0123456789ab":       {revision, {Key: "vcs.modified", Value: "false"}},
 		"0123456789ab-dirty": {revision, {Key: "vcs.modified", Value: "true"}},
 	} {
-		if got := commitOf(settings); got != want {
+		if got := app.CommitOf(settings); got != want {
 			t.Errorf("commit is %q, want %q", got, want)
 		}
 	}

@@ -1,2 +1,3 @@
-// Package app assembles the command tree, parses a command line and runs it. Model returns the grammar for tools.
+// Package app assembles the command tree, parses a command line and runs it. Main is the whole program, and
+// Model returns the grammar for tools.
 package app

@@ -1,24 +1,21 @@
-package main
+package app
 
 import "runtime/debug"
 
-// release is the version of this source tree. deploy/release reads this line.
-const release = "0.9.0"
-
-// version and commit can be set with -ldflags -X. If set, version overrides the release constant above, and commit
-// overrides the revision in Go's build information.
-var version, commit string
+// Release is the version of this source tree. deploy/release reads this line.
+const Release = "0.9.0"
 
 // buildCommit returns the commit that this binary was built from, or "" if the build did not record it.
 func buildCommit() string {
 	info, ok := debug.ReadBuildInfo()
-	if commit != "" || !ok {
-		return commit
+	if !ok {
+		return ""
 	}
-	return commitOf(info.Settings)
+	return CommitOf(info.Settings)
 }
 
-func commitOf(settings []debug.BuildSetting) string {
+// CommitOf returns the abbreviated commit in a build's settings, with "-dirty" if the tree was modified.
+func CommitOf(settings []debug.BuildSetting) string {
 	var revision, dirty string
 	for _, s := range settings {
 		switch {
