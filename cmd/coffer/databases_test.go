@@ -24,7 +24,7 @@ func program(t *testing.T, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-const fdbPath, postgresPath = "../../.ci/fdb", "../../.ci/postgres"
+const fdbPath, postgresPath = repoRoot + "/.ci/fdb", repoRoot + "/.ci/postgres"
 
 // fdbScript runs .ci/fdb and returns its output.
 func fdbScript(t *testing.T, args ...string) string {

@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/node"
 )
 
-const deployDir = "../../deploy"
+const deployDir = repoRoot + "/deploy"
 
 func readDeploy(t *testing.T, name string) string {
 	t.Helper()

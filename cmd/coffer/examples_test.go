@@ -81,7 +81,7 @@ func TestReadmeDemo(t *testing.T) {
 	for _, l := range new(demo.Report).Summary() {
 		printed[l.Text] = true
 	}
-	sample := demoLine.FindAllStringSubmatch(readFile(t, filepath.Join("..", "..", "README.md")), -1)
+	sample := demoLine.FindAllStringSubmatch(readFile(t, filepath.Join(repoRoot, "README.md")), -1)
 	for _, m := range sample {
 		if !printed[m[1]] {
 			t.Errorf("README has the line %q, which the demo does not print", m[1])

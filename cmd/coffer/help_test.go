@@ -39,7 +39,7 @@ func TestHelpFitsAScreen(t *testing.T) {
 
 func TestOtherCommandsAreOneStepAway(t *testing.T) {
 	t.Parallel()
-	reference := readFile(t, "../../docs/reference/commands.md")
+	reference := readFile(t, repoRoot+"/docs/reference/commands.md")
 	var names []string
 	for _, n := range app.Model().Children {
 		names = append(names, n.Name)

@@ -32,7 +32,7 @@ func foreign(t *testing.T, language string, command ...string) string {
 	if _, err := exec.LookPath(programs[language]); err != nil {
 		t.Skipf("%s: %v", language, err)
 	}
-	dir := filepath.Join("..", "..", "rpc")
+	dir := filepath.Join(repoRoot, "rpc")
 	if _, err := os.Stat(filepath.Join(dir, "typescript", "node_modules")); language == "TypeScript" && err != nil {
 		t.Skip("the modules of rpc/typescript are not installed: run npm ci there")
 	}

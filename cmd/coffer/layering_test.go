@@ -204,13 +204,12 @@ func allows(folders []string, to string) bool {
 
 func TestLayering(t *testing.T) {
 	t.Parallel()
-	root := filepath.Join("..", "..")
 	seen := map[string]bool{}
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(repoRoot, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.IsDir() {
 			return err
 		}
-		if name := d.Name(); path != root && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules") {
+		if name := d.Name(); path != repoRoot && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules") {
 			return fs.SkipDir
 		}
 		ctx := build.Default
@@ -219,7 +218,7 @@ func TestLayering(t *testing.T) {
 		if err != nil {
 			return nil //nolint:nilerr // a folder without Go files
 		}
-		rel, _ := filepath.Rel(root, path)
+		rel, _ := filepath.Rel(repoRoot, path)
 		from := folder(rel)
 		if from == "" {
 			t.Errorf("package %s is in no folder of the layering", rel)

@@ -36,7 +36,7 @@ type ssoSite struct {
 // manualSettings returns the oidc settings below a heading of the manual.
 func manualSettings(t *testing.T, heading string) map[string]string {
 	t.Helper()
-	_, section, _ := strings.Cut(readFile(t, "../../docs/operate/login.md"), "# "+heading+"\n")
+	_, section, _ := strings.Cut(readFile(t, repoRoot+"/docs/operate/login.md"), "# "+heading+"\n")
 	_, block, _ := strings.Cut(section, "```yaml\n")
 	block, _, _ = strings.Cut(block, "```")
 

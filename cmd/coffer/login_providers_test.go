@@ -80,7 +80,7 @@ func TestLoginWithTheManualsSettings(t *testing.T) {
 func TestLoginAtOIDCProvider(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	const script = "../../rpc/typescript/dist/test/provider.js"
+	const script = repoRoot + "/rpc/typescript/dist/test/provider.js"
 	if _, err := os.Stat(script); err != nil {
 		t.Skip("the OpenID provider is not built: run npm ci in rpc/typescript")
 	}

@@ -28,6 +28,9 @@ const (
 	exitUsage  = 2
 )
 
+// repoRoot is the path from this package to the root of the repository.
+const repoRoot = "../.."
+
 // childEnv makes this test binary run as coffer itself, so that a test can
 // kill a real process.
 const childEnv = "COFFER_TEST_CHILD"

@@ -19,8 +19,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
-const repoRoot = "../.."
-
 var (
 	fencedBlock = regexp.MustCompile("(?ms)^```([a-z]+)\n(.*?)^```")
 	shellLine   = regexp.MustCompile(`(?m)^(coffer [^|&#\n]+)`)

@@ -14,13 +14,12 @@ var histogramSeries = regexp.MustCompile(`_(bucket|count|sum)$`)
 
 // The pages in docs/reference match the code, and describe every item. COFFER_TEST_REFERENCE=write rewrites them.
 func TestReference(t *testing.T) {
-	root := filepath.Join("..", "..")
-	pages, err := reference.Pages(t.Context(), root, t.TempDir())
+	pages, err := reference.Pages(t.Context(), repoRoot, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range pages {
-		file := filepath.Join(root, "docs", "reference", name)
+		file := filepath.Join(repoRoot, "docs", "reference", name)
 		if os.Getenv("COFFER_TEST_REFERENCE") == "write" {
 			if err := os.WriteFile(file, []byte(want), 0o644); err != nil {
 				t.Fatal(err)

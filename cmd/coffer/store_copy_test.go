@@ -100,7 +100,7 @@ func newRows(t *testing.T) string {
 func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	releases, _ := filepath.Glob("../../node/testdata/released/*/rows.txt")
+	releases, _ := filepath.Glob(repoRoot + "/node/testdata/released/*/rows.txt")
 	text, err := os.ReadFile(slices.Max(releases))
 	if err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 			copied[key[1:2]] = true
 		}
 	}
-	sources, _ := filepath.Glob("../../ledger/store/schema/*.go")
+	sources, _ := filepath.Glob(repoRoot + "/ledger/store/schema/*.go")
 	declared := map[string]bool{}
 	for _, path := range sources {
 		source, _ := os.ReadFile(path)

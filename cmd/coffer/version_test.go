@@ -14,7 +14,7 @@ func TestVersionNamesTheRelease(t *testing.T) {
 	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.9.0" || v["format"] != "9" {
 		t.Errorf("version --json: %v", v)
 	}
-	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	changelog, err := os.ReadFile(repoRoot + "/CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
