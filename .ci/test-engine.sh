@@ -57,7 +57,7 @@ every_package() {
 }
 
 main_paths() {
-  only ./ledger/store Lifecycle DuplicatesInOneBatch BatchNeverOversells ReplayEqualsBalances DueBlocksAppearWhenDue \
+  only ./ledger/store/internal/blackbox Lifecycle DuplicatesInOneBatch BatchNeverOversells ReplayEqualsBalances DueBlocksAppearWhenDue \
     FencedCommand EventsAreTheEntries QueueLife PaymentOfALostCommit
   only ./shard ThousandCallersOfOneKey ExactBudgetSpendsItsLastUnit CommandsOnOneOrderRunInTheirOrder TwoNodesOnOneBucket \
     LinearizableOnASharedStore

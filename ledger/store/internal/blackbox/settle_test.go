@@ -1,0 +1,93 @@
+package blackbox
+
+import (
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
+
+func settlement(id string, amount int64, partial bool) ledger.Command {
+	c := job(ledger.OpSettle, "j", amount)
+	c.ID, c.Partial = id, partial
+	return c
+}
+
+func (w importWorld) releaseHoldOf50(late ledger.LateCommit) {
+	w.Must(wallet("acme", ledger.Policy{LateCommit: late}), grant("g", 100, 0, 0))
+	w.Must(job(ledger.OpHold, "j", 50), job(ledger.OpRelease, "j", 0))
+}
+
+func TestSettleAfterReleaseObeysLateSettle(t *testing.T) {
+	w := newImportWorld(t)
+	w.releaseHoldOf50(ledger.LateCase)
+	w.Refused(ledger.IllegalState, settlement("", 30, false))
+}
+
+func switchSettleIntoDebt(key string, on bool) ledger.Command {
+	c := onBudget(ledger.OpUpdate, "acme", key, 0)
+	c.Changes, c.Policy.SettleIntoDebt = ledger.ChangeSettleIntoDebt, on
+	return c
+}
+
+func TestSettleIntoDebt(t *testing.T) {
+	policy := ledger.Policy{LateCommit: ledger.LateReclaim, DebtCap: 500, OverCommit: ledger.OverCommit{Percent: 1000}, SettleIntoDebt: true}
+	for name, end := range map[string][]ledger.Command{
+		"held":     nil,
+		"released": {job(ledger.OpRelease, "j", 0)},
+		"expired":  {job(ledger.OpExpire, "j", 0)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newImportWorld(t)
+			w.Must(wallet("acme", policy), grant("g", 100, 0, 0), job(ledger.OpHold, "j", 100))
+			w.Clock.Advance(24 * time.Hour)
+			w.Must(end...)
+
+			w.Refused(ledger.OverCommitRefused, settlement("", 1101, false))
+			w.Refused(ledger.DebtCapReached, settlement("", 601, false))
+			w.Must(settlement("", 400, false))
+			w.wantBalance("acme", -300)
+			w.Refused(ledger.InsufficientBudget, job(ledger.OpHold, "next", 1))
+
+			w.Must(switchSettleIntoDebt("off", false))
+			w.Audit()
+		})
+	}
+}
+
+func TestSettleIntoDebtNeedsApproval(t *testing.T) {
+	w := newImportWorld(t)
+	w.Must(wallet("acme", ledger.Policy{DebtCap: 500, OverCommit: ledger.OverCommit{Percent: 1000}}))
+	w.Must(grant("g", 100, 0, 0), job(ledger.OpHold, "j", 100))
+	w.guard(approval.Rule{Above: 499})
+
+	on := switchSettleIntoDebt("on", true)
+	on.By.Person = "ana"
+	asked := w.Refused(ledger.ApprovalRequired, on)
+	w.Refused(ledger.InsufficientBudget, settlement("", 600, false))
+
+	w.approve(asked)
+	w.Must(settlement("", 600, false))
+	w.Audit()
+}
+
+func TestSettleFeaturesNeedFormat5(t *testing.T) {
+	t.Parallel()
+	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
+	w.releaseHoldOf50(ledger.LateReclaim)
+
+	cmds := []ledger.Command{settlement("", 30, false), switchSettleIntoDebt("off", false), wallet("new", ledger.Policy{SettleIntoDebt: true})}
+	for _, c := range cmds {
+		if w.Do(c).Err == nil {
+			t.Errorf("format 4 took the %s", c.Op)
+		}
+	}
+
+	w.RaiseFormat()
+	w.Must(cmds...)
+	w.wantBalance("acme", 70)
+	w.Audit()
+}

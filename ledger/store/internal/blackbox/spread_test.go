@@ -1,0 +1,165 @@
+package blackbox
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/ledger/work"
+)
+
+// tailsOf counts the key ranges of a group that have entries: its slots, and the plain range.
+func tailsOf(s *storetest.Store, group schema.Key) int {
+	tails := map[string]bool{}
+	for _, row := range s.Rows(group.All()) {
+		k := schema.KeyReader{B: row.Key[len(group):]}
+		tails[k.Str()] = true
+	}
+	return len(tails)
+}
+
+// Rows from before and after the raise form one list and one schedule, and a node that has not seen the raise finishes
+// both kinds.
+func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
+	t.Parallel()
+	ctx, old := t.Context(), storetest.NewAtFormat(t, schema.Format3)
+	ok := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(storetest.Causes(err))
+		}
+	}
+	var ids []string
+	sample := sampleSaga(t)
+	start := func(s *storetest.Store, n int) {
+		for range n {
+			id := fmt.Sprint(1000 - len(ids))
+			ids = append(ids, id)
+			old.Clock.Advance(time.Minute)
+			r := payment.Request{Tenant: "t1", ID: id, Order: id, Amount: 1, Currency: "BRL", Channel: "acme"}
+			_, err := s.Jobs.StartPayment(ctx, r.Normalize())
+			ok(err)
+			key := saga.Key{Tenant: "t1", ID: id}
+			_, _, err = s.Jobs.ChangeSaga(ctx, key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+				req := saga.Request{Key: key, Definition: sample.Definition, Input: sample.Input, Signer: sample.Signer}
+				next, _, rej := saga.Start(now, cur, req)
+				return next, rej
+			})
+			ok(err)
+		}
+	}
+	tenant := work.Place{Tenant: "t1"}
+	wantTails := func(want int) {
+		t.Helper()
+		for _, group := range []schema.Key{
+			old.Keys.PaymentsOfChannel("t1", "acme"), old.Keys.LanePlace(schema.LanePayment, tenant),
+			old.Keys.SagasIn("t1", saga.Running), old.Keys.LanePlace(schema.LaneSaga, tenant),
+		} {
+			if got := tailsOf(old, group); got != want {
+				t.Errorf("%q is written at %d ends, want %d", group, got, want)
+			}
+		}
+	}
+	start(old, 10)
+	wantTails(1)
+	first, err := old.Jobs.Payment(ctx, paymentKey(ids[0]))
+	ok(err)
+	query := jobs.PaymentQuery{Status: first.Status()}
+	listed, token, err := old.Jobs.Payments(ctx, "t1", query, db.Page{Size: 7})
+	ok(err)
+
+	old.RaiseFormat()
+	s := old.OpenPeer(old.Engine, store.Options{})
+	start(s, 90)
+	wantTails(17)
+	s.Audit()
+	for token != "" {
+		var page []payment.Payment
+		page, token, err = s.Jobs.Payments(ctx, "t1", query, db.Page{Size: 7, Token: token})
+		ok(err)
+		listed = append(listed, page...)
+	}
+	if !slices.EqualFunc(listed, ids, func(p payment.Payment, id string) bool { return p.ID == id }) {
+		t.Errorf("%d payments are listed, or they are out of order", len(listed))
+	}
+	sagas, _, err := s.Jobs.Sagas(ctx, "t1", saga.Running, db.Page{})
+	if !slices.EqualFunc(sagas, ids, func(g *saga.Saga, id string) bool { return g.ID == id }) {
+		t.Errorf("%d sagas are listed, or they are out of order; %v", len(sagas), err)
+	}
+
+	old.Clock.Advance(time.Hour)
+	for _, id := range ids {
+		old.Clock.Advance(time.Millisecond)
+		due, err := s.Jobs.DuePayments(ctx, "t1", 1)
+		ok(err)
+		owners, err := s.Jobs.DueOwners(ctx, jobs.LanePayments, work.Place{}, 8)
+		ok(err)
+		if len(due) != 1 || due[0].ID != id || len(owners) != 1 || !owners[0].Due.Equal(due[0].Due) {
+			t.Fatalf("want payment %s next; due are %v, of %v", id, due, owners)
+		}
+		_, err = old.Jobs.ReportPayment(ctx, paymentKey(id), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
+		ok(err)
+		wake, err := s.Jobs.DueSagas(ctx, "t1", 1)
+		if len(wake) != 1 || wake[0].ID != id {
+			t.Fatalf("want saga %s next; due are %v, %v", id, wake, err)
+		}
+		_, err = old.Jobs.WakeSaga(ctx, wake[0])
+		ok(err)
+	}
+	facts, _, err := s.Jobs.Facts(ctx, "t1", fact.Pending, db.Page{})
+	if !slices.EqualFunc(facts, ids, func(f fact.Row, id string) bool { return f.Order == id }) {
+		t.Errorf("%d facts are listed, or they are out of order; %v", len(facts), err)
+	}
+	s.Audit()
+}
+
+// ReadSpread returns what one sorted range would, however the entries fall into slots.
+func TestReadSpread(t *testing.T) {
+	t.Parallel()
+	const entries = 200
+	s, random := storetest.New(t), rand.New(rand.NewPCG(1, 1))
+	for _, events := range []int{1, 3, 1000} { // the event ID selects the slot
+		tenant := fmt.Sprint("t", events)
+		var keys []schema.Key
+		for i := range entries {
+			f := fact.Row{State: fact.Pending, Received: time.UnixMilli(int64(i)), Spread: random.IntN(5) > 0}
+			f.Tenant, f.Event = tenant, fmt.Sprint(random.IntN(events))
+			keys = append(keys, s.Keys.FactState(&f))
+		}
+		s.Tamper(func(tx kv.Tx) {
+			for _, k := range keys {
+				tx.Set(k, nil)
+			}
+		})
+		group := s.Keys.FactsIn(tenant, fact.Pending)
+		for range 50 {
+			from := random.Uint64N(entries / 2)
+			to := from + random.Uint64N(entries/2)
+			rng := kv.Range{Begin: slices.Clone(group).Uint(from), End: slices.Clone(group).Uint(to)}
+			opt := kv.RangeOptions{Limit: 1 + random.IntN(entries/2), Reverse: random.IntN(2) == 0}
+			want := slices.Clone(keys[from:to])
+			if opt.Reverse {
+				slices.Reverse(want)
+			}
+			want = want[:min(len(want), opt.Limit)]
+			s.Tamper(func(tx kv.Tx) {
+				got, err := schema.ReadSpread(tx, group, rng, opt)
+				if !slices.EqualFunc(got, want, func(row kv.KeyValue, k schema.Key) bool { return slices.Equal(row.Key, k) }) {
+					t.Errorf("%d events, %d to %d, %+v: %d entries, want %d; %v", events, from, to, opt, len(got), len(want), err)
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,164 @@
+package blackbox
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/kv/distant"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/ledger/work"
+)
+
+// roundsBench is a bench that counts rounds of reads.
+type roundsBench struct {
+	*bench
+	engine *distant.Store
+}
+
+func newRoundsBench(t *testing.T) roundsBench {
+	t.Parallel()
+	near := storetest.New(t)
+	engine := distant.New(near.Engine, distant.Options{Timeout: time.Minute, IgnoreRecent: true})
+	return roundsBench{&bench{Store: near.OpenPeer(engine, store.Options{})}, engine}
+}
+
+// takes checks that call handles n items in the given number of read rounds.
+func (b roundsBench) takes(what string, n, rounds int, call func() (int, error)) {
+	b.Helper()
+	var got int
+	var err error
+	if c := b.engine.Measure(func() { got, err = call() }); err != nil || got != n || c.Rounds != rounds {
+		b.Errorf("%s: %d items in %d rounds (%v), want %d in %d", what, got, c.Rounds, storetest.Causes(err), n, rounds)
+	}
+}
+
+func length[T any](items []T, err error) (int, error) { return len(items), err }
+
+func pageLength[T any](items []T, _ string, err error) (int, error) { return len(items), err }
+
+var largestPage = db.Page{Size: db.MaxPageSize}
+
+func TestReadRoundsOfDeadLetters(t *testing.T) {
+	b, ctx := newRoundsBench(t), t.Context()
+	for batch := range 10 {
+		reqs := make([]work.Request, work.MaxBatch)
+		for i := range reqs {
+			reqs[i] = work.Request{Key: jobKey(fmt.Sprint(batch, "-", i)), Policy: work.Policy{MaxAttempts: 1}}.Normalize()
+		}
+		b.enqueue(reqs...)
+		b.takes("lease", 100, 4, func() (int, error) { return length(b.Jobs.Lease(ctx, mail, 100, time.Second, "w")) })
+		b.Clock.Advance(time.Minute)
+		b.takes("lapse", 100, 4+min(batch, 1), func() (int, error) { return b.Jobs.LapseJobs(ctx, mail, 100) })
+	}
+	b.takes("dead letters", 1000, 4, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, largestPage)) })
+	b.takes("default page", 100, 2, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, db.Page{})) })
+	b.takes("filtered list", 0, 3, func() (int, error) { return pageLength(b.Jobs.QueueJobs(ctx, mail, work.Ready, db.Page{})) })
+}
+
+func TestReadRoundsOfManyQueues(t *testing.T) {
+	b, ctx := newRoundsBench(t), t.Context()
+	place := func(i int) work.Place { return work.Place{Tenant: "t1", Queue: fmt.Sprintf("q%02d", i)} }
+	for i := range 50 {
+		b.enqueue(work.Request{Key: work.Key{Tenant: "t1", Queue: place(i).Queue, ID: "j"}}.Normalize())
+		if _, err := b.Jobs.Lease(ctx, place(i), 1, time.Duration(100-i)*time.Second, "w"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.takes("queues", 50, 2, func() (int, error) { return pageLength(b.Jobs.Queues(ctx, "t1", largestPage)) })
+
+	// Only the last queue is due. Each call examines 20 queues, and the next continues where it stopped.
+	b.Clock.Advance(51 * time.Second)
+	for call, want := range [][]work.Place{nil, nil, {place(49)}} {
+		owners, err := b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 5)
+		if err != nil || !slices.EqualFunc(owners, want, func(o jobs.Owner, p work.Place) bool { return o.Place == p }) {
+			t.Errorf("call %d: %v (%v), want %v", call, owners, err, want)
+		}
+	}
+	b.Clock.Advance(time.Minute)
+	b.takes("owners", 50, 4, func() (int, error) { return length(b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 64)) })
+}
+
+func TestReadRoundsOfFactsAndCases(t *testing.T) {
+	b, ctx := newRoundsBench(t), t.Context()
+	facts := make([]fact.Fact, fact.MaxBatch)
+	for i := range facts { // 32 of one order, and one each of others
+		facts[i] = fact.Fact{ID: factID(fmt.Sprint(i)), Kind: fact.PaymentSucceeded, Order: fmt.Sprint("o", max(i, 31)), Ref: "p"}.Normalize()
+	}
+	var stored []jobs.Submitted
+	submit := func() (_ int, err error) {
+		stored, err = b.Jobs.SubmitFacts(ctx, facts, fact.DefaultSchedule())
+		return len(stored), err
+	}
+	b.takes("new facts", 100, 1, submit)
+	b.takes("duplicates", 100, 2, submit)
+	b.takes("list", 100, 2, func() (int, error) { return pageLength(b.Jobs.Facts(ctx, "t1", fact.Pending, largestPage)) })
+	b.takes("gauges", 100, 4, func() (int, error) { g, err := b.Jobs.FactGauges(ctx); return int(g.Pending), err })
+	var verdicts []fact.Verdict
+	for _, f := range stored[:32] {
+		verdicts = append(verdicts, fact.Verdict{ID: f.ID, Version: f.Version, State: fact.Exception, Reason: "in vain"})
+	}
+	b.takes("exceptions", 32, 2, func() (int, error) { return b.Jobs.MarkFacts(ctx, "o31", verdicts, fact.DefaultSchedule()) })
+	b.takes("cases", 32, 2, func() (int, error) { return pageLength(b.Cases.List(ctx, cases.Query{Tenant: "t1"}, largestPage)) })
+	for _, v := range verdicts {
+		if _, _, err := b.Jobs.ResolveFact(ctx, v.ID, "by hand"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.takes("endings", 1, 2, func() (int, error) { return length(b.Cases.Endings(ctx, "t1", casefile.FactException)) })
+}
+
+func TestReadRoundsOfPayments(t *testing.T) {
+	b, ctx := newRoundsBench(t), t.Context()
+	b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f", 1_000_000))
+	holds := make([]schema.DueKey, 50)
+	for i := range holds {
+		order := fmt.Sprint("o", i)
+		b.Must(reserve("spring", order, 100))
+		holds[i] = schema.DueKey{OrderKey: orderKey(order), Attempt: 1}
+		r := payment.Request{Tenant: "t1", ID: "p" + order, Order: order, Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
+		if _, err := b.Jobs.StartPayment(ctx, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.Clock.Advance(time.Hour)
+	b.takes("holds", 50, 3, func() (int, error) { return length(b.Jobs.HoldsAwaitingPayment(ctx, holds)) })
+	b.takes("due", 50, 3, func() (int, error) { return length(b.Jobs.DuePayments(ctx, "t1", 100)) })
+	b.takes("list", 50, 2, func() (int, error) {
+		return pageLength(b.Jobs.Payments(ctx, "t1", jobs.PaymentQuery{Status: payment.Processing}, largestPage))
+	})
+	day := storetest.Start.Truncate(24 * time.Hour)
+	st := payment.Statement{Tenant: "t1", Channel: "acme", ID: "s", From: day.AddDate(0, 0, -1), To: day.AddDate(0, 3, 0)}
+	if err := b.Jobs.PutStatement(ctx, st); err != nil {
+		t.Fatal(err)
+	}
+	b.takes("missing", 50, 4, func() (int, error) { return pageLength(b.Jobs.MissingPayments(ctx, &st, "")) })
+}
+
+func TestReadRoundsOfSagas(t *testing.T) {
+	b, ctx := newRoundsBench(t), t.Context()
+	sample := sampleSaga(t)
+	for i := range 20 {
+		k := saga.Key{Tenant: "t1", ID: fmt.Sprint(i)}
+		_, _, err := b.Jobs.ChangeSaga(ctx, k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+			next, _, r := saga.Start(now, cur, saga.Request{Key: k, Definition: sample.Definition, Input: sample.Input, Signer: sample.Signer})
+			return next, r
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	b.takes("list", 20, 2, func() (int, error) { return pageLength(b.Jobs.Sagas(ctx, "t1", saga.Running, largestPage)) })
+	b.takes("gauges", 20, 1, func() (int, error) { g, err := b.Jobs.SagaGauges(ctx); return int(g.Count[saga.Running]), err })
+}
