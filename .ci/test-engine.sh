@@ -62,9 +62,10 @@ main_paths() {
   only ./shard ThousandCallersOfOneKey ExactBudgetSpendsItsLastUnit CommandsOnOneOrderRunInTheirOrder TwoNodesOnOneBucket \
     LinearizableOnASharedStore
   only ./rpc ReserveOverEveryProtocol ExecuteAnswersEachCommandInOrder LostAnswerIsSentAgainWithTheSameKey AuditStream
-  only ./node TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
-    FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe CartsAcrossNodes ChangedDiscountAppliesOnEveryNode RefusalsOfACartLookAlike \
-    PaidOrdersAreListed BackfillListsEarlierOrders AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit
+  only ./node CartsAcrossNodes ChangedDiscountAppliesOnEveryNode
+  only ./node/internal/blackbox TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
+    FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe RefusalsOfACartLookAlike PaidOrdersAreListed \
+    BackfillListsEarlierOrders AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit
 }
 
 releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa 0.8.0:1f25ecba)

@@ -2,7 +2,7 @@
 
 nodes() {
   use_postgres
-  go_test -race -run 'AtOnce|Concurrent|Under(Work|Traffic)|Drain|RollingRestart|Subscribe|^TestTwo|^TestServes$' ./ledger/store/internal/blackbox ./node
+  go_test -race -run 'AtOnce|Concurrent|Under(Work|Traffic)|Drain|RollingRestart|Subscribe|^TestTwo|^TestServes$' ./ledger/store/internal/blackbox ./node ./node/internal/blackbox
 }
 
 step "the quick tier of concurrent packages" race_packages

@@ -100,7 +100,7 @@ func newRows(t *testing.T) string {
 func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	releases, _ := filepath.Glob(repoRoot + "/node/testdata/released/*/rows.txt")
+	releases, _ := filepath.Glob(repoRoot + "/node/internal/blackbox/testdata/released/*/rows.txt")
 	text, err := os.ReadFile(slices.Max(releases))
 	if err != nil {
 		t.Fatal(err)

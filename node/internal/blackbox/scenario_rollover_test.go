@@ -1,0 +1,78 @@
+package blackbox
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// subscribeInJanuary gives wallet acme a plan of 100 a month, all of which can roll over.
+func (w *world) subscribeInJanuary() {
+	w.Helper()
+	w.goTo("2031-01-31T23:55:00Z")
+	w.createWallet(nil)
+	w.succeeds(w.client.SetPlan(w.Context(), monthly("subscribe", 100, 100, "2031-01-01T00:00:00Z", "")))
+}
+
+func TestVoidedRenewalLeavesTheRollover(t *testing.T) {
+	t.Parallel()
+	for format, want := range map[uint64]int64{schema.Format3: -100, schema.Format4: 0} {
+		w := newWorld(t, storetest.NewAtFormat(t, format))
+		w.subscribeInJanuary()
+		w.goTo("2031-02-01T00:00:00Z")
+		w.ok(w.client.Charge(w.Context(), charge("j", 100)))
+		request := voiding("pro/2031-02-01", false)
+		w.succeeds(w.client.VoidGrant(w.Context(), request))
+		w.has(want, "")
+		request.IdempotencyKey = "again"
+		w.refused(lastError(w.client.VoidGrant(w.Context(), request)), ledger.GrantIllegalState)
+		w.audit()
+	}
+}
+
+func TestAbandonedCartRollsOver(t *testing.T) {
+	t.Parallel()
+	onCarts(t, func(w *world) {
+		hold := func(revision uint64, amount int64) {
+			cart := cartWithCodes(revision, &cofferv1.CartBenefit{BenefitKey: "credits", Wallet: "acme", AmountMinor: amount})
+			cart.Currency = "CREDIT"
+			w.succeeds(w.client.HoldOrder(w.Context(), cart))
+		}
+		w.subscribeInJanuary()
+		hold(1, 60)
+		w.goTo("2031-02-01T00:00:00Z")
+		w.has(140, "pro/2031-02-01 140")
+		hold(2, 45)
+		w.has(155, "pro/2031-02-01 155")
+		w.audit()
+		w.expire(time.Hour)
+		w.has(200, "pro/2031-02-01 200")
+	})
+}
+
+func TestRefundAfterAVoidedRenewal(t *testing.T) {
+	t.Parallel()
+	// January's 40 roll over. They repay the 30 that were spent of February's grant, unless those are kept.
+	for keepSpent, left := range map[bool]int64{false: 10, true: 40} {
+		onEngine(t, func(w *world) {
+			ctx := w.Context()
+			w.subscribeInJanuary()
+			w.ok(w.client.Charge(ctx, charge("january", 40)))
+			w.goTo("2031-02-01T00:00:00Z")
+			w.ok(w.client.Charge(ctx, charge("february", 90)))
+			w.succeeds(w.client.VoidGrant(ctx, voiding("pro/2031-02-01", keepSpent)))
+			w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "january"}))
+			w.has(left, fmt.Sprint("pro/2031-02-01 ", left))
+			w.audit()
+			w.expire(time.Hour)
+			w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "february"}))
+			w.goTo("2031-03-01T00:00:00Z")
+			w.has(200, "pro/2031-03-01 200")
+		})
+	}
+}
