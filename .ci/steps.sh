@@ -78,7 +78,7 @@ on_fdb() {
   missing=$(.ci/fdb why)
   [ -z "$missing" ] || skip "${missing//$'\n'/; }"
 
-  go vet -tags fdb ./ledger/kv/... ./node ./node/internal/blackbox ./cmd/coffer
+  go vet -tags fdb ./ledger/kv/... ./node ./node/internal/blackbox ./cmd/coffer/internal/blackbox
   use_postgres # some tests move a ledger between the engines
   .ci/test-fdb "$@"
 }

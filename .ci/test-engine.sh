@@ -83,12 +83,12 @@ upgrade_from() {
     export "COFFER_TEST_BINARY_${version//./}=$tmp/$version/coffer"
   done
 
-  tests -timeout 1h -run "^TestUpgradeDrill\$/^(${versions[*]})\$" ./cmd/coffer || failed=1
+  tests -timeout 1h -run "^TestUpgradeDrill\$/^(${versions[*]})\$" ./cmd/coffer/internal/blackbox || failed=1
 }
 
 partitions() {
   if [ "$(id -u)" -eq 0 ]; then
-    COFFER_TEST_PARTITIONS=1 only ./cmd/coffer Partitions
+    COFFER_TEST_PARTITIONS=1 only ./cmd/coffer/internal/blackbox Partitions
   else
     echo "skipped: the partitions, which need root"
   fi

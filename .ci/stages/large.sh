@@ -9,9 +9,9 @@ demo() {
 # These sizes check the results. docs/testing.md has those for the figures.
 measurements() {
   export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000
-  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders)$' ./cmd/coffer ./node/console
+  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders)$' ./cmd/coffer/internal/blackbox ./node/console
 
-  COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer
+  COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer/internal/blackbox
 }
 
 # The test compares latencies, so it runs alone, and for several rounds.
@@ -24,7 +24,7 @@ s3_server() {
   .ci/test-s3
 }
 
-years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cmd/coffer; }
+years() { COFFER_TEST_YEARS=10000000 go_test -timeout 3h -run '^TestYears$' ./cmd/coffer/internal/blackbox; }
 
 step "the demo, with 20,000 orders" demo
 step "both tiers of concurrent packages, with the race detector" race_packages -run .

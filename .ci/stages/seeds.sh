@@ -15,7 +15,7 @@ randomized_packages() {
 }
 
 archive() { COFFER_TEST_ARCHIVE_SEEDS=45 go_test -run '^TestArchiveSurvivesKillsAndPauses$' ./node; }
-backups() { COFFER_TEST_SEEDS=40 go_test -run '^TestBackupSequences$' ./cmd/coffer; }
+backups() { COFFER_TEST_SEEDS=40 go_test -run '^TestBackupSequences$' ./cmd/coffer/internal/blackbox; }
 
 step "the TypeScript client, which some tests run" need_modules rpc/typescript
 step "the simulation, up to seed 40" simulation 5-40

@@ -1,4 +1,4 @@
-"""Tests billing.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer -run TestPythonBilling` starts one.
+"""Tests billing.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer/internal/blackbox -run TestPythonBilling` starts one.
 
 COFFER_TEST_HISTORIES sets the number of random histories.
 """

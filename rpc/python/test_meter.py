@@ -1,4 +1,4 @@
-"""Tests meter.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer -run TestPythonMeter` starts one."""
+"""Tests meter.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer/internal/blackbox -run TestPythonMeter` starts one."""
 
 import asyncio
 import contextlib

@@ -4,5 +4,5 @@
 // It is not part of the binary. TestReference in cmd/coffer checks that the committed pages are current, and rewrites
 // them when run as
 //
-//	COFFER_TEST_REFERENCE=write go test ./cmd/coffer -run TestReference
+//	COFFER_TEST_REFERENCE=write go test ./cmd/coffer/internal/blackbox -run TestReference
 package reference

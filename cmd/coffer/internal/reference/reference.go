@@ -11,7 +11,7 @@ import (
 )
 
 // Command is the shell command that regenerates the pages.
-const Command = "COFFER_TEST_REFERENCE=write go test ./cmd/coffer -run TestReference"
+const Command = "COFFER_TEST_REFERENCE=write go test ./cmd/coffer/internal/blackbox -run TestReference"
 
 // Pages returns the pages by file name. root is the repository's directory, and scratch is an empty directory for
 // the store of a temporary node, which listens on a loopback address.

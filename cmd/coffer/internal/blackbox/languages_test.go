@@ -1,0 +1,116 @@
+package blackbox
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+)
+
+// programs maps each language to the executable that it requires.
+var programs = map[string]string{"Go": "go", "Python": "python3", "curl": "curl", "TypeScript": "npm"}
+
+// foreign runs a non-Go program in the rpc directory and returns its output. It skips the test if the runtime is not
+// installed.
+func foreign(t *testing.T, language string, command ...string) string {
+	t.Helper()
+	if raceDetector {
+		t.Skip("runs without the race detector, which says nothing of other programs")
+	}
+	if _, err := exec.LookPath(programs[language]); err != nil {
+		t.Skipf("%s: %v", language, err)
+	}
+	dir := filepath.Join(repoRoot, "rpc")
+	if _, err := os.Stat(filepath.Join(dir, "typescript", "node_modules")); language == "TypeScript" && err != nil {
+		t.Skip("the modules of rpc/typescript are not installed: run npm ci there")
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Dir = dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", strings.Join(command, " "), err, out)
+	}
+	return string(out)
+}
+
+// The same example shop in four languages agrees with the ledger despite injected faults, a hold that never
+// arrives, and a return whose responses are always lost.
+func TestShops(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	marketing := newToken(t, file, "promotions", "default", "marketing")
+	checkout := newToken(t, file, "web", "default", "checkout")
+	through := lossy(t, dev(t, io.Discard, "--temp", "--faults", "7", "--tokens", file).url, marketing, checkout)
+	var all sync.WaitGroup
+	for language, command := range map[string][]string{
+		"Go":         {"go", "run", "./client/shop"},
+		"Python":     {"python3", "python/shop.py"},
+		"curl":       {"bash", "shop.sh"},
+		"TypeScript": {"npm", "--silent", "--prefix", "typescript", "run", "shop"},
+	} {
+		all.Go(func() { // the shops mostly wait, so run them concurrently regardless of -parallel
+			t.Run(language, func(t *testing.T) {
+				out := foreign(t, language, append(command, through, "12")...)
+				want := "SPRING: reserved 700, committed 1200, refunded 0\nWELCOME: reserved 0, committed 2500, refunded 200\n"
+				if got := regexp.MustCompile(`-.*?:`).ReplaceAllString(out, ":"); got != want {
+					t.Errorf("the shop says\n%s, want\n%s", out, want)
+				}
+			})
+		})
+	}
+	all.Wait()
+}
+
+// lossy returns the URL of a proxy that drops each shop's fourth cart while it has a code, and all responses to returns.
+// Only a sale at the full price and GetOrder can recover from these. It adds the marketing token to the calls that set up
+// and read a campaign, and the checkout token to all others.
+func lossy(t *testing.T, server, marketing, checkout string) string {
+	to, err := url.Parse(server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	on := httputil.NewSingleHostReverseProxy(to)
+	on.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	fourth, refund := regexp.MustCompile(`-4\W`), []byte("r-1")
+	way := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("Authorization", "Bearer "+checkout)
+		if strings.Contains(r.URL.Path, "BudgetService") || strings.HasSuffix(r.URL.Path, "CreateCode") {
+			r.Header.Set("Authorization", "Bearer "+marketing)
+		}
+		body, err := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		switch {
+		case err != nil || fourth.Match(body) && bytes.Contains(body, []byte("SPRING")):
+			panic(http.ErrAbortHandler)
+		case bytes.Contains(body, refund):
+			on.ServeHTTP(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
+		}
+		on.ServeHTTP(w, r)
+	}))
+	t.Cleanup(way.Close)
+	return way.URL
+}
+
+// A client built from the OpenAPI document by a third-party generator can reserve.
+func TestOpenAPIClient(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	contains(t, foreign(t, "TypeScript", "npm", "--silent", "--prefix", "typescript", "run", "openapi", s.url), `"valid": true`, "reserved 1250 of OPENAPI-")
+}

@@ -1,0 +1,247 @@
+package blackbox
+
+import (
+	"go/build"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const module = "github.com/coffer-ledger/coffer/"
+
+// layering lists the internal packages that each directory may import, excluding tests. The longest matching
+// directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
+// everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
+const layering = `
+bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench/drill: proto/gen rpc/client
+bench/fdbserver:
+bench/internal/cpucap:
+bench/internal/loopback:
+bench/internal/redisserver: bench/internal/loopback
+bench/pgserver: bench/internal/loopback
+bench/tigerbeetle: bench ledger
+cmd: cmd/coffer/internal/app
+cmd/coffer/commandline:
+cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
+cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
+cmd/coffer/ingest: rpc/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
+cmd/coffer/internal: internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
+cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client rpc/importer
+cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
+cmd/coffer/internal/heap:
+cmd/coffer/internal/procs:
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
+cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
+cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
+cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
+internal/campaign: ledger ledger/coupon proto/gen
+internal/seeded:
+internal/stack:
+ledger: ledger/internal/lots ledger/internal/ownid
+ledger/internal/lots:
+ledger/internal/ownid:
+ledger/approval: ledger ledger/casefile
+ledger/archive: ledger
+ledger/bounds:
+ledger/capped:
+ledger/long:
+ledger/casefile: ledger ledger/internal/ownid ledger/money
+ledger/coupon: ledger
+ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment ledger/internal/account
+ledger/event: ledger
+ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work ledger/internal/account
+ledger/internal/account: ledger
+ledger/internal/basket: ledger
+ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account ledger/internal/basket
+ledger/invariant:
+ledger/kv:
+ledger/kv/distant: ledger/kv
+ledger/kv/embedded: ledger/kv ledger/kv/embedded/folder ledger/kv/internal/limits
+ledger/kv/embedded/folder: ledger/kv
+ledger/kv/fdbkv: ledger/kv
+ledger/kv/internal/limits: ledger/kv
+ledger/kv/kvtest: internal/seeded ledger/kv
+ledger/kv/memkv: ledger/kv
+ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
+ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
+ledger/money: ledger
+ledger/order: ledger ledger/casefile ledger/event ledger/internal/revision ledger/money ledger/internal/account ledger/internal/basket
+ledger/paste:
+ledger/pause:
+ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/internal/account
+ledger/redact:
+ledger/region: ledger ledger/casefile ledger/money ledger/coupon
+ledger/report: ledger
+ledger/saga: ledger ledger/casefile ledger/work
+ledger/store: internal/stack ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/hooks ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
+ledger/store/archiver: ledger ledger/store/internal/spool ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history ledger/order ledger/internal/revision
+ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
+ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/sums ledger/store/internal/history ledger/store/internal/bundles
+ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
+ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
+ledger/store/cluster: ledger ledger/store/internal/charges ledger/kv ledger/store/db ledger/store/schema
+ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work ledger/approval ledger/region ledger/report ledger/store/approvals ledger/store/internal/sums
+ledger/store/db: ledger ledger/kv ledger/store/schema
+ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work ledger/internal/account
+ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/store/internal/bundles
+ledger/store/internal/bundles: ledger ledger/event ledger/kv ledger/store/schema
+ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
+ledger/store/internal/charges: ledger ledger/kv ledger/store/db ledger/store/schema
+ledger/store/internal/cell: ledger/kv
+ledger/store/internal/exceptions: ledger ledger/kv ledger/store/schema
+ledger/store/internal/reasons: ledger/kv ledger/store/db ledger/store/schema
+ledger/store/internal/hints: ledger ledger/kv ledger/store/db ledger/store/schema ledger/archive ledger/event ledger/report ledger/store/outbox
+ledger/store/internal/hooks: ledger ledger/approval
+ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
+ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
+ledger/store/internal/review: ledger ledger/approval ledger/casefile ledger/kv ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/internal/account ledger/internal/revision
+ledger/store/internal/rows: ledger ledger/event ledger/internal/revision ledger/kv ledger/order ledger/store/internal/cell ledger/store/internal/history ledger/store/schema
+ledger/store/internal/spool: ledger ledger/archive ledger/store/schema
+ledger/store/internal/sums: ledger ledger/kv ledger/store/db ledger/store/schema ledger/coupon ledger/report ledger/store/views ledger/internal/lots
+ledger/store/internal/tally: ledger/kv ledger/store/schema
+ledger/store/internal/usage: ledger ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/event
+ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema
+ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
+ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema ledger/store/internal/catalog ledger/region ledger/store/internal/exceptions
+ledger/store/lists: ledger ledger/store/internal/charges ledger/store/internal/history ledger/store/internal/hints ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally ledger/store/internal/catalog ledger/store/internal/sums
+ledger/store/outbox: ledger ledger/store/internal/reasons ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon ledger/store/internal/bundles
+ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work ledger/internal/account ledger/difference ledger/store/internal/review
+ledger/store/privacy: ledger ledger/store/internal/charges ledger/store/calls ledger/store/internal/reasons ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints ledger/archive
+ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
+ledger/store/reconciler: ledger ledger/store/internal/history ledger/casefile ledger/difference ledger/event ledger/fact ledger/internal/ownid ledger/internal/revision ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
+ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/exceptions
+ledger/store/reports: ledger ledger/store/internal/spool ledger/internal/lots ledger/region ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views ledger/store/internal/hints ledger/store/internal/sums ledger/store/lists ledger/order ledger/store/internal/history
+ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
+ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account ledger/internal/basket
+ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
+ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
+ledger/work: ledger
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
+node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
+node/console: internal/campaign ledger ledger/approval ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
+node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
+node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
+node/internal/backup: ledger/kv
+node/internal/certs:
+node/internal/health: ledger/kv ledger/store/schema
+node/internal/locate: ledger ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/region ledger/store ledger/store/db ledger/store/schema proto/gen rpc/convert
+node/internal/oidc: ledger rpc/access
+node/internal/outbound: rpc/receiver
+node/regions: ledger ledger/region proto/gen rpc/client rpc/convert
+node/relay: ledger ledger/event ledger/store/... node/internal/health node/internal/outbound node/relay/sink
+node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
+node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
+proto/gen: proto/gen
+proto/openapi:
+rpc: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/bulk rpc/client rpc/codec rpc/convert rpc/internal/apikeys rpc/internal/pricing rpc/internal/redial rpc/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
+rpc/access: ledger
+rpc/bulk: ledger proto/gen
+rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
+rpc/client/examples: ledger proto/gen rpc/client
+rpc/client/shop: proto/gen rpc/client
+rpc/codec: ledger proto/gen rpc/client rpc/internal/fastjson shard/admission
+rpc/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
+rpc/importer: ledger ledger/coupon ledger/money proto/gen rpc/table
+rpc/inbox:
+rpc/inbox/inboxtest:
+rpc/internal/pricing: ledger ledger/coupon proto/gen
+rpc/internal/redial:
+rpc/internal/shedding: ledger
+rpc/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/access
+rpc/internal/spreadsheet:
+rpc/internal/workbook:
+rpc/internal/fastjson:
+rpc/participant: ledger/saga rpc/receiver
+rpc/participant/participanttest: ledger/saga rpc/receiver
+rpc/receiver: ledger ledger/event ledger/payment rpc/inbox
+rpc/table: rpc/internal/spreadsheet rpc/internal/workbook ledger ledger/money
+rpc/tabular: rpc/internal/spreadsheet
+shard: internal/stack ledger ledger/kv ledger/store/... shard/admission
+shard/admission: ledger
+shard/executors: ledger/store shard shard/intake shard/orders shard/record
+shard/intake: ledger ledger/casefile ledger/fact ledger/store/... shard/admission
+shard/orders: ledger
+shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/...
+shard/record: ledger ledger/coupon ledger/money ledger/store/... shard/admission
+shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission
+`
+
+// everywhere lists small packages that have no internal imports.
+var everywhere = []string{"ledger/bounds", "ledger/capped", "ledger/invariant", "ledger/paste", "ledger/pause", "ledger/redact"}
+
+// mayImport is layering, parsed and keyed by directory.
+var mayImport = func() map[string][]string {
+	m := map[string][]string{}
+	for line := range strings.Lines(strings.TrimSpace(layering)) {
+		folder, allowed, _ := strings.Cut(line, ":")
+		m[folder] = strings.Fields(allowed)
+	}
+	return m
+}()
+
+// folder returns the key in mayImport that covers pkg. Engines and kvtest have their own keys; other subdirectories
+// use their parent's.
+func folder(pkg string) string {
+	for f := pkg; f != "."; f = filepath.Dir(f) {
+		if _, ok := mayImport[f]; ok {
+			return f
+		}
+	}
+	return ""
+}
+
+func allows(folders []string, to string) bool {
+	return slices.ContainsFunc(folders, func(f string) bool {
+		all, below := strings.CutSuffix(f, "/...")
+		return all == to || below && strings.HasPrefix(to, all+"/") && to != "ledger/store/storetest"
+	})
+}
+
+func TestLayering(t *testing.T) {
+	t.Parallel()
+	seen := map[string]bool{}
+	err := filepath.WalkDir(repoRoot, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || !d.IsDir() {
+			return err
+		}
+		if name := d.Name(); path != repoRoot && (strings.HasPrefix(name, ".") || name == "testdata" || name == "node_modules") {
+			return fs.SkipDir
+		}
+		ctx := build.Default
+		ctx.BuildTags = []string{"fdb"}
+		pkg, err := ctx.ImportDir(path, 0)
+		if err != nil {
+			return nil //nolint:nilerr // a folder without Go files
+		}
+		rel, _ := filepath.Rel(repoRoot, path)
+		from := folder(rel)
+		if from == "" {
+			t.Errorf("package %s is in no folder of the layering", rel)
+			return nil
+		}
+		seen[from] = true
+		for _, imp := range pkg.Imports {
+			to, ours := strings.CutPrefix(imp, module)
+			if !ours {
+				continue
+			}
+			if !allows(everywhere, folder(to)) && !allows(mayImport[from], folder(to)) {
+				t.Errorf("package %s must not import %s", rel, to)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for f := range mayImport {
+		if !seen[f] {
+			t.Errorf("the layering names %s, which has no package", f)
+		}
+	}
+}

@@ -1,0 +1,92 @@
+package blackbox
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+)
+
+var (
+	// printedLine matches a print statement, whose comment states its output.
+	printedLine = regexp.MustCompile(`(?m)^[ \t]*(?:console\.log|print|fmt\.Println)\(.* (?://|#) (.*)$`)
+	// balancesObject matches the balances of a budget or wallet in JSON.
+	balancesObject = regexp.MustCompile(`"balances":\s*\{[^}]*\}`)
+)
+
+// A recipe's TypeScript and Python replace the console blocks before them but the first. They print what their comments
+// say, and leave the same balances as the commands.
+func TestManualRecipesInEachLanguage(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	for path, payers := range map[string][]string{
+		"docs/recipes/checkout.md": {"SUMMER"},
+		"docs/recipes/outages.md":  {"card-1"},
+		"docs/recipes/refunds.md":  {"SUMMER", "card-1"},
+	} {
+		t.Run(path, func(t *testing.T) {
+			t.Parallel()
+			page := readPage(t, path)
+			commands := codeBlocks(page[:strings.LastIndex(page, "```python")], "console")
+			want := balancesOf(t, serverAfter(t, commands...), payers)
+			for fence, run := range map[string]func(*testing.T, string) string{"ts": runTypeScript, "python": runPython} {
+				t.Run(fence, func(t *testing.T) {
+					s := serverAfter(t, commands[0])
+					source := strings.Join(codeBlocks(page, fence), "")
+					documented := documentedOutput(source)
+					printed := run(t, sampleFor(s.url, source))
+					if printed != documented {
+						t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
+					}
+					if got := balancesOf(t, s, payers); got != want {
+						t.Errorf("the code leaves\n%sbut the commands leave\n%s", got, want)
+					}
+				})
+			}
+		})
+	}
+}
+
+// serverAfter returns a new server on which the console blocks have run.
+func serverAfter(t *testing.T, blocks ...string) *served {
+	t.Helper()
+	session := newShellSession(t)
+	for _, step := range transcript(consoleCommand, strings.Join(blocks, "")) {
+		if output, ok := session.follow(t, step); !ok {
+			t.Fatalf("%s\nprints\n%s", step.command, output)
+		}
+	}
+	return session.server
+}
+
+func balancesOf(t *testing.T, s *served, payers []string) (all string) {
+	t.Helper()
+	for _, name := range payers {
+		balances := balancesObject.FindString(s.cli(t, "budget", "get", name, "--json"))
+		contains(t, balances, "committed_minor")
+		all += balances + "\n"
+	}
+	return all
+}
+
+func runPython(t *testing.T, source string) string {
+	t.Helper()
+	return foreign(t, "Python", "env", "PYTHONPATH=python", "python3", "-c", source)
+}
+
+// runTypeScript checks the types of a program, because the client ignores unknown fields, and then runs it.
+func runTypeScript(t *testing.T, source string) string {
+	t.Helper()
+	const script = `cd typescript && mkdir -p "$0/node_modules/@coffer-ledger" &&
+		ln -s "$PWD" "$0/node_modules/@coffer-ledger/client" &&
+		node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --lib es2022 --types node "$0/page.mts" &&
+		node "$0/page.mjs"`
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "page.mts"), []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return foreign(t, "TypeScript", "sh", "-c", script, dir)
+}

@@ -1,0 +1,140 @@
+package blackbox
+
+import (
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/node"
+)
+
+// patientSamples lengthens the deadlines of the manual's samples, so that a busy machine cannot fail them.
+var patientSamples = strings.NewReplacer(
+	`:7420").orders`, `:7420", deadline=60).orders`,
+	`:7420" });`, `:7420", deadlineMs: 60000 });`,
+	", regions={", ", deadline=60, regions={",
+	", regions: {", ", deadlineMs: 60000, regions: {",
+	"deadline=5)", "deadline=60)",
+	"deadlineMs: 5000 ", "deadlineMs: 60000 ",
+	", 5*time.Second)", ", time.Minute)",
+	"curl -sS -m 5 ", "curl -sS -m 60 ",
+)
+
+// patientGo gives a Go sample a deadline of a minute, in nanoseconds because the sample need not import time.
+var patientGo = strings.NewReplacer("ctx := context.Background()", "ctx, _ := context.WithTimeout(context.Background(), 60e9)")
+
+// sampleFor adapts a sample of the manual to a test's server.
+func sampleFor(serverURL, source string) string {
+	return strings.ReplaceAll(patientSamples.Replace(source), "http://"+node.DefaultListen, serverURL)
+}
+
+// documentedOutput returns what a program prints according to its comments.
+func documentedOutput(source string) (output string) {
+	for _, m := range printedLine.FindAllStringSubmatch(source, -1) {
+		output += m[1] + "\n"
+	}
+	return output
+}
+
+// After a page's first console block, its program prints what its comments say.
+func TestManualPrograms(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	for _, c := range []struct {
+		path, fence string
+		run         func(*testing.T, string) string
+	}{
+		{"README.md", "python", runPython},
+		{"docs/integrate.md", "python", runPython},
+		{"docs/integrate.md", "ts", runTypeScript},
+		{"docs/recipes/checkout-go.md", "go", runGo},
+		{"docs/recipes/model-calls.md", "python", runAsyncPython},
+		{"docs/recipes/selling-credits.md", "python", runPython},
+	} {
+		t.Run(c.path+"/"+c.fence, func(t *testing.T) {
+			t.Parallel()
+			page := readPage(t, c.path)
+			s := serverAfter(t, codeBlocks(page, "console")[0])
+			source := strings.Join(codeBlocks(page, c.fence), "")
+
+			printed := c.run(t, sampleFor(s.url, source))
+			documented := documentedOutput(source)
+			if printed == "" || printed != documented {
+				t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
+			}
+		})
+	}
+}
+
+// The sample that meters model calls bills each once, despite cancellations, outages and a crash.
+func TestPythonMeter(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	python := pythonWithAiohttp(t)
+
+	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
+	args := []string{"env", "PYTHONPATH=python"}
+	for _, role := range []string{"operator", "service", "approver"} {
+		var token, problem strings.Builder
+		create := []string{"coffer", "token", "new", "--id", role, "--role", role, "--tenant", "*", "--file", tokens}
+		if run(t.Context(), create, &token, &problem, nil) != 0 {
+			t.Fatal(problem.String())
+		}
+		args = append(args, "COFFER_TEST_TOKEN_"+strings.ToUpper(role)+"="+strings.TrimSpace(token.String()))
+	}
+	s := dev(t, io.Discard, "--temp", "--tokens", tokens)
+
+	args = append(args, "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest")
+
+	// On a busy machine, all classes together could outlast the time limit of one program.
+	for _, class := range []string{"Metering", "FinalCosts", "Approvals", "AnyOrder"} {
+		out := foreign(t, "Python", append(args, "test_meter."+class)...)
+		contains(t, out, "\nOK\n") // and so nothing was skipped
+	}
+}
+
+// The sample that sells credits leaves each wallet with what was paid for, in any order of webhooks and despite crashes.
+func TestPythonBilling(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := dev(t, io.Discard, "--temp")
+
+	out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", "test_billing")
+	contains(t, out, "\nOK\n") // and so nothing was skipped
+}
+
+func runGo(t *testing.T, source string) string {
+	t.Helper()
+	source = patientGo.Replace(source)
+	file := filepath.Join(t.TempDir(), "main.go")
+	if err := os.WriteFile(file, []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return foreign(t, "Go", "go", "run", file)
+}
+
+// runAsyncPython runs a program that needs aiohttp, in a directory of its own.
+func runAsyncPython(t *testing.T, source string) string {
+	t.Helper()
+	const script = `export PYTHONPATH="$PWD/python" && cd "$0" && exec "$@"`
+	return foreign(t, "Python", "sh", "-c", script, t.TempDir(), pythonWithAiohttp(t), "-c", source)
+}
+
+// pythonWithAiohttp returns an interpreter that has aiohttp, or skips the test. Debian's package serves only the
+// system's interpreter, which need not be the first on the path.
+func pythonWithAiohttp(t *testing.T) string {
+	t.Helper()
+	for _, python := range []string{"python3", "/usr/bin/python3"} {
+		err := exec.CommandContext(t.Context(), python, "-c", "import aiohttp").Run()
+		if err == nil {
+			return python
+		}
+	}
+
+	t.Skip("Python: aiohttp is not installed")
+	return ""
+}

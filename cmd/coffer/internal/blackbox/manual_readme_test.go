@@ -1,0 +1,96 @@
+package blackbox
+
+import (
+	"fmt"
+	"io"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+)
+
+// readmeSale returns a server after the README's commands, and the paragraphs of the README's sale.
+func readmeSale(t *testing.T) (s *served, start, hold, commit string) {
+	t.Helper()
+	page := readPage(t, "README.md")
+	s = dev(t, io.Discard, "--temp")
+	for _, step := range transcript(consoleCommand, codeBlocks(page, "console")[0]) {
+		s.cli(t, words(step.command)[1:]...)
+	}
+
+	source := sampleFor(s.url, codeBlocks(page, "python")[0])
+	if found := regexp.MustCompile(`(?m)^\s*(def|for|while|if|try)\b`).FindString(source); found != "" {
+		t.Errorf("the sale needs %q", found)
+	}
+
+	paragraphs := strings.SplitAfter(source, "\n\n")
+	return s, paragraphs[0] + paragraphs[1], paragraphs[2], paragraphs[3]
+}
+
+func TestManualReadmeSellsDespiteRefusals(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		before      []string
+		typed, want string
+	}{
+		"empty campaign": {[]string{"campaign defund SPRING --amount 50000"}, "SPRING10", "due 5000 refused 1"},
+		"mistyped code":  {nil, "SPRNG10", "due 5000 refused 1"},
+		"empty card": {[]string{
+			"order cart other --currency BRL --item hat=50 --code GIFT-3C5V-8W2Z-K7PA",
+			"order commit other --revision 1 --payment-amount 0",
+		}, "SPRING10", "due 9000 refused 1"},
+		"nothing due": {[]string{"wallet create c-17 --currency BRL", "wallet grant c-17 --amount 70"}, "SPRING10", "due 0 refused 0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, start, hold, commit := readmeSale(t)
+			for _, command := range c.before {
+				s.cli(t, words(command)...)
+			}
+
+			got := runPython(t, start+strings.ReplaceAll(hold, "SPRING10", c.typed)+commit)
+			if want := c.want + "\nORDER_VERDICT_SHIP\n"; got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+		})
+	}
+}
+
+func TestManualReadmeSellsAfterReloads(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	const reloads = 40
+
+	for name, pause := range map[string]string{"holds last": "600s", "holds expire": "960s"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, start, hold, commit := readmeSale(t)
+			start += "from uuid import uuid4\n"
+			wait := fmt.Sprintf("Client(%q).call('OperatorService/AdvanceClock', duration=%q, idempotency_key=uuid4().hex)\n", s.url, pause)
+
+			got := runPython(t, start+strings.Repeat(hold+wait, reloads)+commit)
+			if want := strings.Repeat("due 4000 refused 0\n", reloads) + "ORDER_VERDICT_SHIP\n"; got != want {
+				t.Errorf("got\n%swant\n%s", got, want)
+			}
+			s.wantOutput(t, "campaign list", "… 50,000.00 49,990.00 0.00 10.00 …")
+		})
+	}
+}
+
+// The outage recipe's webhook can be delivered again.
+func TestManualOutageWebhookRepeats(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	page := readPage(t, "docs/recipes/outages.md")
+	s := serverAfter(t, codeBlocks(page, "console")...)
+
+	for fence, run := range map[string]func(*testing.T, string) string{"ts": runTypeScript, "python": runPython} {
+		t.Run(fence, func(t *testing.T) {
+			t.Parallel()
+			contains(t, run(t, sampleFor(s.url, codeBlocks(page, fence)[0])), "ORDER_VERDICT_SHIP")
+			s.wantOutput(t, "wallet get card-1", "…card-1 OPEN 50.00 50.00…")
+		})
+	}
+}

@@ -1,0 +1,6 @@
+//go:build !race
+
+package blackbox
+
+// raceDetector reports whether the race detector is on, which multiplies memory use.
+const raceDetector = false

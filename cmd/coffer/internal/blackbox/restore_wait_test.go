@@ -1,0 +1,103 @@
+package blackbox
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// A card of 50.00 pays an order after the backup. The restored store keeps the card for that order.
+func TestRestoredStoreWaits(t *testing.T) {
+	t.Parallel()
+	file, tokens := filepath.Join(t.TempDir(), "tokens.yaml"), map[string]string{}
+	for id, roles := range map[string]string{
+		"ops": "operator", "shop": "service", "again": "service,resender", "ana": "proposer", "ben": "approver",
+	} {
+		tokens[id] = strings.TrimSpace(must(t, "token", "new", "--id", id, "--tenant", "*", "--role", roles, "--file", file))
+	}
+
+	dir, env := filepath.Join(t.TempDir(), "store"), []string{"COFFER_RESTORE_WAIT=true"}
+	s := serveEnv(t, dir, env, "--tokens", file)
+	send := func(who, command string, succeeds bool, want ...string) string {
+		t.Helper()
+		code, out, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + tokens[who], "COFFER_SERVER=" + s.url}, words(command)...)
+		if (code == exitOK) != succeeds {
+			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
+		}
+		contains(t, out+errs, want...)
+		return strings.TrimSpace(out)
+	}
+
+	for _, wallet := range []string{"card", "other"} {
+		send("shop", "wallet create "+wallet+" --currency USD", true)
+		send("shop", "wallet grant "+wallet+" --amount 50 --key "+wallet, true)
+	}
+	send("shop", "order hold paid --benefit gift,wallet=other,amount=10", true)
+	send("shop", "order hold cancelled --benefit gift,wallet=other,amount=10", true)
+	send("ana", "wallet void card card --key void", false, "approval")
+	approval := regexp.MustCompile(`[0-9a-f]{16}`).FindString(send("ben", "approval list", true))
+	snapshot, _, _ := strings.Cut(send("ops", "store snapshot", true), "\n")
+
+	const lost = "order hold lost --revision 1 --benefit gift,wallet=card,amount=50"
+	send("shop", lost, true)
+	s.end(t)
+	must(t, "store", "restore", snapshot, dir+"-restored")
+	s = serveEnv(t, dir+"-restored", env, "--tokens", file)
+
+	for procedure, request := range map[string]string{
+		"ReservationService/HoldCart":   `"orderId":"new","currency":"USD"`,
+		"ReservationService/HoldOrder":  `"orderId":"new","ttl":"60s","currency":"USD","benefits":[{"benefitKey":"gift","wallet":"card","amountMinor":1}]`,
+		"CreditService/Charge":          `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD"`,
+		"CreditService/Hold":            `"jobId":"j","wallet":"card","amountMinor":1,"currency":"USD","ttl":"60s"`,
+		"CreditService/MergeWallets":    `"wallet":"card","into":"other","idempotencyKey":"k"`,
+		"CreditService/TransferCredits": `"wallet":"card","into":"other","idempotencyKey":"k","amountMinor":1,"currency":"USD"`,
+		"CreditService/VoidGrant":       `"wallet":"card","grant":"card","idempotencyKey":"k"`,
+		"SagaService/StartSaga":         ``,
+		"CouponService/ClaimCode":       `"budget":"SPRING","customer":"c","idempotencyKey":"k"`,
+	} {
+		contains(t, postOnce(t, s.url+"/coffer.v1."+procedure, tokens["again"], "{"+request+"}"), `"unavailable"`, "refuses new spending")
+	}
+	approve := `{"approvalId":"` + approval + `","version":1}`
+	contains(t, postOnce(t, s.url+"/coffer.v1.ApprovalService/Approve", tokens["ben"], approve), "refuses new spending")
+	send("ops", "cluster status", true, "new spending is refused")
+
+	send("shop", "wallet get card", true, "50.00")
+	send("shop", "order commit paid --paid --payment p-1", true, "COMMITTED")
+	send("shop", "order release cancelled", true, "holds nothing")
+	send("shop", "order hold full-price --revision 2 --item shoes=80 --currency USD --empty", true)
+
+	send("shop", lost+" --resent", false, "may not mark a call as resent")
+	send("again", lost+" --resent", true)
+
+	// A lost saga's charge is resent by itself, and the saga does not repeat it.
+	saga := filepath.Join(t.TempDir(), "saga.yaml")
+	os.WriteFile(saga, []byte("{name: s, steps: [{name: b, command: charge, with: {wallet: other, currency: USD, amount_minor: 500}}]}"), 0o600)
+	send("again", "job charge saga-1 --wallet other --amount 5 --resent", true)
+	send("again", "saga start "+saga+" --id saga-1 --resent", true)
+
+	send("ops", "cluster live", true)
+	until(t, "the saga", func() bool { return strings.Contains(send("shop", "saga get saga-1", true), "COMPLETED") })
+	send("shop", "order hold second --benefit gift,wallet=card,amount=50", false, "INSUFFICIENT")
+	send("shop", "order hold new --benefit gift,wallet=other,amount=35", true)
+	checkAudit(t, send("ops", "audit", true)+"\n")
+}
+
+// postOnce makes one attempt of a call, and returns the response's body.
+func postOnce(t *testing.T, url, token, body string) string {
+	t.Helper()
+	req, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, url, strings.NewReader(body))
+	req.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/json"}}
+	req.Close = true
+
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	text, _ := io.ReadAll(res.Body)
+	return string(text)
+}
