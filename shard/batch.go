@@ -14,180 +14,247 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// maxHops is the number of times the store may reroute a command before the caller is told to retry.
-const maxHops = 4
+// maxReroutes is the number of times the store may reroute a command before the caller is told to retry.
+const maxReroutes = 4
+
+// batch is a set of commands that share a transaction. form.go fills it, and this file runs it.
+type batch struct {
+	scheduler *scheduler
+	// owner is the budget whose own batch this is, or nil in a lane.
+	owner *budgetQueues
+
+	segments        []segment
+	commands, bytes int
+
+	// queues lists the buckets that the batch has claimed.
+	queues      []*queue
+	claimsEnded bool
+	// overlaps is set if the batch may overlap with the previous or the next one.
+	overlaps bool
+}
+
+func (b *batch) inLane() bool { return b.owner == nil }
 
 // commit runs the batch, replies to its commands and advances their chains.
-func (n *batch) commit(ctx context.Context) {
-	if len(n.segments) == 0 { // all of its callers have left
+func (b *batch) commit(ctx context.Context) {
+	if len(b.segments) == 0 { // all of its callers have left
 		return
 	}
 
-	n.execute(ctx, n.segments)
-	advanceAll(len(n.segments), func(i int) *chain { return n.segments[i].chain })
+	b.execute(ctx, b.segments)
+
+	// A chain queues again if it has further commands, or one that the store has rerouted or left out.
+	advanceAll(len(b.segments), func(i int) *chain { return b.segments[i].chain })
 }
 
 // execute runs segments in one transaction and replies to their commands. If that fails and a smaller one might succeed,
 // execute retries each half separately.
-func (n *batch) execute(ctx context.Context, segments []segment) {
-	e, start := n.batcher.e, time.Now()
-	out, err := n.apply(ctx, segments)
-	traceBatch(segments, start, out, err)
+func (b *batch) execute(ctx context.Context, segments []segment) {
+	e := b.scheduler.e
 
-	if err != nil && shouldSplit(err) {
-		if first, second := splitBatch(segments); len(first) > 0 {
-			e.count.splits.Add(1)
-			n.execute(ctx, first)
-			if second[0].canRun() {
-				n.execute(ctx, second)
-			}
-			return
-		}
-	}
+	start := time.Now()
+	results, err := b.apply(ctx, segments)
+	traceBatch(segments, start, results, err)
 
-	if n.only == nil {
-		n.batcher.expect(len(out))
-	}
-	e.router.learn(out)
-	n.noteScarcity()
-
-	for _, p := range segments {
-		if err != nil {
-			for range p.tasks {
-				p.chain.reply(ledger.Reply{Err: err})
-			}
-		} else {
-			e.reply(p, out[:len(p.tasks)])
-			out = out[len(p.tasks):]
-		}
-	}
-}
-
-// splitBatch splits a batch in two, or returns nil for a single command. A batch's segments are grouped by bucket, so a
-// few splits are enough to isolate a damaged bucket.
-func splitBatch(batch []segment) (first, second []segment) {
-	if n := len(batch) / 2; n > 0 {
-		return batch[:n], batch[n:]
-	}
-	if p := batch[0]; len(p.tasks) > 1 {
-		n := len(p.tasks) / 2
-		return []segment{{p.chain, p.tasks[:n]}}, []segment{{p.chain, p.tasks[n:]}}
-	}
-	return nil, nil
-}
-
-// reply delivers the store's results to one chain, up to the first command that did not run.
-func (e *Executor) reply(p segment, out []store.Applied) {
-	for i, t := range p.tasks {
-		switch {
-		case out[i].LeftOut:
-			t.leftOut = true
-			return
-		case out[i].Reroute != nil:
-			e.reroute(p.chain, p.tasks[i:], *out[i].Reroute)
-			return
-		}
-
-		out[i].Contended = p.chain.call.localOnly && e.warnsPeer(t.bucket.Budget)
-		p.chain.reply(out[i].Reply)
-	}
-}
-
-// reroute assigns the next commands of a chain to the bucket that the store returned.
-func (e *Executor) reroute(c *chain, tasks []*task, to ledger.BucketID) {
-	e.count.reroutes.Add(uint64(len(tasks)))
-	if tasks[0].hops++; tasks[0].hops > maxHops {
-		c.reply(ledger.Reply{Err: &ledger.Rejection{
-			Code:    ledger.Unavailable,
-			Message: "the command's bucket kept changing", RetryAfter: 50 * time.Millisecond,
-		}})
+	if err != nil && shouldSplit(segments, err) {
+		b.executeHalves(ctx, segments)
 		return
 	}
-	for _, t := range tasks {
-		t.bucket = to
+
+	// All this precedes the replies, because a caller may send its next command at once.
+	if b.inLane() {
+		b.scheduler.expect(len(results))
+	}
+	e.router.learn(results)
+	b.noteScarcity()
+
+	if err != nil {
+		rejectAll(segments, err)
+		return
+	}
+	for _, seg := range segments {
+		n := len(seg.tickets)
+		e.deliver(seg, results[:n])
+		results = results[n:]
 	}
 }
 
 // apply runs the store transaction. ctx is not a caller's context, because a batch serves many callers. If the store panics,
 // the transaction may already have committed, so apply reports an unknown outcome.
-func (n *batch) apply(ctx context.Context, segments []segment) (out []store.Applied, err error) {
-	e := n.batcher.e
-	tasks, cmds := make([]*task, 0, len(segments)), make([]*ledger.Command, 0, len(segments))
-	for _, p := range segments {
-		for _, t := range p.tasks {
-			tasks, cmds = append(tasks, t), append(cmds, &t.cmd)
+func (b *batch) apply(ctx context.Context, segments []segment) (results []store.Applied, err error) {
+	e := b.scheduler.e
+
+	tickets := make([]*ticket, 0, len(segments))
+	cmds := make([]*ledger.Command, 0, len(segments))
+	for _, seg := range segments {
+		for _, t := range seg.tickets {
+			tickets = append(tickets, t)
+			cmds = append(cmds, &t.cmd)
 		}
 	}
-	commands := countByBucket(tasks, len(n.queues))
-	at := slices.AppendSeq(make([]ledger.BucketID, 0, len(commands)), maps.Keys(commands))
+
+	perBucket := countByBucket(tickets, len(b.queues))
+	buckets := slices.AppendSeq(make([]ledger.BucketID, 0, len(perBucket)), maps.Keys(perBucket))
 
 	ctx, cancel := context.WithTimeout(ctx, e.cfg.CommitTimeout)
 	defer cancel()
-	defer func() {
-		if p := recover(); p != nil {
-			err = &ledger.Rejection{
-				Code: ledger.OutcomeUnknown, Message: "the batch failed inside the ledger",
-				Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
-			}
-		}
-	}()
+	defer reportPanic(&err)
 
 	e.count.batch(len(cmds))
-	if n.only != nil {
-		out, err = e.store.Apply(ctx, at, cmds)
+	if b.inLane() {
+		budgetsOf := func(i int) []ledger.BudgetID { return tickets[i].budgets() }
+		results, err = e.store.ApplyShared(ctx, buckets, cmds, budgetsOf)
 	} else {
-		out, err = e.store.ApplyShared(ctx, at, cmds, func(i int) []ledger.BudgetID { return tasks[i].budgets() })
+		results, err = e.store.Apply(ctx, buckets, cmds)
 	}
 
-	attempts := attemptsOf(out, err)
-	if attempts > 1 {
-		e.count.conflicts.Add(1)
-		e.count.retries.Add(uint64(attempts - 1))
-	}
-	now := time.Now()
-	for id, count := range commands {
-		e.loads.batch(id, count, attempts, now)
-	}
-	return out, err
+	e.recordLoad(perBucket, attemptsOf(results, err))
+	return results, err
 }
 
-// countByBucket returns the number of tasks that use each bucket.
-func countByBucket(tasks []*task, buckets int) map[ledger.BucketID]int {
-	commands, counted := make(map[ledger.BucketID]int, buckets), 0
-	for i, t := range tasks {
+// reportPanic, when deferred, turns a panic into an unknown outcome.
+func reportPanic(err *error) {
+	p := recover()
+	if p == nil {
+		return
+	}
+
+	*err = &ledger.Rejection{
+		Code: ledger.OutcomeUnknown, Message: "the batch failed inside the ledger",
+		Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
+	}
+}
+
+// countByBucket returns the number of tickets that use each bucket. An unrouted ticket has none.
+func countByBucket(tickets []*ticket, buckets int) map[ledger.BucketID]int {
+	counts := make(map[ledger.BucketID]int, buckets)
+
+	consecutive := 0 // one lookup serves all consecutive tickets of a bucket
+	for i, t := range tickets {
 		for _, id := range t.claimed {
-			commands[id]++
+			counts[id]++
 		}
 
-		if i+1 < len(tasks) && tasks[i+1].bucket == t.bucket { // one lookup serves consecutive tasks
+		consecutive++
+		nextIsSame := i+1 < len(tickets) && tickets[i+1].bucket == t.bucket
+		if nextIsSame {
 			continue
 		}
+
 		if !unrouted(t.bucket) {
-			commands[t.bucket] += i + 1 - counted
+			counts[t.bucket] += consecutive
 		}
-		counted = i + 1
+		consecutive = 0
 	}
-	return commands
+	return counts
 }
 
 // attemptsOf returns the number of attempts that a batch's transaction took.
-func attemptsOf(out []store.Applied, err error) int {
-	var te *kv.TxError
-	switch {
-	case len(out) > 0:
-		return out[0].Attempts
-	case errors.As(err, &te):
-		return te.Attempts
+func attemptsOf(results []store.Applied, err error) int {
+	if len(results) > 0 {
+		return results[0].Attempts
+	}
+
+	var failed *kv.TxError
+	if errors.As(err, &failed) {
+		return failed.Attempts
 	}
 	return 1
 }
 
+// recordLoad counts a transaction's conflicts, and its commands in each bucket.
+func (e *Executor) recordLoad(perBucket map[ledger.BucketID]int, attempts int) {
+	if attempts > 1 {
+		e.count.conflicts.Add(1)
+		e.count.retries.Add(uint64(attempts - 1))
+	}
+
+	now := time.Now()
+	for id, commands := range perBucket {
+		e.loads.batch(id, commands, attempts, now)
+	}
+}
+
 // shouldSplit reports whether a smaller batch might succeed: either the batch was too large, or a single command may
-// have caused the error. It returns false if the store itself is damaged, because batches of any size would fail.
-func shouldSplit(err error) bool {
+// have caused the error.
+func shouldSplit(segments []segment, err error) bool {
+	isOneCommand := len(segments) == 1 && len(segments[0].tickets) == 1
+	if isOneCommand {
+		return false
+	}
+
+	// If the store itself is damaged, batches of any size would fail.
 	var r *ledger.Rejection
 	if !errors.As(err, &r) || errors.Is(err, kv.ErrDamaged) {
 		return false
 	}
 	return r.Code == ledger.Internal || !r.Code.Retryable()
+}
+
+func (b *batch) executeHalves(ctx context.Context, segments []segment) {
+	b.scheduler.e.count.splits.Add(1)
+	first, second := halve(segments)
+
+	b.execute(ctx, first)
+
+	// If both halves are of one chain, the second must not overtake a command of the first that has not run.
+	if second[0].canRun() {
+		b.execute(ctx, second)
+	}
+}
+
+// halve splits two or more commands in two. A batch's segments are grouped by bucket, so a few splits are enough to isolate
+// a damaged bucket.
+func halve(segments []segment) (first, second []segment) {
+	if len(segments) > 1 {
+		half := len(segments) / 2
+		return segments[:half], segments[half:]
+	}
+
+	seg := segments[0]
+	half := len(seg.tickets) / 2
+	return []segment{{seg.chain, seg.tickets[:half]}}, []segment{{seg.chain, seg.tickets[half:]}}
+}
+
+func rejectAll(segments []segment, err error) {
+	for _, seg := range segments {
+		for range seg.tickets {
+			seg.chain.reply(ledger.Reply{Err: err})
+		}
+	}
+}
+
+// deliver passes the store's results to one chain, up to the first command that did not run.
+func (e *Executor) deliver(seg segment, results []store.Applied) {
+	for i, t := range seg.tickets {
+		result := &results[i]
+		if result.LeftOut {
+			t.leftOut = true
+			return
+		}
+		if result.Reroute != nil {
+			e.reroute(seg.chain, seg.tickets[i:], *result.Reroute)
+			return
+		}
+
+		result.Contended = seg.chain.call.fromPeer && e.warnsPeer(t.bucket.Budget)
+		seg.chain.reply(result.Reply)
+	}
+}
+
+// reroute assigns the next commands of a chain to the bucket that the store returned.
+func (e *Executor) reroute(c *chain, tickets []*ticket, to ledger.BucketID) {
+	e.count.reroutes.Add(uint64(len(tickets)))
+
+	first := tickets[0]
+	first.reroutes++
+	if first.reroutes > maxReroutes {
+		r := &ledger.Rejection{Code: ledger.Unavailable, Message: "the command's bucket kept changing", RetryAfter: requeueAfter}
+		c.reply(ledger.Reply{Err: r})
+		return
+	}
+
+	for _, t := range tickets {
+		t.bucket = to
+	}
 }

@@ -14,12 +14,13 @@ import (
 
 // call holds the shared state and the replies of one DoAll call.
 type call struct {
-	e         *Executor
-	localOnly bool       // disables forwarding
-	urgent    bool       // see priority.go
-	span      trace.Span // nil if the call is not traced
+	e        *Executor
+	fromPeer bool       // another node has forwarded the commands, so they run here
+	urgent   bool       // see priority.go
+	span     trace.Span // nil if the call is not traced
 	// share is the tenant's admission quota, or nil if the commands count against no tenant.
-	share      *admission.Share
+	share *admission.Share
+
 	replies    []ledger.Reply
 	unanswered atomic.Int64  // number of commands without a reply
 	ended      chan struct{} // closed after the last reply
@@ -28,71 +29,95 @@ type call struct {
 // run queues the commands and waits until all have completed or ctx is done. The caller has already acquired their
 // admission slots; run releases them.
 func (c *call) run(ctx context.Context, cmds []ledger.Command) {
+	e := c.e
 	slots := len(cmds)
-	defer func() { c.e.releaseSlots(c.share, slots) }() // also runs after a panic
-	tasks := c.tasks(ctx, cmds)
-	if len(tasks) == 0 {
+	defer func() { e.releaseSlots(c.share, slots) }() // also runs after a panic
+
+	tickets := c.tickets(ctx, cmds)
+	if len(tickets) == 0 {
 		return
 	}
+	c.unanswered.Store(int64(len(tickets)))
 
-	c.urgent = c.e.ordinary.mayBePassedBy(cmds)
+	// While an ordinary call is pending, no urgent call on one of its orders may pass it.
+	c.urgent = e.ordinary.mayBePassedBy(cmds)
 	if !c.urgent {
 		orders := ordersOf(cmds)
-		c.e.ordinary.add(orders, 1)
-		defer c.e.ordinary.add(orders, -1)
+		e.ordinary.add(orders, 1)
+		defer e.ordinary.add(orders, -1)
 	}
 
-	c.unanswered.Store(int64(len(tasks)))
-	c.e.router.routeCodes(ctx, tasks)
-	chains := c.chains(tasks)
-	c.e.router.route(ctx, chains)
+	e.router.routeCodes(ctx, tickets)
+	chains := c.chains(tickets)
+	e.router.route(ctx, chains)
+
+	// From here on, other goroutines own the chains: scheduler.run on this node, or peerQueue.run for another.
 	advanceAll(len(chains), func(i int) *chain { return &chains[i] })
+
 	select {
 	case <-c.ended:
 	case <-ctx.Done():
 		for i := range chains {
-			slots -= chains[i].abandon(context.Cause(ctx)) // a running command keeps its slot until its reply
+			running := chains[i].abandon(context.Cause(ctx))
+			slots -= running // a running command keeps its slot until its reply
 		}
-		c.e.sweep(chains)
+		e.sweep(chains)
 	}
 }
 
-// tasks returns a task for each valid command and rejects the invalid ones.
-func (c *call) tasks(ctx context.Context, cmds []ledger.Command) []*task {
+// tickets returns a ticket for each valid command and rejects the invalid ones.
+func (c *call) tickets(ctx context.Context, cmds []ledger.Command) []*ticket {
 	term := db.TermOf(ctx)
-	buf, valid := make([]task, len(cmds)), make([]*task, 0, len(cmds))
+	all := make([]ticket, len(cmds))
+	valid := make([]*ticket, 0, len(cmds))
+
 	for i := range cmds {
-		t := &buf[i]
-		t.cmd, t.index = cmds[i].Normalize(), i
-		if cart := cmds[i].Cart; cart != nil {
-			t.placed = cart.Via != "" || len(cart.Buckets) > 0
-			t.cmd.CallErr = ctx.Err
-		}
+		t := &all[i]
+		t.cmd = cmds[i].Normalize()
+		t.index = i
 		if term != 0 {
 			t.cmd.Term = term
 		}
-		if r := t.cmd.Validate(); r != nil {
-			c.replies[i].Err = r
-		} else if err := c.e.store.IdentifyCode(ctx, &t.cmd); err != nil {
-			c.replies[i].Err = err
-		} else {
-			valid = append(valid, t)
+
+		cart := cmds[i].Cart
+		if cart != nil {
+			t.placed = cart.Via != "" || len(cart.Buckets) > 0
+			t.cmd.CallErr = ctx.Err // lets the store drop a hold whose caller has given up
 		}
+
+		if err := c.check(ctx, &t.cmd); err != nil {
+			c.replies[i].Err = err
+			continue
+		}
+		valid = append(valid, t)
 	}
 	return valid
 }
 
-// chains groups tasks by benefit. Each budget-level command gets its own chain.
-func (c *call) chains(tasks []*task) []chain {
-	chains := make([]chain, 0, len(tasks))
-	byKey := make(map[ledger.OrderKey]*chain, len(tasks))
-	for i, t := range tasks {
-		if existing := byKey[t.cmd.Key]; existing != nil && !t.cmd.Op.OnBudget() {
-			existing.tasks = append(existing.tasks, t)
+// check validates a normalized command and identifies its codes, as the store requires.
+func (c *call) check(ctx context.Context, cmd *ledger.Command) error {
+	if r := cmd.Validate(); r != nil {
+		return r
+	}
+	return c.e.store.IdentifyCode(ctx, cmd)
+}
+
+// chains groups tickets by benefit, and those on whole orders by order. Each command on a budget gets its own chain.
+func (c *call) chains(tickets []*ticket) []chain {
+	chains := make([]chain, 0, len(tickets)) // never grows, so byKey may point into it
+	byKey := make(map[ledger.OrderKey]*chain, len(tickets))
+
+	for i, t := range tickets {
+		hasKey := !t.cmd.Op.OnBudget()
+		existing := byKey[t.cmd.Key]
+		if hasKey && existing != nil {
+			existing.tickets = append(existing.tickets, t)
 			continue
 		}
-		chains = append(chains, chain{call: c, tasks: tasks[i : i+1 : i+1]})
-		if !t.cmd.Op.OnBudget() {
+
+		// Most chains have one ticket, so they borrow its place in tickets. The capacity of 1 makes append copy it.
+		chains = append(chains, chain{call: c, tickets: tickets[i : i+1 : i+1]})
+		if hasKey {
 			byKey[t.cmd.Key] = &chains[len(chains)-1]
 		}
 	}
@@ -103,6 +128,7 @@ func (c *call) chains(tasks []*task) []chain {
 func (c *call) countReply() {
 	remaining := c.unanswered.Add(-1)
 	invariant.Check(remaining >= 0, "call received %d more replies than it has commands", -remaining)
+
 	if remaining == 0 {
 		close(c.ended)
 	}

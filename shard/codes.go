@@ -8,9 +8,9 @@ import (
 
 // routeCodes fills in the budget of each command that has only a coupon code, so that it can be routed like any other
 // command.
-func (r *router) routeCodes(ctx context.Context, tasks []*task) {
+func (r *router) routeCodes(ctx context.Context, tickets []*ticket) {
 	var cmds []*ledger.Command
-	for _, t := range tasks {
+	for _, t := range tickets {
 		if t.cmd.LacksCodeBudget() {
 			cmds = append(cmds, &t.cmd)
 		}

@@ -1,13 +1,46 @@
 // Package shard routes commands to buckets and commits them in batches, in order for each bucket. It imports
 // ledger, ledger/store and shard/admission.
 //
-//	Do ──▶ admit ──▶ route ──▶ bucket queue ──▶ batch ──▶ store.Apply ──▶ replies
-//	         │         │       (bounded)
-//	         │         └─ bucket unknown: read the reservation row first
-//	         └─ one admission slot per command, or OVERLOADED
+//	DoAll ──▶ admit ──▶ route ──▶ bucket queue ──▶ batch ──▶ ledger/store ──▶ replies
+//	            │         │       (bounded)
+//	            │         └─ bucket unknown: read the reservation row first
+//	            └─ one admission slot per command, or OVERLOADED
 //
-// Commands from clients, the expiry scanner and operators all take this path. To follow a command, read call.go,
-// chain.go, queue.go, lanes.go, form.go and batch.go, in that order.
+// Commands from clients, the expiry scanner and operators all take this path.
+//
+// # The path of a command
+//
+// A handler in package rpc converts its request to a command: HoldCart prices its cart and sends a HoldOrder, and CommitOrder
+// sends a CommitOrder. The command passes the wrappers of rpc and of shard/executors, and arrives at [Executor.DoAll]. On the
+// caller's goroutine:
+//
+//  1. Executor.admit takes a slot for each command (executor.go).
+//  2. call.run validates the commands, gives each a ticket, and groups the tickets into chains (call.go).
+//  3. router.route picks each ticket's bucket (router.go). A HoldOrder goes to the bucket of its first campaign, if it has
+//     one. A CommitOrder names no budget, so the router first looks up where its order holds (carts.go).
+//  4. chain.advance queues each chain (chain.go): for its bucket (queue.go), or for another node (forward.go), where it starts
+//     again at [Local.DoAll]. The caller then waits for its replies.
+//
+// On the goroutine of a lane, or of a budget's own batch (scheduler.runBatch in lanes.go):
+//
+//  5. scheduler.form takes chains from the queues, and claims their buckets for a batch (form.go).
+//  6. batch.commit runs the batch (batch.go), with [store.Store.ApplyShared] in a lane and [store.Store.Apply] otherwise. The
+//     store decides and commits; its package comment continues the path.
+//  7. Executor.deliver replies to each command. One that the store has rerouted or left out returns to step 4.
+//
+// A command on a whole order is done after one pass if its batch has all of the order's buckets. Otherwise the reply says
+// what is pending, and the wrapper shard/orders sends the steps and the command along this path again.
+//
+// With the embedded engine, a command crosses goroutines five times between request and response:
+//
+//	handler ──▶ batch ──▶ engine: check, apply ──▶ engine: sync ──▶ batch ──▶ handler
+//
+// A batch has its own goroutine because callers may cancel during a commit. The engine has two goroutines, so that it
+// can apply one group of transactions while the previous group is being synced. The command is copied once, into its ticket;
+// batches and the store hold pointers to it.
+//
+// Batching happens at three levels: the client combines commands into one HTTP request, the executor combines them into
+// one transaction and one block of entries, and the engine combines the transactions of all buckets into one log sync.
 //
 // # Ordering
 //
@@ -19,13 +52,14 @@
 //
 // # Batches
 //
-// Each bucket has a queue, and only one batch at a time decides on a bucket. Four rules form the batches:
+// Each bucket has a queue, and only one batch at a time decides on a bucket. Each tenant has a scheduler, which starts its
+// lanes: goroutines that run one batch after another. Four rules form the batches:
 //
 //  1. A tenant's lane takes whatever waits, for any bucket or wallet, up to a bound in commands and bytes. A lone
 //     caller is served at once, and batches grow with the load. A cart brings along its wallets, and its campaigns on
 //     this node (see carts.go).
 //  2. A further lane opens if a full batch is waiting, if the store is distant, or if the embedded engine is only
-//     syncing the previous batch (see openLane).
+//     syncing the previous batch (see scheduler.enoughForLane).
 //  3. What would cost the others runs apart, in a batch of its own budget: commands on the budget itself, unrouted
 //     orders, and budgets that the store finds contended or scarce. Lanes pass that budget by, and never wait for it.
 //  4. At a distance, a lane waits up to one round trip for callers that send again as soon as they have a reply. They
@@ -58,24 +92,6 @@
 // took effect finds its receipt. Commands that a peer of another version does not understand also run locally, so a
 // cluster can mix two versions. A forwarded command is never forwarded again (see Local). The choice of a preferred node
 // affects only performance, never correctness.
-//
-// # The path of a reserve
-//
-// rpc/reservation.go and rpc/execute.go submit the command. In this package, executor.go admits it, router.go picks
-// its bucket, chain.go and forward.go pick the queue, form.go forms the batch and batch.go runs it. It continues in
-// ledger/store with apply.go, batch_plan.go (load), batch_benefit.go (which calls ledger.Decide) and batch.go, and in
-// the embedded engine with commit.go and pipeline.go.
-//
-// A command crosses goroutines five times between request and response:
-//
-//	handler ──▶ batch ──▶ engine: check, apply ──▶ engine: sync ──▶ batch ──▶ handler
-//
-// A batch has its own goroutine because callers may cancel during a commit. The engine has two goroutines, so that it
-// can apply one group of transactions while the previous group is being synced. The command is never copied; batches
-// and the store hold pointers to it.
-//
-// Batching happens at three levels: the client combines commands into one HTTP request, the executor combines them into
-// one transaction and one block of entries, and the engine combines the transactions of all buckets into one log sync.
 //
 // # Contention between nodes
 //

@@ -2,7 +2,6 @@ package shard
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"runtime"
 	"sync"
@@ -11,30 +10,32 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/capped"
-	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
+// retryAfter is the retry delay suggested when the node is overloaded or draining.
+const retryAfter = 100 * time.Millisecond
+
 // Executor runs commands. It is safe for concurrent use.
 type Executor struct {
-	cfg     Config
-	store   *store.Store
-	router  router
-	count   counters
-	loads   loadTracker
-	limiter batchLimiter
-	pending *admission.Limit // limits commands that are accepted but not completed
+	cfg    Config
+	store  *store.Store
+	router router
 
-	ordinary ordinaryOrders
+	pending  *admission.Limit // limits commands that are accepted but not completed
+	limiter  batchLimiter     // limits the running batches of all tenants
+	maxLanes int              // limits the running lanes of each tenant
+	ordinary ordinaryOrders   // keeps an urgent call from passing a command of its own order
 
-	lanes int // maximum per tenant
+	count counters
+	loads loadTracker
 
 	mu         sync.Mutex
-	batchers   map[string]*batcher   // keyed by tenant
+	schedulers map[string]*scheduler // keyed by tenant
 	peerQueues map[string]*peerQueue // keyed by node name
-	// returningCallers keeps the returnTracker of each idle tenant, which has no batcher to hold it.
+	// returningCallers keeps the returnTracker of each idle tenant, which has no scheduler to hold it.
 	returningCallers capped.Map[string, returnTracker]
 
 	draining  atomic.Bool
@@ -42,26 +43,27 @@ type Executor struct {
 	closeIdle sync.Once
 }
 
-// unroutedQueues is the number of queues per tenant for orders that have no bucket. Each holds Config.QueueLimit.
-const unroutedQueues = 16
-
-const _ = uint16(unroutedQueues - 1) // compile-time check: a queue number must fit in a bucket index
-
-// retryAfter is the retry delay suggested when the node is overloaded or draining.
-const retryAfter = 100 * time.Millisecond
-
 // New returns an executor backed by st. The executor runs no goroutines while it is idle.
 func New(cfg Config, st *store.Store) (*Executor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("shard config: %w", err)
 	}
-	e := &Executor{cfg: cfg, store: st, pending: cfg.admission(), batchers: map[string]*batcher{}, peerQueues: map[string]*peerQueue{}, idle: make(chan struct{})}
-	e.ordinary.commands = map[orderID]int{}
-	e.router.store, e.limiter.limit = st, maxBatches
+
 	// In a container, either NumCPU or GOMAXPROCS can exceed the number of usable processors, so take the smaller.
 	processors := min(runtime.NumCPU(), runtime.GOMAXPROCS(0))
-	e.lanes = max(processors/2, minLanes)
-	return e, nil
+
+	return &Executor{
+		cfg:        cfg,
+		store:      st,
+		router:     router{store: st},
+		pending:    cfg.admission(),
+		limiter:    batchLimiter{limit: maxBatches},
+		maxLanes:   max(processors/2, minLanes),
+		ordinary:   ordinaryOrders{commands: map[orderID]int{}},
+		schedulers: map[string]*scheduler{},
+		peerQueues: map[string]*peerQueue{},
+		idle:       make(chan struct{}),
+	}, nil
 }
 
 // SetPeers enables forwarding of commands to their buckets' preferred nodes. It must not be called after the first
@@ -83,42 +85,69 @@ func (e *Executor) Do(ctx context.Context, c ledger.Command) (ledger.Result, err
 // If the node or the tenant lacks slots for the whole call, all commands are rejected with OVERLOADED. Calls that
 // span tenants are limited together as one extra tenant. Commands with a leader term count against no tenant and are
 // always admitted.
+//
+// The reply to a command on a whole order may list steps that are still to run. Package shard/orders runs them.
 func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	return e.doAll(ctx, cmds, false)
+	replies := e.admitAndRun(ctx, cmds, false)
+	for i := range cmds {
+		e.maybeSkipBenefit(&cmds[i], &replies[i])
+	}
+	return replies
 }
 
-// doAll runs cmds. If localOnly is set, it does not forward them.
-func (e *Executor) doAll(ctx context.Context, cmds []ledger.Command, localOnly bool) []ledger.Reply {
-	c := &call{e: e, localOnly: localOnly, span: recordingSpan(ctx), ended: make(chan struct{}), replies: make([]ledger.Reply, len(cmds))}
-	share, refused := e.admit(cmds, localOnly || db.TermOf(ctx) != 0)
-	if refused == nil {
-		c.share = share
-		c.run(ctx, cmds)
+// Local is a view of an Executor that runs all commands on the local node. It serves commands forwarded by a peer,
+// which must not be forwarded again.
+type Local struct{ e *Executor }
+
+// Local returns the view of e that never forwards commands.
+func (e *Executor) Local() Local { return Local{e} }
+
+// DoAll is like Executor.DoAll but runs all commands locally.
+func (h Local) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	// The node that has forwarded a command decides whether to skip its benefit.
+	return h.e.admitAndRun(ctx, cmds, true)
+}
+
+// admitAndRun runs cmds as one call. fromPeer is set if another node has forwarded them.
+func (e *Executor) admitAndRun(ctx context.Context, cmds []ledger.Command, fromPeer bool) []ledger.Reply {
+	c := &call{
+		e:        e,
+		fromPeer: fromPeer,
+		span:     recordingSpan(ctx),
+		replies:  make([]ledger.Reply, len(cmds)),
+		ended:    make(chan struct{}),
 	}
-	for i := range cmds {
-		if refused != nil {
-			c.replies[i].Err = refused
+
+	// A peer has admitted its commands already, and the load of clients must not block the leader's.
+	exempt := fromPeer || db.TermOf(ctx) != 0
+	share, rejection := e.admit(cmds, exempt)
+	if rejection != nil {
+		for i := range c.replies {
+			c.replies[i].Err = rejection
 		}
-		if !localOnly { // for a forwarded command, the forwarding node decides whether to skip the benefit
-			e.maybeSkipBenefit(&cmds[i], &c.replies[i])
-		}
+		return c.replies
 	}
+
+	c.share = share
+	c.run(ctx, cmds)
 	return c.replies
 }
 
 // admit acquires a slot for each command or rejects the whole call. Every command is admitted before it enters a
 // queue. If exempt is set, the commands count against no tenant.
-func (e *Executor) admit(cmds []ledger.Command, exempt bool) (share *admission.Share, r *ledger.Rejection) {
+func (e *Executor) admit(cmds []ledger.Command, exempt bool) (*admission.Share, *ledger.Rejection) {
 	if e.draining.Load() {
 		return nil, errDraining()
 	}
-	if exempt {
-		e.pending.AcquireExempt(len(cmds))
-	} else if share, r = e.pending.Acquire(tenantOf(cmds), len(cmds)); r != nil {
+
+	share, rejection := e.acquireSlots(cmds, exempt)
+	if rejection != nil {
 		e.count.overloaded.Add(uint64(len(cmds)))
-		return nil, r
+		return nil, rejection
 	}
-	if e.draining.Load() { // check again: Drain may have started without seeing these slots
+
+	// Drain may have started meanwhile, without seeing these slots.
+	if e.draining.Load() {
 		e.releaseSlots(share, len(cmds))
 		return nil, errDraining()
 	}
@@ -129,26 +158,41 @@ func errDraining() *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: retryAfter}
 }
 
+// acquireSlots returns the share that the slots count against, which is nil if exempt is set.
+func (e *Executor) acquireSlots(cmds []ledger.Command, exempt bool) (*admission.Share, *ledger.Rejection) {
+	if exempt {
+		e.pending.AcquireExempt(len(cmds))
+		return nil, nil
+	}
+	return e.pending.Acquire(tenantOf(cmds), len(cmds))
+}
+
 // tenantOf returns the tenant of cmds, or "" if they span tenants.
-func tenantOf(cmds []ledger.Command) (tenant string) {
+func tenantOf(cmds []ledger.Command) (common string) {
 	for i := range cmds {
 		c := &cmds[i]
-		t := c.Key.Tenant
+		tenant := c.Key.Tenant
 		if c.Op.OnBudget() {
-			t = c.Budget.Tenant
+			tenant = c.Budget.Tenant
 		}
-		if i > 0 && t != tenant {
+
+		if i > 0 && tenant != common {
 			return ""
 		}
-		tenant = t
+		common = tenant
 	}
-	return tenant
+	return common
 }
 
 // releaseSlots releases n slots and wakes Drain if they were the last.
-func (e *Executor) releaseSlots(s *admission.Share, n int) {
-	if n > 0 && e.pending.Release(s, n) == 0 && e.draining.Load() {
-		e.closeIdle.Do(func() { close(e.idle) })
+func (e *Executor) releaseSlots(share *admission.Share, n int) {
+	if n <= 0 {
+		return
+	}
+
+	inUse := e.pending.Release(share, n)
+	if inUse == 0 && e.draining.Load() {
+		e.markIdle()
 	}
 }
 
@@ -157,8 +201,9 @@ func (e *Executor) releaseSlots(s *admission.Share, n int) {
 func (e *Executor) Drain(ctx context.Context) error {
 	e.draining.Store(true)
 	if e.pending.InUse() == 0 {
-		e.closeIdle.Do(func() { close(e.idle) })
+		e.markIdle()
 	}
+
 	select {
 	case <-e.idle:
 		return nil
@@ -167,24 +212,6 @@ func (e *Executor) Drain(ctx context.Context) error {
 	}
 }
 
-// maybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
-// budget's policy asks for it.
-func (e *Executor) maybeSkipBenefit(c *ledger.Command, r *ledger.Reply) {
-	if c.Op != ledger.OpReserve || r.Err == nil || c.Step != nil || c.Grant != nil {
-		return
-	}
-	rej, ok := r.Err.(*ledger.Rejection) //nolint:errorlint // rejections in replies are never wrapped
-	if !ok || !skippable(rej) {
-		return
-	}
-	if b := e.router.cached(c.Budget); b == nil || b.Policy.OnUnavailable != ledger.SkipBenefit {
-		return
-	}
-	e.count.skipped.Add(1)
-	*r = ledger.Reply{Result: ledger.Result{Key: c.Key, Attempt: max(c.Attempt, 1), Budget: c.Budget, Skipped: true}}
-}
-
-// skippable reports whether r was caused by unavailability or overload rather than by the content of the command.
-func skippable(r *ledger.Rejection) bool {
-	return r.Code == ledger.Unavailable || r.Code == ledger.Overloaded || (r.Code == ledger.Corrupt && errors.Is(r, kv.ErrDamaged))
+func (e *Executor) markIdle() {
+	e.closeIdle.Do(func() { close(e.idle) })
 }

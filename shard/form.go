@@ -7,92 +7,88 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
+// This file moves chains from their queues into a batch. All that form calls requires the scheduler's mutex.
+
 const (
 	// maxBatchBytes is the estimated size at which a batch is closed. FoundationDB slows down above a megabyte.
 	maxBatchBytes = 1 << 20
 	// benefitBytes and lineBytes estimate what a benefit and a line of its quote write.
 	benefitBytes, lineBytes = 512, 48
+	// unlimited stands for a bound that does not apply.
+	unlimited = math.MaxInt
 )
 
-// batch is a set of commands that share a transaction. The methods in this file require the batcher's mutex.
-type batch struct {
-	batcher *batcher
-	// only is the budget whose own batch this is, or nil in a lane.
-	only *budgetQueues
+// form takes the commands of the next batch of owner, or of a lane if owner is nil.
+func (s *scheduler) form(owner *budgetQueues) *batch {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 
-	segments        []segment
-	commands, bytes int
-
-	// queues lists the buckets that the batch has claimed, and decided is set once the claims have ended.
-	queues  []*queue
-	decided bool
-	// overlaps is set if the batch may overlap with the previous or the next one.
-	overlaps bool
-}
-
-// form locks the batcher, and takes the commands of a lane's or a budget's next batch.
-func (b *batcher) form(only *budgetQueues) *batch {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-
-	next := &batch{batcher: b, only: only}
-	if only != nil {
-		next.fillAlone()
-		return next
+	b := &batch{scheduler: s, owner: owner}
+	if !b.inLane() {
+		b.fillFromOwner()
+		return b
 	}
 
-	b.waiting = next.fill(b.waiting, b.laneShare())
-	b.unlistEmpty()
-	next.overlaps = next.overlaps || b.lanes > 1 || next.commands >= b.e.cfg.minOverlap()
+	s.waiting = b.fill(s.waiting, s.laneShare())
+	s.unlistEmpty()
 
-	b.forming = false
-	b.schedule()
-	return next
+	underLoad := s.lanes > 1 || b.commands >= s.e.cfg.minOverlap()
+	if underLoad {
+		b.overlaps = true
+	}
+
+	// What this batch has left may be worth another lane.
+	s.forming = false
+	s.schedule()
+	return b
 }
 
 // laneShare returns the size at which a lane takes no further bucket, so that it leaves full batches for the free lanes.
-func (b *batcher) laneShare() int {
-	ready := b.readyCommands(math.MaxInt)
-	lanes := min(ready/fullBatch, b.e.lanes-b.lanes+1)
-	return ready / max(1, lanes)
+// Of 300 commands, the first of four lanes takes buckets until it has 75. Of 100, it takes all.
+func (s *scheduler) laneShare() int {
+	ready := s.readyCommands(unlimited)
+	freeLanes := s.e.maxLanes - s.lanes + 1 // including this one
+	sharing := min(ready/fullBatch, freeLanes)
+	return ready / max(1, sharing)
 }
 
-// fillAlone takes either a budget's changes or its orders, in turns. Together they would make a long transaction that
+// fillFromOwner takes either a budget's changes or its orders, in turns. Together they would make a long transaction that
 // conflicts with every other node.
-func (n *batch) fillAlone() {
-	g := n.only
-	ordersAreDue := g.changedLast && g.commands > g.changes.commands
-	g.changedLast = g.changes.commands > 0 && !ordersAreDue
-	if g.changedLast {
-		n.take(&g.changes, n.batcher.e.cfg.BatchLimit, math.MaxInt)
+func (b *batch) fillFromOwner() {
+	budget := b.owner
+	hasChanges := budget.changes.commands > 0
+	hasOrders := budget.commands > budget.changes.commands
+	ordersAreDue := hasOrders && budget.tookChanges
+
+	budget.tookChanges = hasChanges && !ordersAreDue
+	if budget.tookChanges {
+		b.take(&budget.changes, b.scheduler.e.cfg.BatchLimit, unlimited)
 		return
 	}
 
-	reordered := n.fill(slices.Clone(g.buckets), math.MaxInt) // a cart can append to g.buckets
-	copy(g.buckets, reordered)
+	// fill gets a copy, because a cart that it takes can append to budget.buckets.
+	reordered := b.fill(slices.Clone(budget.buckets), unlimited)
+	copy(budget.buckets, reordered)
 }
 
 // fill takes commands from as many of the queues as have enough. If not all fit, urgent calls go first. It returns the
 // queues in the order for the next batch, with those that have had their turn last.
-func (n *batch) fill(queues []*queue, enough int) []*queue {
-	chosen, ready := 0, 0
-	for ; chosen < len(queues) && ready < enough; chosen++ {
-		if q := queues[chosen]; n.mayClaim(q) {
-			ready += q.commands
-		}
-	}
+func (b *batch) fill(queues []*queue, enough int) []*queue {
+	limit := b.scheduler.e.cfg.BatchLimit
+	chosen, ready := b.choose(queues, enough)
+	b.segments = make([]segment, 0, min(ready, limit))
 
-	limit := n.batcher.e.cfg.BatchLimit
-	n.segments = make([]segment, 0, min(ready, limit))
+	// A quarter of the batch stays open to all, so that a flood of refunds or expiries cannot stop all holds.
 	if ready > limit {
-		n.takeUrgent(queues[:chosen], limit-limit/4) // a flood of refunds or expiries must not stop all holds
+		b.takeUrgent(queues[:chosen], limit-limit/4)
 	}
 
-	passed, served := queues[:0], make([]*queue, 0, chosen)
+	passed := queues[:0]
+	served := make([]*queue, 0, chosen)
 	for i, q := range queues {
 		before := q.commands
-		if i < chosen && n.mayClaim(q) {
-			n.take(q, limit, math.MaxInt)
+		if i < chosen && b.mayClaim(q) {
+			b.take(q, limit, unlimited)
 		}
 
 		if q.commands < before {
@@ -104,69 +100,103 @@ func (n *batch) fill(queues []*queue, enough int) []*queue {
 	return append(passed, served...)
 }
 
-func (n *batch) takeUrgent(queues []*queue, limit int) {
+// choose returns how many of the first queues it takes to find enough commands, and the number that it found in them.
+func (b *batch) choose(queues []*queue, enough int) (chosen, ready int) {
 	for _, q := range queues {
-		if q.urgent > 0 && n.mayClaim(q) {
-			n.take(q, limit, q.promote(limit-n.commands))
+		if ready >= enough {
+			break
+		}
+
+		chosen++
+		if b.mayClaim(q) {
+			ready += q.commands
+		}
+	}
+	return chosen, ready
+}
+
+// takeUrgent takes the chains of urgent calls, until the batch has limit commands.
+func (b *batch) takeUrgent(queues []*queue, limit int) {
+	for _, q := range queues {
+		if q.urgent > 0 && b.mayClaim(q) {
+			promoted := q.promote(limit - b.commands)
+			b.take(q, limit, promoted)
 		}
 	}
 }
 
-// take takes up to the given number of chains from a queue, until the batch has limit commands. It skips abandoned
-// commands, and splits a chain only if that alone exceeds limit.
-func (n *batch) take(q *queue, limit, chains int) {
-	for ; chains > 0 && len(q.chains) > 0; chains-- {
+// take takes up to maxChains chains from a queue, until the batch has limit commands. It skips abandoned commands, and
+// splits a chain only if that alone exceeds limit.
+func (b *batch) take(q *queue, limit, maxChains int) {
+	for range min(maxChains, len(q.chains)) {
 		c := q.chains[0]
 		ready := len(c.ready())
-		fits := n.commands+ready <= limit && n.bytes < maxBatchBytes
-		if n.commands > 0 && !fits {
+
+		// An empty batch takes any chain, or a long one would never run.
+		fits := b.commands+ready <= limit && b.bytes < maxBatchBytes
+		if !fits && b.commands > 0 {
 			return
 		}
 
-		n.claim(q)
-		q.chains[0], q.chains = nil, q.chains[1:]
-		q.count(c, -ready)
+		b.claim(q)
+		q.removeFirst(ready)
 
-		if p := c.start(limit); len(p.tasks) > 0 {
-			n.add(p)
+		seg := c.start(limit)
+		if len(seg.tickets) > 0 {
+			b.add(seg)
 		}
 	}
 }
 
-// add adds a segment, and claims the other buckets of its carts. A cart uses phases for those that are not free.
-func (n *batch) add(p segment) {
-	n.segments = append(n.segments, p)
-	n.commands += len(p.tasks)
+func (b *batch) add(seg segment) {
+	b.segments = append(b.segments, seg)
+	b.commands += len(seg.tickets)
 
-	for _, t := range p.tasks {
-		n.bytes += bytesOf(&t.cmd)
+	for _, t := range seg.tickets {
+		b.bytes += bytesOf(&t.cmd)
+		b.claimOthers(t)
+	}
+}
 
-		t.claimed = slices.Grow(t.claimed[:0], len(t.others))
-		for _, id := range t.others {
-			if q := n.batcher.budget(id.Budget).queue(id.Index); n.mayClaim(q) {
-				n.claim(q)
-				t.claimed = append(t.claimed, id)
-			}
+// claimOthers claims the further buckets of a command, as far as they are free. It waits for none: a cart reaches the rest
+// in later transactions.
+func (b *batch) claimOthers(t *ticket) {
+	t.claimed = slices.Grow(t.claimed[:0], len(t.others))
+
+	for _, id := range t.others {
+		q := b.scheduler.budget(id.Budget).queue(id.Index)
+		if b.mayClaim(q) {
+			b.claim(q)
+			t.claimed = append(t.claimed, id)
 		}
 	}
+}
+
+func (b *batch) mayClaim(q *queue) bool {
+	isOwn := q.claim == b || q.budget == b.owner
+	return isOwn || q.isFree()
 }
 
 // isFree reports whether any batch may claim the queue. It may overlap with one that is still committing.
 func (q *queue) isFree() bool {
-	isApart := q.budget.apart > 0 || q.budget.alone
-	return !isApart && q.claim == nil && q.batches <= 1
+	isApart := q.budget.apart > 0 || q.budget.hasOwnBatch
+	isBusy := q.claim != nil || q.batches > 1
+	return !isApart && !isBusy
 }
 
-func (n *batch) mayClaim(q *queue) bool { return q.claim == n || q.budget == n.only || q.isFree() }
-
-func (n *batch) claim(q *queue) {
-	if q.claim == n {
+// claim makes b the only batch that may decide on the queue's bucket.
+func (b *batch) claim(q *queue) {
+	if q.claim == b {
 		return
 	}
 
-	n.overlaps = n.overlaps || q.batches > 0
-	n.queues = append(n.queues, q)
-	q.claim = n
+	// The previous batch is still committing, and this one must see its writes.
+	if q.batches > 0 {
+		b.overlaps = true
+	}
+
+	b.queues = append(b.queues, q)
+	q.claim = b
 	q.batches++
 	q.budget.uses++
 }

@@ -3,9 +3,7 @@ package shard
 import (
 	"context"
 	"fmt"
-	"math"
 	"sync"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -15,15 +13,8 @@ import (
 // ForwardLimit is the maximum number of commands forwarded to a peer in one request.
 const ForwardLimit = 1000
 
-// Forwarding to a failed peer is suspended with exponential backoff, so that callers rarely have to wait for an
-// unreachable peer to time out.
-const (
-	initialBackoff = time.Second
-	maxBackoff     = 32 * time.Second
-	maxDoublings   = 5
-)
-
-const _ = uint(initialBackoff<<maxDoublings - maxBackoff) // compile-time check: the backoff must reach maxBackoff
+// measureEvery is the number of forwarded requests between two measurements of the round trip to the store.
+const measureEvery = 16
 
 // Peers provides access to the other nodes that share the store. Implementations must be safe for concurrent use.
 type Peers interface {
@@ -54,35 +45,14 @@ type peerQueue struct {
 	requests int // number of requests sent; used only by the goroutine in run
 }
 
-// peerHealth is shared by the queues of a peer.
-type peerHealth struct {
-	healthMu     sync.Mutex
-	backoffUntil time.Time // forwarding is suspended until this time
-	failures     int       // consecutive failures
-}
-
-// dispatch queues a chain either for the preferred peer of its next command or for the local bucket. It returns an
-// error if the queue is full.
-func (e *Executor) dispatch(c *chain) (*batcher, error) {
-	if p := e.peerQueueOf(c); p != nil {
-		return nil, p.add(c)
-	}
-	return e.enqueue(c)
-}
-
-// peerQueueOf returns the peer queue for c, or nil if c should run locally or the peer is in backoff. Commands that
-// have already started are not forwarded. Budget-level commands and commands without a bucket are too rare to be
-// worth forwarding.
+// peerQueueOf returns the peer queue for c, or nil if c should run locally or the peer is in backoff.
 func (e *Executor) peerQueueOf(c *chain) *peerQueue {
-	t := c.tasks[c.done]
-	if e.router.peers == nil || c.call.localOnly || c.started > c.done || t.bucket.Budget.IsZero() || t.cmd.Op.OnBudget() {
-		return nil
-	}
-	if t.cmd.Grant != nil && e.store.DB().KnownFormat() < schema.Format6 { // an older peer does not know redemptions
+	if !e.mayForward(c) {
 		return nil
 	}
 
-	node := e.router.nodeOf(t.bucket)
+	bucket := c.next().bucket
+	node := e.router.nodeOf(bucket)
 	if node == "" {
 		return nil
 	}
@@ -91,12 +61,30 @@ func (e *Executor) peerQueueOf(c *chain) *peerQueue {
 	switch {
 	case p.inBackoff():
 		return nil
-	case e.isContendedWallet(t.bucket.Budget):
+	case e.isContendedWallet(bucket.Budget):
 		return p.contended
 	case c.call.urgent:
 		return p.urgent
 	}
 	return p
+}
+
+// mayForward reports whether the next command of c may run on another node.
+func (e *Executor) mayForward(c *chain) bool {
+	// A command travels at most once, and only before it has started.
+	if e.router.peers == nil || c.call.fromPeer || c.running() > 0 {
+		return false
+	}
+
+	t := c.next()
+	tooRareToForward := unrouted(t.bucket) || t.cmd.Op.OnBudget()
+	if tooRareToForward {
+		return false
+	}
+
+	// An older peer does not know redemptions.
+	isRedemption := t.cmd.Grant != nil
+	return !isRedemption || e.store.DB().KnownFormat() >= schema.Format6
 }
 
 func (e *Executor) isContendedWallet(id ledger.BudgetID) bool {
@@ -108,43 +96,46 @@ func (e *Executor) isContendedWallet(id ledger.BudgetID) bool {
 	return def == nil || def.Kind == ledger.KindWallet
 }
 
+// peerQueue returns the ordinary queue of a node, which it creates on first use.
 func (e *Executor) peerQueue(node string) *peerQueue {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+
 	p := e.peerQueues[node]
-	if p == nil {
-		p = &peerQueue{e: e, node: node, peerHealth: new(peerHealth)}
-		p.urgent = &peerQueue{e: e, node: node, peerHealth: p.peerHealth}
-		p.contended = &peerQueue{e: e, node: node, peerHealth: p.peerHealth}
-		e.peerQueues[node] = p
+	if p != nil {
+		return p
 	}
+
+	health := new(peerHealth)
+	p = &peerQueue{e: e, node: node, peerHealth: health}
+	p.urgent = &peerQueue{e: e, node: node, peerHealth: health}
+	p.contended = &peerQueue{e: e, node: node, peerHealth: health}
+	e.peerQueues[node] = p
 	return p
 }
 
-func (p *peerHealth) inBackoff() bool {
-	p.healthMu.Lock()
-	defer p.healthMu.Unlock()
-	return time.Now().Before(p.backoffUntil)
-}
-
-// add queues a chain, or returns an error if its tenant's queue is full. Leader commands and previously admitted
-// commands bypass the limit.
+// add queues a chain, or returns an error if its tenant's queue is full.
 func (p *peerQueue) add(c *chain) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	cmd := &c.tasks[c.done].cmd
-	tenant, limit := cmd.Key.Tenant, p.e.cfg.QueueLimit // Key is set, because budget-level commands are not forwarded
-	if cmd.Term != 0 || c.wasAdmitted() {
-		limit = math.MaxInt
+
+	limit := p.e.cfg.QueueLimit
+	if c.bypassesQueueLimit() {
+		limit = unlimited
 	}
-	if n, ok := p.chains.Add(tenant, c, limit); !ok {
+
+	tenant := c.next().cmd.Key.Tenant // Key is set, because commands on budgets are not forwarded
+	n, added := p.chains.Add(tenant, c, limit)
+	if !added {
 		return &ledger.Rejection{
 			Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(n), Limit: fmt.Sprint(limit),
-			Message: fmt.Sprintf("commands of tenant %q are waiting for the node that owns their buckets", tenant), RetryAfter: 50 * time.Millisecond,
+			Message:    fmt.Sprintf("commands of tenant %q are waiting for the node that owns their buckets", tenant),
+			RetryAfter: requeueAfter,
 		}
 	}
 	c.markQueued()
 	p.returningCallers.arrive(len(c.ready()))
+
 	if !p.running {
 		p.running = true
 		go p.run()
@@ -152,133 +143,149 @@ func (p *peerQueue) add(c *chain) error {
 	return nil
 }
 
-// run forwards batches until the queue is empty.
+// run sends requests until the queue is empty.
 func (p *peerQueue) run() {
 	for {
-		batch, more := p.next()
+		segments, more := p.next()
 		if !more {
 			return
 		}
-		if len(batch) > 0 {
-			p.send(batch)
+		if len(segments) > 0 {
+			p.send(segments)
 		}
 	}
 }
 
 // next dequeues up to ForwardLimit commands, skipping abandoned ones. If the queue was empty, it returns false, and the
 // calling goroutine must exit.
-func (p *peerQueue) next() (batch []segment, more bool) {
+func (p *peerQueue) next() (segments []segment, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if n := p.chains.Len(); n > 0 && n < ForwardLimit {
+
+	queued := p.chains.Len()
+	if queued > 0 && queued < ForwardLimit {
 		p.returningCallers.wait(&p.mu)
 	}
-	for room := ForwardLimit; room > 0; more = true {
+
+	room := ForwardLimit
+	for room > 0 {
 		c, ok := p.chains.Take()
 		if !ok {
 			break
 		}
-		if part := c.start(room); len(part.tasks) > 0 {
-			batch = append(batch, part)
-			room -= len(part.tasks)
+		more = true
+
+		seg := c.start(room)
+		if len(seg.tickets) > 0 {
+			segments = append(segments, seg)
+			room -= len(seg.tickets)
 		}
 	}
+
 	p.running = more
-	return batch, more
+	return segments, more
 }
 
-// send forwards one batch, replies to its commands and advances their chains. Commands that the peer did not accept,
-// or whose outcome is unknown, run locally. This is safe: a command that already took effect on the peer finds its
-// receipt and is not applied twice. A hold without a revision has no receipt, so the peer drops it once it sees that the
-// request has ended. After such a failure, the later commands for the same benefit and all commands still queued for the
-// peer also run locally.
-func (p *peerQueue) send(batch []segment) {
-	e := p.e
-	var cmds []ledger.Command
-	for _, part := range batch {
-		for _, t := range part.tasks {
-			cmds = append(cmds, t.cmd)
-		}
-	}
-	e.count.forwards.Add(1)
-	replies, err := p.forward(batch, cmds)
-	if err == nil && len(replies) != len(cmds) {
-		err = fmt.Errorf("%d commands got %d replies", len(cmds), len(replies))
-	}
-	healthy := err == nil
-	if healthy {
-		e.count.forwarded.Add(uint64(len(cmds)))
-		for _, part := range batch {
-			healthy = part.applyPeerReplies(replies[:len(part.tasks)]) && healthy
-			replies = replies[len(part.tasks):]
-		}
-	} else {
-		e.count.forwardFailed.Add(1)
-		e.count.ranLocally.Add(uint64(len(cmds)))
-	}
-	var waiting []*chain
+// send forwards segments in one request, replies to their commands and advances their chains.
+//
+// Commands that the peer did not accept, or whose outcome is unknown, get no reply, and so run locally. This is safe: a
+// command that already took effect on the peer finds its receipt and is not applied twice. A hold without a revision has no
+// receipt, so the peer drops it once it sees that the request has ended. After such a failure, the later commands for the
+// same benefit and all commands still queued for the peer also run locally.
+func (p *peerQueue) send(segments []segment) {
+	healthy := p.exchange(segments)
+
+	// The backoff starts before the chains advance, or they would be queued here again.
+	var stranded []*chain
 	if healthy {
 		p.resetBackoff()
 	} else {
-		waiting = p.startBackoff() // before advancing the chains, or they would be queued here again
+		stranded = p.startBackoff()
 	}
-	advanceAll(len(batch), func(i int) *chain { return batch[i].chain })
-	for _, c := range waiting {
-		e.count.ranLocally.Add(uint64(len(c.ready())))
-		b, _ := e.enqueue(c) // cannot fail: commands that were already admitted bypass the queue limit
-		b.wake()
+
+	advanceAll(len(segments), func(i int) *chain { return segments[i].chain })
+
+	for _, c := range stranded {
+		p.e.count.ranLocally.Add(uint64(len(c.ready())))
+		s, _ := p.e.enqueue(c) // cannot fail: commands that were already admitted bypass the queue limit
+		s.wake()
 	}
 }
 
-// applyPeerReplies delivers a peer's replies, stopping at the first inconclusive one. It reports whether the peer is
-// healthy.
-func (p segment) applyPeerReplies(replies []ledger.Reply) (healthy bool) {
-	for i, r := range replies {
-		if healthy = !peerUnavailable(r.Err); !healthy || notDueOnPeer(&p.tasks[i].cmd, r.Err) {
-			p.chain.call.e.count.ranLocally.Add(uint64(len(replies) - i))
-			return healthy
+// exchange sends the request, and delivers the replies that are conclusive. It reports whether the peer is healthy.
+func (p *peerQueue) exchange(segments []segment) (healthy bool) {
+	e := p.e
+
+	var cmds []ledger.Command
+	for _, seg := range segments {
+		for _, t := range seg.tickets {
+			cmds = append(cmds, t.cmd)
 		}
+	}
 
-		if r.Contended {
-			p.chain.call.e.heedWarning(p.tasks[i].bucket.Budget)
-			r.Contended = false
+	e.count.forwards.Add(1)
+	replies, err := p.forward(segments, cmds)
+	if err != nil || len(replies) != len(cmds) {
+		e.count.forwardFailed.Add(1)
+		e.count.ranLocally.Add(uint64(len(cmds)))
+		return false
+	}
+	e.count.forwarded.Add(uint64(len(cmds)))
+
+	healthy = true
+	for _, seg := range segments {
+		n := len(seg.tickets)
+		if !e.deliverFromPeer(seg, replies[:n]) {
+			healthy = false
 		}
-		p.chain.reply(r)
+		replies = replies[n:]
 	}
-	return true
+	return healthy
 }
 
-// resetBackoff clears the count of consecutive failures.
-func (p *peerHealth) resetBackoff() {
-	p.healthMu.Lock()
-	defer p.healthMu.Unlock()
-	p.failures = 0
-}
-
-// suspend starts the next backoff, unless another queue of the peer has just done so.
-func (p *peerHealth) suspend() {
-	p.healthMu.Lock()
-	defer p.healthMu.Unlock()
-	if time.Now().Before(p.backoffUntil) {
-		return
+// forward sends commands to the peer and records that their replies are about to be delivered.
+func (p *peerQueue) forward(segments []segment, cmds []ledger.Command) ([]ledger.Reply, error) {
+	// A node that only forwards runs no batches, which normally measure the round trip to the store and learn of reshards.
+	// So some requests do both on the side.
+	p.requests++
+	if p.requests%measureEvery == 0 {
+		var measuring sync.WaitGroup
+		ctx, cancel := context.WithCancel(context.Background())
+		measuring.Go(func() { p.e.store.MeasureRoundTrip(ctx) })
+		measuring.Go(func() { p.e.router.refresh(ctx, segments) })
+		defer measuring.Wait()
+		defer cancel()
 	}
 
-	p.backoffUntil = time.Now().Add(min(initialBackoff<<min(p.failures, maxDoublings), maxBackoff))
-	p.failures++
-}
-
-// startBackoff suspends forwarding to the peer and returns the chains that were in this queue.
-func (p *peerQueue) startBackoff() (waiting []*chain) {
-	p.suspend()
+	replies, err := p.e.router.peers.Forward(context.Background(), p.node, cmds)
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for c, ok := p.chains.Take(); ok; c, ok = p.chains.Take() {
-		if c.markDequeued(); !c.isAbandoned() {
-			waiting = append(waiting, c)
+
+	p.returningCallers.expect(len(replies), p.e.store.RoundTrip())
+	return replies, err
+}
+
+// deliverFromPeer passes a peer's replies to one chain, up to the first inconclusive one. It reports whether the peer is
+// healthy.
+func (e *Executor) deliverFromPeer(seg segment, replies []ledger.Reply) (healthy bool) {
+	for i, reply := range replies {
+		t := seg.tickets[i]
+
+		unavailable := peerUnavailable(reply.Err)
+		if unavailable || notDueOnPeer(&t.cmd, reply.Err) {
+			e.count.ranLocally.Add(uint64(len(replies) - i))
+			return !unavailable
 		}
+
+		// The warning is meant for this node, not for the caller.
+		if reply.Contended {
+			e.heedWarning(t.bucket.Budget)
+			reply.Contended = false
+		}
+		seg.chain.reply(reply)
 	}
-	return waiting
+	return true
 }
 
 // peerUnavailable reports whether err shows that the peer is draining or that its store did not respond.
@@ -294,14 +301,22 @@ func notDueOnPeer(c *ledger.Command, err error) bool {
 	return ok && c.Op == ledger.OpExpire && r.Code == ledger.NotDue
 }
 
-// Local is a view of an Executor that runs all commands on the local node. It serves commands forwarded by a peer,
-// which must not be forwarded again.
-type Local struct{ e *Executor }
+// startBackoff suspends forwarding to the peer and returns the chains that were in this queue.
+func (p *peerQueue) startBackoff() (stranded []*chain) {
+	p.suspend()
 
-// Local returns the view of e that never forwards commands.
-func (e *Executor) Local() Local { return Local{e} }
+	p.mu.Lock()
+	defer p.mu.Unlock()
 
-// DoAll is like Executor.DoAll but runs all commands locally.
-func (h Local) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
-	return h.e.doAll(ctx, cmds, true)
+	for {
+		c, ok := p.chains.Take()
+		if !ok {
+			return stranded
+		}
+
+		c.markDequeued()
+		if !c.isAbandoned() {
+			stranded = append(stranded, c)
+		}
+	}
 }

@@ -1,11 +1,8 @@
 package shard
 
 import (
-	"context"
 	"sync"
 	"time"
-
-	"github.com/coffer-ledger/coffer/ledger"
 )
 
 const (
@@ -21,14 +18,12 @@ const (
 	returnRateWeight = 0.25
 	// A wait can end early once no command has arrived for one round trip divided by pauseDivisor.
 	pauseDivisor = 8
-	// measureEvery is the number of forwarded requests between two measurements of the round trip to the store.
-	measureEvery = 16
 )
 
 // returnTracker detects returning callers: those that send their next command as soon as they get a reply, as a
 // worker pool does. A batch that started immediately would miss their commands, so each command would wait for that
 // batch and then for its own. The tracker counts the commands that arrive in a window of one round trip after each
-// batch. It is guarded by the mutex of the batcher or peerQueue that contains it.
+// batch. It is guarded by the mutex of the scheduler or peerQueue that contains it.
 type returnTracker struct {
 	trip              time.Duration // length of the window
 	until             time.Time     // end of the window
@@ -38,48 +33,92 @@ type returnTracker struct {
 	timer             *time.Timer // non-nil while a batch waits
 }
 
+// gather waits for the previous batch's callers to send their next commands, unless a full batch is ready.
+func (s *scheduler) gather() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if s.returningCallers.remaining() <= 0 {
+		return
+	}
+
+	limit := s.e.cfg.BatchLimit
+	if s.readyCommands(limit) < limit {
+		s.returningCallers.wait(&s.mu)
+	}
+}
+
+// expect records that a batch is about to send n replies.
+func (s *scheduler) expect(n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.returningCallers.expect(n, s.e.store.RoundTrip())
+}
+
 // expect records that a batch is about to send n replies. The argument trip is the round-trip time to the store.
 func (r *returnTracker) expect(n int, trip time.Duration) {
 	if trip < minGatherTrip {
 		return
 	}
+
+	// Batches that end close together share a window.
 	now := time.Now()
 	if now.Before(r.until) {
 		r.expected += n
 		return
 	}
+
+	// The last window has ended, so its share of returning callers joins the average.
 	if r.expected > 0 {
-		r.rate += returnRateWeight * (float64(r.arrived)/float64(r.expected) - r.rate)
+		returned := float64(r.arrived) / float64(r.expected)
+		r.rate += returnRateWeight * (returned - r.rate)
 	}
-	r.trip, r.until, r.expected, r.arrived = trip, now.Add(trip), n, 0
+
+	r.trip = trip
+	r.until = now.Add(trip)
+	r.expected = n
+	r.arrived = 0
 }
 
 // arrive records n new commands.
 func (r *returnTracker) arrive(n int) {
-	if r.arrived == r.expected {
+	if r.allArrived() {
 		return
 	}
+
 	now := time.Now()
 	if now.After(r.until) {
 		return
 	}
-	r.arrived, r.lastArrival = min(r.arrived+n, r.expected), now
+
+	r.arrived = min(r.arrived+n, r.expected)
+	r.lastArrival = now
+
+	// A batch is waiting, and these commands change for how long.
 	if r.timer != nil {
 		r.timer.Reset(r.remaining())
 	}
 }
 
-// remaining returns how much longer the next batch should wait. Once most of the expected commands have arrived, a
-// short pause in arrivals ends the wait. Such a pause suggests that the other callers have finished, or that their
-// client is holding their commands for a later request.
+func (r *returnTracker) allArrived() bool { return r.arrived == r.expected }
+
+// remaining returns how much longer the next batch should wait.
 func (r *returnTracker) remaining() time.Duration {
-	switch {
-	case r.rate < minReturnRate || r.arrived == r.expected:
+	if r.rate < minReturnRate || r.allArrived() {
 		return 0
-	case float64(r.arrived) >= minReturnRate*float64(r.expected):
-		return min(time.Until(r.until), time.Until(r.lastArrival.Add(r.trip/pauseDivisor)))
 	}
-	return time.Until(r.until)
+
+	windowLeft := time.Until(r.until)
+	mostArrived := float64(r.arrived) >= minReturnRate*float64(r.expected)
+	if !mostArrived {
+		return windowLeft
+	}
+
+	// Now a short pause in arrivals ends the wait. It suggests that the other callers have finished, or that their client is
+	// holding their commands for a later request.
+	pauseEnd := r.lastArrival.Add(r.trip / pauseDivisor)
+	return min(windowLeft, time.Until(pauseEnd))
 }
 
 // wait blocks until r.remaining() reaches zero. It unlocks mu while it waits.
@@ -88,51 +127,19 @@ func (r *returnTracker) wait(mu *sync.Mutex) {
 	if d <= 0 {
 		return
 	}
+
 	timer := time.NewTimer(d)
 	r.timer = timer
+
 	mu.Unlock()
 	<-timer.C
 	mu.Lock()
+
 	r.timer = nil
 	timer.Stop()
 }
 
-// expect records that a batch is about to send n replies.
-func (b *batcher) expect(n int) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.returningCallers.expect(n, b.e.store.RoundTrip())
-}
-
-// gather waits for the previous batch's callers to send their next commands, unless a full batch is ready.
-func (b *batcher) gather() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.returningCallers.remaining() > 0 && b.readyCommands(b.e.cfg.BatchLimit) < b.e.cfg.BatchLimit {
-		b.returningCallers.wait(&b.mu)
-	}
-}
-
-// forward sends commands to the peer and records that their replies are about to be delivered. A node that only
-// forwards runs no batches, which normally measure the round trip to the store and learn of reshards. So forward does
-// both itself, once in every measureEvery requests.
-func (p *peerQueue) forward(batch []segment, cmds []ledger.Command) ([]ledger.Reply, error) {
-	if p.requests++; p.requests%measureEvery == 0 {
-		var measuring sync.WaitGroup
-		ctx, cancel := context.WithCancel(context.Background())
-		measuring.Go(func() { p.e.store.MeasureRoundTrip(ctx) })
-		measuring.Go(func() { p.e.router.refresh(ctx, batch) })
-		defer measuring.Wait()
-		defer cancel()
-	}
-	replies, err := p.e.router.peers.Forward(context.Background(), p.node, cmds)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.returningCallers.expect(len(replies), p.e.store.RoundTrip())
-	return replies, err
-}
-
-// saveTracker saves an idle tenant's returnTracker for its next batcher. The caller must hold e.mu.
+// saveTracker saves an idle tenant's returnTracker for its next scheduler. The caller must hold e.mu.
 func (e *Executor) saveTracker(tenant string, r returnTracker) {
 	if r.expected == 0 {
 		return

@@ -144,7 +144,7 @@ func execute(cfg Config, g *gate, st *storetest.Store) *harness {
 func (h *harness) awaitLanes() {
 	for {
 		h.mu.Lock()
-		busy := len(h.batchers) > 0
+		busy := len(h.schedulers) > 0
 		h.mu.Unlock()
 
 		if !busy {

@@ -12,8 +12,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
+// A lane is a goroutine that forms and commits one batch after another, from any queues of its tenant. A budget whose
+// commands run apart gets a batch of its own instead, and is that batch's owner.
+
 const (
-	// minLanes is the smallest value of Executor.lanes, so that a small machine does not sit idle while its few batches
+	// minLanes is the smallest value of Executor.maxLanes, so that a small machine does not sit idle while its few batches
 	// wait for the store.
 	minLanes = 4
 	// fullBatch is the size from which the transaction is a small part of a batch's cost.
@@ -26,9 +29,9 @@ const (
 // more from waiting for further commands.
 func (c Config) minOverlap() int { return max(1, c.BatchLimit/64) }
 
-// batcher decides when the batches of one tenant begin. It is removed when it has no work; the next chain creates a new
-// one.
-type batcher struct {
+// scheduler holds the queues of one tenant, and decides when its batches begin. It is removed when it has no work; the
+// next chain creates a new one.
+type scheduler struct {
 	e      *Executor
 	tenant string
 
@@ -37,199 +40,181 @@ type batcher struct {
 	// waiting lists the queues that may have commands for a lane, longest unserved first.
 	waiting []*queue
 
-	lanes    int  // running batches that budgets share
+	lanes    int  // running lanes
 	deciding int  // those whose claims have not ended
 	forming  bool // one of them has not taken its commands yet
-	ended    bool
+	removed  bool // the scheduler is no longer in Executor.schedulers
 
 	returningCallers returnTracker // decides whether a lane waits for more commands
 }
 
-// batcherOf returns the batcher of a tenant, or nil if the tenant is idle.
-func (e *Executor) batcherOf(tenant string) *batcher {
+// schedulerOf returns the scheduler of a tenant, or nil if the tenant is idle.
+func (e *Executor) schedulerOf(tenant string) *scheduler {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.batchers[tenant]
+
+	return e.schedulers[tenant]
 }
 
-// lockBatcher returns the locked batcher of a tenant, creating it if necessary.
-func (e *Executor) lockBatcher(tenant string) *batcher {
+// lockScheduler returns the locked scheduler of a tenant, creating it if necessary.
+func (e *Executor) lockScheduler(tenant string) *scheduler {
 	for {
-		e.mu.Lock()
-		b := e.batchers[tenant]
-		if b == nil {
-			b = &batcher{e: e, tenant: tenant, budgets: map[ledger.BudgetID]*budgetQueues{}, returningCallers: e.returningCallers[tenant]}
-			delete(e.returningCallers, tenant)
-			e.batchers[tenant] = b
-		}
-		e.mu.Unlock()
+		s := e.ensureScheduler(tenant)
 
-		b.mu.Lock()
-		if !b.ended {
-			return b
+		// e.mu cannot be held here, because removeIfIdle takes it second. So s may have been removed since the lookup.
+		s.mu.Lock()
+		if !s.removed {
+			return s
 		}
-		b.mu.Unlock() // removed since the lookup; retry
+		s.mu.Unlock()
 	}
 }
 
-// wake starts a lane if the queued commands call for one. b may be nil.
-func (b *batcher) wake() {
-	if b == nil {
+func (e *Executor) ensureScheduler(tenant string) *scheduler {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+
+	s := e.schedulers[tenant]
+	if s != nil {
+		return s
+	}
+
+	s = &scheduler{
+		e:                e,
+		tenant:           tenant,
+		budgets:          map[ledger.BudgetID]*budgetQueues{},
+		returningCallers: e.returningCallers[tenant],
+	}
+	delete(e.returningCallers, tenant)
+	e.schedulers[tenant] = s
+	return s
+}
+
+// wake starts a lane if the queued commands call for one. s may be nil.
+func (s *scheduler) wake() {
+	if s == nil {
 		return
 	}
 
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.schedule()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.schedule()
 }
 
-// run forms and commits batches for as long as its lane is needed. If only is not nil, it runs one batch of that budget.
-func (b *batcher) run(only *budgetQueues) {
+// run is the goroutine of a lane, which runs batches for as long as it is needed. If owner is not nil, it first runs one
+// batch of that budget, and goes on as a lane only if another is needed by then.
+func (s *scheduler) run(owner *budgetQueues) {
 	stack.Grow()
 
-	for more := true; more; {
-		// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. Yielding
-		// costs nothing if no other goroutine is runnable.
-		runtime.Gosched()
-		if only == nil {
-			b.gather()
-		}
-
-		b.e.limiter.acquire(b.tenant)
-		next := b.form(only)
-
-		ctx := context.Background()
-		if next.overlaps {
-			ctx = kv.WithOverlap(ctx, func() { b.ordered(next) })
-		}
-		next.commit(ctx)
-
-		b.e.limiter.release()
-		more, only = b.finish(next), nil
+	more := s.runBatch(owner)
+	for more {
+		more = s.runBatch(nil)
 	}
 }
 
-// ordered lets the next batch begin. The engine calls it once that can read the writes of this one.
-func (b *batcher) ordered(done *batch) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// runBatch forms and commits one batch, and reports whether the caller must run a lane's batch next. owner is nil in a
+// lane.
+func (s *scheduler) runBatch(owner *budgetQueues) (more bool) {
+	// Yield so that callers that just got a reply, and commands about to be queued, can join this batch. Yielding costs
+	// nothing if no other goroutine is runnable.
+	runtime.Gosched()
+	if owner == nil {
+		s.gather()
+	}
 
-	b.endClaims(done)
-	b.schedule()
+	s.e.limiter.acquire(s.tenant)
+	b := s.form(owner)
+
+	ctx := context.Background()
+	if b.overlaps {
+		ctx = kv.WithOverlap(ctx, func() { s.letNextBegin(b) })
+	}
+	b.commit(ctx)
+
+	s.e.limiter.release()
+	return s.finish(b)
 }
 
-// finish ends a batch, and reports whether the caller must run a lane next.
-func (b *batcher) finish(done *batch) (more bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+// letNextBegin frees the buckets of a batch that is still committing. The engine calls it once the next batch can read the
+// writes of this one.
+func (s *scheduler) letNextBegin(b *batch) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 
-	b.endClaims(done)
-	for _, q := range done.queues {
+	s.endClaims(b)
+	s.schedule()
+}
+
+// finish ends a batch, and reports whether the caller must run a lane's batch next.
+func (s *scheduler) finish(b *batch) (more bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.endClaims(b)
+	for _, q := range b.queues {
 		q.batches--
 		q.budget.uses--
-		b.review(q.budget)
+		s.startOrForget(q.budget)
 	}
 
-	if g := done.only; g != nil {
-		g.alone = false
-		b.review(g)
+	if b.inLane() {
+		s.lanes--
 	} else {
-		b.lanes--
+		b.owner.hasOwnBatch = false
+		s.startOrForget(b.owner)
 	}
 
-	more = b.openLane()
-	b.endIfIdle()
+	more = s.openLane()
+	s.removeIfIdle()
 	return more
 }
 
-// The remaining methods require b.mu.
+// The remaining methods require s.mu.
 
-func (b *batcher) endClaims(done *batch) {
-	if done.decided {
-		return
+// schedule starts a lane if one is worthwhile, and removes the scheduler if it has no work.
+func (s *scheduler) schedule() {
+	if s.openLane() {
+		go s.run(nil)
 	}
-
-	done.decided = true
-	for _, q := range done.queues {
-		q.claim = nil
-	}
-	if done.only == nil {
-		b.deciding--
-	}
+	s.removeIfIdle()
 }
 
-// budget returns the queues of a budget, which it creates on first use.
-func (b *batcher) budget(id ledger.BudgetID) *budgetQueues {
-	g := b.budgets[id]
-	if g == nil {
-		g = &budgetQueues{id: id}
-		g.changes.budget = g
-		b.budgets[id] = g
-		b.e.count.budgets.Add(1)
-	}
-	return g
-}
-
-// review starts a budget's own batch or forgets the budget, once no batch uses it.
-func (b *batcher) review(g *budgetQueues) {
-	switch {
-	case g.uses > 0 || g.alone:
-	case g.apart > 0:
-		g.alone = true
-		go b.run(g)
-	case g.commands == 0:
-		delete(b.budgets, g.id)
-		b.e.count.budgets.Add(-1)
-	}
-}
-
-func (b *batcher) list(q *queue) {
-	if !q.listed {
-		q.listed = true
-		b.waiting = append(b.waiting, q)
-	}
-}
-
-func (b *batcher) unlistEmpty() {
-	b.waiting = slices.DeleteFunc(b.waiting, func(q *queue) bool {
-		q.listed = q.commands > 0
-		return !q.listed
-	})
-}
-
-func (b *batcher) schedule() {
-	if b.openLane() {
-		go b.run(nil)
-	}
-	b.endIfIdle()
-}
-
-// openLane reports whether another lane is worthwhile. If so, the caller must run it.
-func (b *batcher) openLane() bool {
-	if b.forming || b.lanes >= b.e.lanes {
+// openLane reports whether another lane is worthwhile. If so, it counts the lane, and the caller must run it.
+func (s *scheduler) openLane() bool {
+	// A lane that has not taken its commands yet will take the new ones too.
+	if s.forming || s.lanes >= s.e.maxLanes {
 		return false
 	}
 
-	enough := min(fullBatch, b.e.cfg.BatchLimit)
-	switch {
-	case b.lanes == 0, b.e.store.Distance() >= distantStore:
-		enough = 1
-	case b.lanes == 1 && b.deciding == 0:
-		enough = b.e.cfg.minOverlap()
-	}
-	if b.readyCommands(enough) < enough {
+	enough := s.enoughForLane()
+	if s.readyCommands(enough) < enough {
 		return false
 	}
 
-	b.lanes++
-	b.deciding++
-	b.forming = true
+	s.lanes++
+	s.deciding++
+	s.forming = true
 	return true
 }
 
+// enoughForLane returns the number of ready commands for which another lane is worthwhile.
+func (s *scheduler) enoughForLane() int {
+	// A lone caller is served at once. So is everybody if waiting for a running batch would take long.
+	if s.lanes == 0 || s.e.store.Distance() >= distantStore {
+		return 1
+	}
+
+	// The only lane is just waiting for its commit, so the next batch can be decided meanwhile.
+	if s.lanes == 1 && s.deciding == 0 {
+		return s.e.cfg.minOverlap()
+	}
+
+	return min(fullBatch, s.e.cfg.BatchLimit)
+}
+
 // readyCommands counts the commands that a new lane could take, and stops at enough.
-func (b *batcher) readyCommands(enough int) (n int) {
-	for _, q := range b.waiting {
+func (s *scheduler) readyCommands(enough int) (n int) {
+	for _, q := range s.waiting {
 		if n >= enough {
 			break
 		}
@@ -240,14 +225,78 @@ func (b *batcher) readyCommands(enough int) (n int) {
 	return n
 }
 
-func (b *batcher) endIfIdle() {
-	if b.ended || b.lanes > 0 || len(b.budgets) > 0 {
+// endClaims lets other batches claim the buckets of b. Only its first call for a batch has an effect.
+func (s *scheduler) endClaims(b *batch) {
+	if b.claimsEnded {
 		return
 	}
-	b.ended = true
 
-	b.e.mu.Lock()
-	defer b.e.mu.Unlock()
-	delete(b.e.batchers, b.tenant)
-	b.e.saveTracker(b.tenant, b.returningCallers)
+	b.claimsEnded = true
+	for _, q := range b.queues {
+		q.claim = nil
+	}
+	if b.inLane() {
+		s.deciding--
+	}
+}
+
+// budget returns the queues of a budget, which it creates on first use.
+func (s *scheduler) budget(id ledger.BudgetID) *budgetQueues {
+	budget := s.budgets[id]
+	if budget != nil {
+		return budget
+	}
+
+	budget = &budgetQueues{id: id}
+	budget.changes.budget = budget
+	s.budgets[id] = budget
+	s.e.count.budgets.Add(1)
+	return budget
+}
+
+// startOrForget starts a budget's own batch if commands wait for one, and forgets a budget that has no commands. While a
+// batch uses the budget it does neither, and finish calls it again.
+func (s *scheduler) startOrForget(budget *budgetQueues) {
+	inUse := budget.uses > 0 || budget.hasOwnBatch
+	if inUse {
+		return
+	}
+
+	switch {
+	case budget.apart > 0:
+		budget.hasOwnBatch = true
+		go s.run(budget)
+	case budget.commands == 0:
+		delete(s.budgets, budget.id)
+		s.e.count.budgets.Add(-1)
+	}
+}
+
+// list offers a queue to the lanes.
+func (s *scheduler) list(q *queue) {
+	if !q.listed {
+		q.listed = true
+		s.waiting = append(s.waiting, q)
+	}
+}
+
+func (s *scheduler) unlistEmpty() {
+	s.waiting = slices.DeleteFunc(s.waiting, func(q *queue) bool {
+		q.listed = q.commands > 0
+		return !q.listed
+	})
+}
+
+func (s *scheduler) removeIfIdle() {
+	hasWork := s.lanes > 0 || len(s.budgets) > 0
+	if hasWork || s.removed {
+		return
+	}
+	s.removed = true
+
+	s.e.mu.Lock()
+	defer s.e.mu.Unlock()
+
+	delete(s.e.schedulers, s.tenant)
+	s.e.saveTracker(s.tenant, s.returningCallers)
 }

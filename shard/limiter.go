@@ -1,7 +1,6 @@
 package shard
 
 import (
-	"math"
 	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger/invariant"
@@ -30,9 +29,11 @@ func (l *batchLimiter) acquire(tenant string) {
 		l.mu.Unlock()
 		return
 	}
+
 	granted := make(chan struct{})
-	l.waiting.Add(tenant, granted, math.MaxInt) // needs no limit of its own: pending commands are limited
+	l.waiting.Add(tenant, granted, unlimited) // needs no limit of its own: pending commands are limited
 	l.mu.Unlock()
+
 	<-granted
 }
 
@@ -40,10 +41,13 @@ func (l *batchLimiter) acquire(tenant string) {
 func (l *batchLimiter) release() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if next, ok := l.waiting.Take(); ok {
+
+	next, ok := l.waiting.Take()
+	if ok {
 		close(next)
 	} else {
 		l.running--
 	}
+
 	invariant.Check(l.running >= 0, "%d more batch slots were released than acquired", -l.running)
 }

@@ -103,18 +103,22 @@ func (e *Executor) Loads(id ledger.BudgetID) map[uint16]BucketLoad {
 // waiting returns the number of queued commands per bucket of a budget.
 func (e *Executor) waiting(id ledger.BudgetID) map[uint16]int {
 	out := map[uint16]int{}
-	b := e.batcherOf(id.Tenant)
-	if b == nil {
+	s := e.schedulerOf(id.Tenant)
+	if s == nil {
 		return out
 	}
 
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if g := b.budgets[id]; g != nil {
-		out[0] = g.changes.commands
-		for _, q := range g.buckets {
-			out[q.index] += q.commands
-		}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	budget := s.budgets[id]
+	if budget == nil {
+		return out
+	}
+
+	out[0] = budget.changes.commands
+	for _, q := range budget.buckets {
+		out[q.index] += q.commands
 	}
 	return out
 }

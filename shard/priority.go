@@ -15,7 +15,9 @@ func finishes(c *ledger.Command) bool {
 	if c.Op == ledger.OpHoldOrder {
 		return c.Cart != nil && c.Cart.Done != 0
 	}
-	return c.Step != nil || !c.Op.Opens() && !c.Op.OnBudget()
+
+	actsOnExisting := !c.Op.Opens() && !c.Op.OnBudget()
+	return actsOnExisting || c.Step != nil
 }
 
 // ordinaryOrders counts the commands of the pending calls that are not urgent, by order.
@@ -44,7 +46,8 @@ func (o *ordinaryOrders) add(orders []orderID, sign int) {
 	defer o.mu.Unlock()
 
 	for _, id := range orders {
-		if n := o.commands[id] + sign; n > 0 {
+		n := o.commands[id] + sign
+		if n > 0 {
 			o.commands[id] = n
 		} else {
 			delete(o.commands, id)
@@ -74,6 +77,7 @@ func (q *queue) promote(room int) int {
 		if room <= 0 {
 			break
 		}
+
 		if c.call.urgent {
 			front = append(front, c)
 			room -= len(c.ready())
@@ -81,6 +85,7 @@ func (q *queue) promote(room int) int {
 			passed = append(passed, c)
 		}
 	}
+
 	copy(q.chains[len(front):], passed)
 	return len(front)
 }

@@ -50,7 +50,7 @@ func TestCommitsPassAFullQueue(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.BatchLimit, cfg.QueueLimit = 4, 8
 		h := open(t, cfg)
-		h.lanes = 1
+		h.maxLanes = 1
 		id := h.funded("b", 1, 100, ledger.Policy{})
 		for i := range 5 {
 			h.must(reserve(id, i, 1))
@@ -108,7 +108,7 @@ func TestCommitsPassTheHoldsOfOtherBudgets(t *testing.T) {
 		cfg := DefaultConfig()
 		cfg.BatchLimit = 4
 		h := open(t, cfg)
-		h.lanes = 1
+		h.maxLanes = 1
 		paid, busy := h.funded("paid", 1, 100, ledger.Policy{}), h.funded("busy", 1, 100, ledger.Policy{})
 		h.must(reserve(paid, 0, 1))
 

@@ -24,7 +24,7 @@ func stall(t *testing.T, cfg Config, lanes int, test func(*stalled)) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		s := &stalled{harness: open(t, cfg)}
-		s.lanes = lanes
+		s.maxLanes = lanes
 		s.id = s.funded("b", 6, 60_000, ledger.Policy{})
 		synctest.Wait()
 		opened := s.gate.shut()

@@ -180,10 +180,10 @@ func TestNothingRunsWithoutWhatComesBefore(t *testing.T) {
 		}
 		e.pending.AcquireExempt(started)
 		c := &call{e: e, replies: make([]ledger.Reply, 3)}
-		chains := c.chains([]*task{{index: 0}, {index: 1}, {index: 2}})
+		chains := c.chains([]*ticket{{index: 0}, {index: 1}, {index: 2}})
 		chains[0].queued = true
-		if p := chains[0].start(started); len(p.tasks) != started {
-			t.Fatalf("%d commands started, want %d", len(p.tasks), started)
+		if p := chains[0].start(started); len(p.tickets) != started {
+			t.Fatalf("%d commands started, want %d", len(p.tickets), started)
 		}
 		if n := chains[0].abandon(context.Canceled); n != started {
 			t.Errorf("%d commands may take effect, want %d", n, started)

@@ -14,8 +14,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 )
 
-// maxCached is the maximum number of cached budget definitions. The cache is cleared when it is full.
-const maxCached = 16384
+const (
+	// maxCached is the maximum number of cached budget definitions. The cache is cleared when it is full.
+	maxCached = 16384
+	// unroutedQueues is the number of queues per tenant for orders that have no bucket. Each holds Config.QueueLimit.
+	unroutedQueues = 16
+)
+
+const _ = uint16(unroutedQueues - 1) // compile-time check: a queue number must fit in a bucket index
 
 // router selects the queue for each command. Its cache may be stale: the store validates every route inside the
 // transaction, and a wrong route only costs a reroute. Definitions are therefore cached until the store returns a
@@ -29,12 +35,14 @@ type router struct {
 	scarceUntil capped.Map[ledger.BudgetID, time.Time]
 }
 
-// route sets the queue or the routing error of every task. Budget-level commands go to bucket 0, and moves to their
+// route sets the queue or the routing error of every ticket. Budget-level commands go to bucket 0, and moves to their
 // source bucket. A command that specifies a budget goes to the bucket that the budget's current epoch assigns to it. So
 // do the later commands in its chain that have the same attempt number. All other commands go to their reservation's
 // bucket, which takes one read to look up. For commands on whole orders, see carts.go.
 func (r *router) route(ctx context.Context, chains []chain) {
 	r.locate(ctx, chains)
+
+	// The first pass uses the cache, and collects what that lacks for a single read.
 	defs := definitions{router: r}
 	defs.assign(chains)
 	if len(defs.missing) > 0 {
@@ -43,7 +51,7 @@ func (r *router) route(ctx context.Context, chains []chain) {
 	}
 
 	for i := range chains {
-		for _, t := range chains[i].tasks {
+		for _, t := range chains[i].tickets {
 			defs.findOthers(t)
 		}
 	}
@@ -75,71 +83,84 @@ func (d *definitions) isCampaign(id ledger.BudgetID) bool {
 // request is like known, and leaves an unknown budget for fetch.
 func (d *definitions) request(id ledger.BudgetID) *ledger.Budget {
 	def := d.known(id)
-	if def == nil && !id.IsZero() {
-		if d.missing == nil {
-			d.missing = map[ledger.BudgetID]*ledger.Budget{}
-		}
-		d.missing[id] = nil
+	if def != nil || id.IsZero() {
+		return def
 	}
-	return def
+
+	if d.missing == nil {
+		d.missing = map[ledger.BudgetID]*ledger.Budget{}
+	}
+	d.missing[id] = nil
+	return nil
 }
 
 // fetch reads the requested budgets. Those that do not exist are not cached.
 func (d *definitions) fetch(ctx context.Context) {
-	var defs []*ledger.Budget
 	ids := slices.Collect(maps.Keys(d.missing))
-	defs, d.err = d.router.store.RecentDefinitions(ctx, ids)
+	defs, err := d.router.store.RecentDefinitions(ctx, ids)
+	d.err = err
+
 	for i, def := range defs {
 		d.missing[ids[i]] = def
 		d.router.updateCache(def)
 	}
 }
 
-// assign routes the tasks as far as the known definitions allow.
+// assign routes the tickets as far as the known definitions allow.
 func (d *definitions) assign(chains []chain) {
 	for i := range chains {
-		for n, t := range chains[i].tasks {
+		for n, t := range chains[i].tickets {
 			c := &t.cmd
 			if c.Op.OnBudget() { // c.From is a move's source bucket, and 0 for other budget-level commands
 				t.bucket = ledger.BucketID{Budget: c.Budget, Index: c.From}
 				continue
 			}
+
 			if c.Op.OnOrder() {
 				d.placeCart(t)
 			}
-			id := budgetOf(chains[i].tasks[:n+1])
+
+			id := budgetOf(chains[i].tickets[:n+1])
 			d.assignBucket(t, id)
 		}
 	}
 }
 
-// assignBucket routes a task within a budget, whose ID is zero if the task was located instead.
-func (d *definitions) assignBucket(t *task, id ledger.BudgetID) {
-	switch {
-	case id.IsZero():
-		if d.router.peers != nil && t.bucket.Index > 0 { // its node depends on the epoch
+// assignBucket routes a ticket within a budget, whose ID is zero if the ticket was located instead.
+func (d *definitions) assignBucket(t *ticket, id ledger.BudgetID) {
+	if id.IsZero() {
+		nodeDependsOnEpoch := d.router.peers != nil && t.bucket.Index > 0
+		if nodeDependsOnEpoch {
 			d.request(t.bucket.Budget)
 		}
-	case t.cmd.Key.IsJob(): // a wallet has one bucket, and there are too many wallets to cache
-		t.bucket = ledger.BucketID{Budget: id}
-	default:
-		if def := d.request(id); def != nil {
-			t.bucket = def.Route(t.cmd.RouteKey())
-		} else {
-			t.bucket, t.routeErr = unroutedQueue(t.cmd.Key), d.err
-		}
+		return
 	}
+
+	// A charge goes to a wallet, which has one bucket. There are too many wallets to cache.
+	if t.cmd.Key.IsJob() {
+		t.bucket = ledger.BucketID{Budget: id}
+		return
+	}
+
+	def := d.request(id)
+	if def == nil {
+		t.bucket = unroutedQueue(t.cmd.Key)
+		t.routeErr = d.err
+		return
+	}
+	t.bucket = def.Route(t.cmd.RouteKey())
 }
 
-// budgetOf returns the budget specified by the last task or by an earlier task of the same attempt, or the zero ID if
+// budgetOf returns the budget specified by the last ticket or by an earlier ticket of the same attempt, or the zero ID if
 // there is none.
-func budgetOf(tasks []*task) ledger.BudgetID {
-	attempt := tasks[len(tasks)-1].cmd.Attempt
-	if last := &tasks[len(tasks)-1].cmd; last.Op.OnOrder() {
+func budgetOf(tickets []*ticket) ledger.BudgetID {
+	last := &tickets[len(tickets)-1].cmd
+	if last.Op.OnOrder() {
 		return last.Budget
 	}
-	for _, t := range slices.Backward(tasks) {
-		if t.cmd.Attempt == attempt && !t.cmd.Budget.IsZero() {
+
+	for _, t := range slices.Backward(tickets) {
+		if t.cmd.Attempt == last.Attempt && !t.cmd.Budget.IsZero() {
 			return t.cmd.Budget
 		}
 	}
@@ -149,7 +170,8 @@ func budgetOf(tasks []*task) ledger.BudgetID {
 // unroutedQueue returns the queue ID for an order that has no bucket. The budget key is empty, so the ID cannot
 // collide with a real bucket. These queues are per tenant, so one tenant's load cannot delay or overload another.
 func unroutedQueue(k ledger.OrderKey) ledger.BucketID {
-	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: k.Tenant}, Index: uint16(ledger.Hash64(0, k.Order) % unroutedQueues)}
+	index := ledger.Hash64(0, k.Order) % unroutedQueues
+	return ledger.BucketID{Budget: ledger.BudgetID{Tenant: k.Tenant}, Index: uint16(index)}
 }
 
 // unrouted reports whether a queue ID came from unroutedQueue.
@@ -157,26 +179,32 @@ func unrouted(bucket ledger.BucketID) bool { return bucket.Budget.IsZero() }
 
 // locate routes the commands that specify no budget, by reading the rows of their reservations.
 func (r *router) locate(ctx context.Context, chains []chain) {
-	var tasks []*task
+	var tickets []*ticket
 	var cmds []*ledger.Command
 	for i := range chains {
-		for n, t := range chains[i].tasks {
-			if !t.cmd.Op.OnBudget() && !t.located() && budgetOf(chains[i].tasks[:n+1]).IsZero() {
-				tasks, cmds = append(tasks, t), append(cmds, &t.cmd)
+		for n, t := range chains[i].tickets {
+			hasRoute := t.cmd.Op.OnBudget() || t.located() || !budgetOf(chains[i].tickets[:n+1]).IsZero()
+			if !hasRoute {
+				tickets = append(tickets, t)
+				cmds = append(cmds, &t.cmd)
 			}
 		}
 	}
-	if len(tasks) == 0 {
+	if len(tickets) == 0 {
 		return
 	}
+
 	routes, err := r.store.Routes(ctx, cmds)
+
 	// One corrupt row must not fail the other commands. The store reads each row again and fails only the affected
 	// command.
 	if errors.Is(err, &ledger.Rejection{Code: ledger.Corrupt}) {
 		err = nil
 	}
-	for i, t := range tasks {
-		t.bucket, t.routeErr = cmp.Or(routes[i], unroutedQueue(t.cmd.Key)), err
+
+	for i, t := range tickets {
+		t.bucket = cmp.Or(routes[i], unroutedQueue(t.cmd.Key))
+		t.routeErr = err
 	}
 }
 
@@ -191,7 +219,8 @@ func (r *router) learn(results []store.Applied) {
 	var last *ledger.Budget
 	for i := range results {
 		out := &results[i]
-		if out.Budget != last && !out.Result.Key.IsJob() {
+		isCharge := out.Result.Key.IsJob() // its wallet is routed without a definition
+		if out.Budget != last && !isCharge {
 			last = out.Budget
 			r.updateCache(last)
 		}
@@ -204,8 +233,9 @@ func (r *router) learn(results []store.Applied) {
 // refresh reads the cached definitions of the campaigns of segments again.
 func (r *router) refresh(ctx context.Context, segments []segment) {
 	defs := definitions{router: r, missing: map[ledger.BudgetID]*ledger.Budget{}}
-	for _, p := range segments {
-		if id := p.tasks[0].bucket.Budget; defs.isCampaign(id) {
+	for _, seg := range segments {
+		id := seg.tickets[0].bucket.Budget
+		if defs.isCampaign(id) {
 			defs.missing[id] = nil
 		}
 	}
@@ -215,16 +245,27 @@ func (r *router) refresh(ctx context.Context, segments []segment) {
 	}
 }
 
-// updateCache caches b if it is non-nil and newer than the cached definition. Epochs are compared too, because older
-// releases changed budgets without incrementing Version.
+// updateCache caches b if it is non-nil and newer than the cached definition.
 func (r *router) updateCache(b *ledger.Budget) {
 	if b == nil {
 		return
 	}
-	if old := r.cached(b.ID); old != nil && cmp.Or(cmp.Compare(old.Version, b.Version), cmp.Compare(old.Epoch.Number, b.Epoch.Number)) >= 0 {
+
+	old := r.cached(b.ID)
+	if old != nil && !isNewer(b, old) {
 		return
 	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.defs.Put(b.ID, b, maxCached)
+}
+
+func isNewer(b, old *ledger.Budget) bool {
+	if b.Version != old.Version {
+		return b.Version > old.Version
+	}
+
+	// Older releases changed budgets without incrementing Version.
+	return b.Epoch.Number > old.Epoch.Number
 }

@@ -20,13 +20,13 @@ const scarcePause = 5 * time.Second
 func isSpread(def *ledger.Budget) bool { return def != nil && def.Epoch.ByOrder && def.Buckets() > 1 }
 
 // noteScarcity marks the campaigns that the batch has found scarce.
-func (n *batch) noteScarcity() {
-	e := n.batcher.e
+func (b *batch) noteScarcity() {
+	e := b.scheduler.e
 	if e.router.peers == nil {
 		return
 	}
 
-	for _, q := range n.queues {
+	for _, q := range b.queues {
 		if e.store.Scarce(q.budget.id) {
 			e.router.markScarce(q.budget.id)
 		}

@@ -29,7 +29,7 @@ func (h *harness) reservesFor(id ledger.BudgetID, first int, counts ...int) (cmd
 // Commands for several buckets of a budget share a transaction, but load is still counted per bucket.
 func TestBucketsOfABudgetShareABatch(t *testing.T) {
 	h := open(t, DefaultConfig())
-	h.lanes = 1
+	h.maxLanes = 1
 	id := h.funded("b", 8, 8000, ledger.Policy{})
 	cmds := h.reservesFor(id, 0, 2, 2, 2, 2, 2, 2, 2, 2)
 	opened := h.gate.shut()
@@ -66,7 +66,7 @@ func TestBucketsOfABudgetShareABatch(t *testing.T) {
 // A corrupt bucket row fails only that bucket's commands in a shared batch.
 func TestDamagedBucketHarmsNoOther(t *testing.T) {
 	h := open(t, DefaultConfig())
-	h.lanes = 1
+	h.maxLanes = 1
 	id := h.funded("b", 8, 8000, ledger.Policy{})
 	cmds := h.reservesFor(id, 0, 2, 2, 2, 2, 2, 2, 2, 2)
 	h.store.Set(h.store.Keys.Bucket(ledger.BucketID{Budget: id, Index: 5}), []byte{schema.CodecVersion, 1})
@@ -83,7 +83,7 @@ func TestDamagedBucketHarmsNoOther(t *testing.T) {
 // Isolating a damaged bucket takes few transactions, however its commands are interleaved.
 func TestDamagedBucketCostsOthersLittle(t *testing.T) {
 	h := open(t, DefaultConfig())
-	h.lanes = 1
+	h.maxLanes = 1
 	id := h.funded("b", 8, 8000, ledger.Policy{})
 	cmds := make([]ledger.Command, 512)
 	for i := range cmds {
