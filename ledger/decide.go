@@ -1,14 +1,16 @@
 package ledger
 
-import (
-	"fmt"
-	"time"
-)
+import "time"
 
-// Decide returns the effect of a normalized, valid order command in the given view. It is a pure function.
+// Decide returns the effect of a normalized, valid command on one benefit in the given view. It is a pure function. If the
+// view lacks something, the decision only names that in [Decision.Need], and the caller adds it and calls Decide again.
+//
+// A command on a whole order, such as HoldOrder or CommitOrder, arrives here as the steps that package order makes of it.
+// For commands on budgets, see [DecideBudget].
 func Decide(v *View, c *Command) Decision {
 	d := decide(v, c)
 
+	// A new quote may name other funders. The former ones are kept, so that the reports of past periods do not change.
 	reallocates := d.Allocation != nil && d.Entry != nil
 	switch {
 	case reallocates && v.atLeast(5):
@@ -17,24 +19,33 @@ func Decide(v *View, c *Command) Decision {
 		keepFundersInFormat4(v, &d)
 	}
 
+	// An order's revisions must learn of a change that has bypassed them.
 	hasRevisions := v.Row.InCart && v.atLeast(4)
 	d.Amends = hasRevisions && d.Attempt != nil && c.amendsCart(&d)
 	return d
 }
 
+// decide passes a command to the rule of its operation.
 func decide(v *View, c *Command) Decision {
 	if v.Row.Archive != 0 {
 		return reject(v.Row.Archived())
 	}
 
-	v = v.withOwner().withEligibility(c).withExcusedCredits().withCard(c)
+	// These work out which of a wallet's credits may pay for the command, and whether its overdraft may.
+	v = v.withOwner()
+	v = v.withEligibility(c)
+	v = v.withExcusedCredits()
+	v = v.withCard(c)
+
+	// A benefit of a cart checks its order's fence first, and some steps have rules of their own.
 	if v.Row.InCart || c.Step != nil {
-		if d, ok := decideInCart(v, c); ok {
+		d, decided := decideInCart(v, c)
+		if decided {
 			return d
 		}
 	}
 
-	// Resolve and Release need no attempt either, because they may overtake the command that opens it.
+	// The first two open an attempt. Resolve and Release need none either, because they may overtake the command that opens it.
 	switch c.Op {
 	case OpReserve, OpHold:
 		return reserve(v, c)
@@ -54,8 +65,11 @@ func decide(v *View, c *Command) Decision {
 // decideOnAttempt decides a command that needs an attempt to act on.
 func decideOnAttempt(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
-	if rc := a.receipt(c.Op, c.ID); rc != nil {
-		return replay(c, a, rc)
+
+	// A retry gets its first answer, whatever has happened since. A refund of 4 that is sent twice returns 4, not 8.
+	receipt := a.receipt(c.Op, c.ID)
+	if receipt != nil {
+		return replay(c, a, receipt)
 	}
 
 	neverOpened := a == nil || a.State == StateNone || a.State == StateVoid
@@ -81,67 +95,13 @@ func decideOnAttempt(v *View, c *Command) Decision {
 	case OpExpire:
 		return expire(v, c, a)
 	case OpReclaim:
-		return applyEditQuote(c, reclaim(v, c, a))
+		d := reclaim(v, c, a)
+		return applyEditQuote(c, d)
 	case OpReverse:
 		return reverse(v, c, a)
-	default:
+	default: // OpReinstate
 		return reinstate(v, c, a)
 	}
-}
-
-func attemptMissing(k OrderKey, attempt uint32) *Rejection {
-	message := fmt.Sprintf("has no reservation of benefit %s, attempt %d", Excerpt(k.Benefit), attempt)
-	if k.IsJob() {
-		message = fmt.Sprintf("has no charge and no hold in attempt %d", attempt)
-	}
-	return &Rejection{Code: ReservationNotFound, Field: k.field(), Value: Excerpt(k.Order), Message: message}
-}
-
-// checkBudgetHint rejects a command that names another budget than its attempt has. A tombstone has none.
-func checkBudgetHint(c *Command, a *Attempt) *Rejection {
-	actual := a.Leg.Bucket.Budget
-	bothKnown := !c.Budget.IsZero() && !actual.IsZero()
-	if !bothKnown || c.Budget == actual {
-		return nil
-	}
-
-	return &Rejection{
-		Code: BudgetMismatch, Field: "budget", Value: c.Budget.String(),
-		Limit: actual.String(), Message: "is not the reservation's budget",
-	}
-}
-
-func reject(r *Rejection) Decision { return Decision{Rejection: r} }
-
-// illegalState rejects a command that is not allowed in the attempt's state. If the money was spent, the rejection
-// says when and by which command, and how to refund it.
-func illegalState(c *Command, a *Attempt, requiredState string) Decision {
-	r := &Rejection{
-		Code: IllegalState, State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("%s requires state %s; attempt %d is %s", c.Op, requiredState, a.Number, a.State),
-	}
-
-	refundable := a.State.refundable()
-	switch {
-	case c.Op == OpRelease && refundable && c.Key.IsJob() && !a.Delivered():
-		r.Instead = "refund the charge instead (coffer charge refund)"
-	case c.Op == OpRelease && refundable && !c.Key.IsJob():
-		r.Instead = "refund the committed amount (coffer order refund)"
-	case c.Op == OpReverse && a.State == StateReserved && a.Edit() != nil:
-		r.Message += ": an edit of the paid order is still held"
-		r.Instead = "release the edit (coffer order release) or commit it (coffer order commit), then refund"
-	case c.Increase && a.State == StateReserved:
-		r.Instead = "commit the hold first (coffer order commit)"
-	case c.Op == OpCommit && a.Reclaimable():
-		r.Instead = "if the order was paid, reclaim the released amount (coffer order reclaim)"
-	}
-
-	if rc := a.lastSpending(); rc != nil && a.State.spent() {
-		res := resultOf(c, rc.Outcome, true)
-		r.Spent = &res
-		r.Message += fmt.Sprintf(": %s took %d minor units at %s", rc.Op, rc.Outcome.Amount, formatTime(rc.Outcome.At))
-	}
-	return reject(r)
 }
 
 func resultOf(c *Command, o Outcome, replayed bool) Result {
@@ -154,24 +114,4 @@ func Later(a, b time.Time) time.Time {
 		return b
 	}
 	return a
-}
-
-// insufficientFunds asks the store to move funds from the budget's other buckets (NeedPull), if the policy allows
-// that and it has not been tried yet. Otherwise it rejects the command.
-func insufficientFunds(v *View, requested int64) Decision {
-	mayPull := v.Budget.Policy.Exhaustion == Exact || v.swap
-	if mayPull && !v.Pulled {
-		return Decision{Need: NeedPull, Short: requested - v.spendable()}
-	}
-
-	available := v.available()
-	if v.Pulled {
-		available = v.TotalAvailable - v.ineligible
-	}
-	available += v.overdraftAllowance()
-
-	return reject(&Rejection{
-		Code: InsufficientBudget, Field: "amount_minor", Value: itoa(requested), Limit: itoa(max(0, available)),
-		Requested: requested, Available: available, Message: "exceeds what " + v.Budget.label() + " has available",
-	})
 }
