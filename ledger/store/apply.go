@@ -1,16 +1,14 @@
 package store
 
 import (
-	"bytes"
 	"context"
-	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/books"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Applied is the result of one command in a batch.
@@ -43,143 +41,120 @@ func (s *Store) Apply(ctx context.Context, at []ledger.BucketID, cmds []*ledger.
 	return s.apply(ctx, &workload{at: at, cmds: cmds})
 }
 
+// apply implements Apply and ApplyShared.
 func (s *Store) apply(ctx context.Context, w *workload) ([]Applied, error) {
-	now := s.db.Now()
+	t := &transaction{s: s, workload: w, now: s.db.Now()}
 	s.Coupons.MarkBusy()
-	var out []Applied
-	var earlier []attemptWrites
-	var codeSteps []ledger.Reply
-	var orders []*rows.Order
-	var previous *books.Books
-	cmds, attempts := w.cmds, 0
 
-	err := s.transact(ctx, w, func(tx kv.Tx, a kv.Attempt) (err error) {
-		attempts = a.Number
-		if a.Number > 1 {
-			s.retries.Add(1)
-		}
-		if a.MayHaveCommitted {
-			committed, err := s.findCommitted(tx, earlier)
-			if err != nil {
-				return err
-			}
-			if committed != nil {
-				out = committed
-				return nil
-			}
-		}
-
-		s.beginAttempt(w, a)
-		counted := &countingTx{Tx: tx}
-		b := s.newBatch(counted, now)
-		b.stale, b.wallets, b.previous = a.Stale, walletsOf(a), previous
-		previous = &b.books
-
-		if out, err = b.runAll(w, counted); err != nil {
-			return err
-		}
-		if err := b.reportGaps(); err != nil {
-			return err
-		}
-
-		b.saveHints()
-		writes := b.flush()
-		if b.rows.HasOrders() || a.Stale && len(writes.rows) < len(cmds) {
-			// findCommitted cannot rely on matching rows here. Another attempt may have stored the same rows, and some
-			// results also depend on rows that were only read: the results of commands on a whole order and, if the
-			// read version was stale, the results of commands that wrote nothing.
-			writes.rows = nil
-		}
-		writes.replies, codeSteps = out, b.codeSteps
-		earlier = append(earlier, writes)
-		orders = b.rows.Orders()
-		return nil
-	})
-	if err != nil {
+	// transact commits once attempt has returned nil, and calls it again after a conflict.
+	if err := s.transact(ctx, w, t.attempt); err != nil {
 		return nil, db.Rejection(err)
 	}
 
-	s.hints.carts.remember(orders)
-	for i := range out {
-		out[i].Attempts = attempts
-		if cmds[i].CodeID != "" && out[i].Reroute == nil && !out[i].LeftOut {
-			s.codeResults.add(&out[i].Reply, false)
-		}
+	s.hints.carts.remember(t.orders)
+	t.countCodeResults()
+
+	for i := range t.results {
+		t.results[i].Attempts = t.attempts
 	}
-	for i := range codeSteps {
-		s.codeResults.add(&codeSteps[i], false)
-	}
-	return out, nil
+	return t.results, nil
 }
 
-// runAll loads and runs a workload, and returns a result for each of its commands.
-func (b *batch) runAll(w *workload, tx *countingTx) ([]Applied, error) {
-	if len(w.remaining()) > 0 {
-		if err := b.loadWorkload(w); err != nil {
-			return nil, err
-		}
-	}
+// transaction holds what outlives the attempts of one Apply. Each attempt has its own [batch].
+type transaction struct {
+	s        *Store
+	workload *workload
+	now      time.Time
 
-	out := make([]Applied, len(w.cmds))
-	for i, c := range w.cmds {
-		if w.isLeftOut(i) {
-			out[i].LeftOut = true
-			continue
-		}
+	attempts int
+	// lastRead holds what the last attempt has read, in which the next one finds the cause of their conflict.
+	lastRead *books.Books
+	// flushed lists the attempts that got as far as their commit.
+	flushed []attemptWrites
 
-		planned := tx.reads
-		if err := b.run(c, &out[i]); err != nil {
-			return nil, err
-		}
-		if tx.reads > planned && w.isShared() {
-			b.noteDetour(w, i)
-		}
-	}
-	return out, nil
+	// These come from the last attempt that did.
+	results   []Applied
+	codeSteps []ledger.Reply
+	orders    []*rows.Order
 }
 
-// attemptWrites records the writes of a transaction attempt, so that a retry can detect whether the attempt committed.
-type attemptWrites struct {
-	// blocks lists every block of the attempt. Checking one is not enough, because another attempt could write an
-	// identical block to the source bucket of a move.
-	blocks []books.BlockRef
-	// rows holds the reservation rows of an attempt that writes no block (tombstones, voids and recorded rejections).
-	rows    []kv.KeyValue
-	replies []Applied
+// attempt loads, decides and flushes the commands. Its caller commits tx.
+func (t *transaction) attempt(tx kv.Tx, a kv.Attempt) error {
+	t.attempts = a.Number
+	if a.Number > 1 {
+		t.s.retries.Add(1)
+	}
+
+	// If only the answer to a commit was lost, the callers get its results, and not those of duplicates.
+	if a.MayHaveCommitted {
+		committed, err := t.s.findCommitted(tx, t.flushed)
+		if err != nil {
+			return err
+		}
+		if committed != nil {
+			t.results = committed
+			return nil
+		}
+	}
+
+	t.s.beginAttempt(t.workload, a)
+	counted := &countingTx{Tx: tx}
+	b := t.newBatch(counted, a)
+
+	results, err := b.runAll(t.workload, counted)
+	if err != nil {
+		return err
+	}
+	if err := b.reportGaps(); err != nil {
+		return err
+	}
+
+	b.saveHints()
+	writes := b.flush()
+
+	t.record(b, writes, results)
+	return nil
 }
 
-// findCommitted checks whether an earlier attempt whose outcome was unknown has committed. If so, it returns that
-// attempt's results, so that callers get the original results instead of replays. Otherwise it returns nil.
-//
-// Blocks are immutable and their hash covers the writer, time and entries, so matching hashes at the same keys
-// identify the attempt. An attempt without blocks committed if all its rows match. If another writer wrote identical
-// rows, the results are equally valid.
-func (s *Store) findCommitted(tx kv.Tx, earlier []attemptWrites) ([]Applied, error) {
-	pending := make([][]kv.Value, len(earlier))
-	for i, m := range earlier {
-		for _, bl := range m.blocks {
-			pending[i] = append(pending[i], tx.Get(bl.Key))
-		}
-		for j := 0; len(m.blocks) == 0 && j < len(m.rows); j++ {
-			pending[i] = append(pending[i], tx.Get(m.rows[j].Key))
+func (t *transaction) newBatch(tx kv.Tx, a kv.Attempt) *batch {
+	b := t.s.newBatch(tx, t.now)
+	b.stale = a.Stale
+	b.wallets = walletsOf(a)
+
+	b.previous = t.lastRead
+	t.lastRead = &b.books
+	return b
+}
+
+// record keeps the outcome of an attempt that is about to commit.
+func (t *transaction) record(b *batch, writes attemptWrites, results []Applied) {
+	// Another attempt may store the same rows, so findCommitted cannot rely on them if a result also depends on rows that
+	// were only read. That holds for a command on a whole order, and for one that wrote nothing at a stale read version.
+	someWroteNothing := len(writes.rows) < len(t.workload.cmds)
+	dependsOnReads := b.rows.HasOrders() || b.stale && someWroteNothing
+	if dependsOnReads {
+		writes.rows = nil
+	}
+
+	writes.results = results
+	t.flushed = append(t.flushed, writes)
+
+	t.results = results
+	t.codeSteps = b.codeSteps
+	t.orders = b.rows.Orders()
+}
+
+// countCodeResults adds the commands and steps that had a code to [Store.CodeResults].
+func (t *transaction) countCodeResults() {
+	for i := range t.results {
+		result := &t.results[i]
+		ran := result.Reroute == nil && !result.LeftOut
+		if ran && t.workload.cmds[i].CodeID != "" {
+			t.s.codeResults.add(&result.Reply, false)
 		}
 	}
-	for i, m := range slices.Backward(earlier) { // if two attempts match, prefer the later one: its reads are newer
-		same := len(pending[i]) > 0
-		for j, p := range pending[i] {
-			v, ok, err := p.Wait()
-			switch {
-			case err != nil:
-				return nil, err
-			case len(m.blocks) > 0:
-				same = same && ok && schema.BlockHash(s.keys.Relative(m.blocks[j].Key), v) == m.blocks[j].Hash
-			default:
-				same = same && ok && bytes.Equal(v, m.rows[j].Value)
-			}
-		}
-		if same {
-			return m.replies, nil
-		}
+
+	for i := range t.codeSteps {
+		t.s.codeResults.add(&t.codeSteps[i], false)
 	}
-	return nil, nil
 }

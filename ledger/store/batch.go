@@ -83,68 +83,144 @@ func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 	return b
 }
 
-// run executes one command against the overlay. It returns only engine errors, which abort the attempt; other
-// failures are stored in out. A panic during the decision fails only the command, because deciding has no side
-// effects. A panic while applying the decision aborts the attempt.
-func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
-	defer func() {
-		if p := recover(); p != nil {
-			r := &ledger.Rejection{
-				Code: ledger.Internal, Message: "the command failed inside the ledger",
-				Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
-			}
-			*out = Applied{Reply: ledger.Reply{Err: r}}
-			if b.applying || b.owesGrant || b.books.Applying || b.review.Applying {
-				err = r
-			}
+// runAll loads and runs a workload, and returns a result for each of its commands.
+func (b *batch) runAll(w *workload, tx *countingTx) ([]Applied, error) {
+	if len(w.remaining()) > 0 {
+		if err := b.loadWorkload(w); err != nil {
+			return nil, err
 		}
-	}()
-	if hook := hooks.Of(b.s).BeforeDecide; hook != nil {
+	}
+
+	results := make([]Applied, len(w.cmds))
+	for i, c := range w.cmds {
+		if w.isLeftOut(i) {
+			results[i].LeftOut = true
+			continue
+		}
+
+		readsBefore := tx.reads
+		if err := b.run(c, &results[i]); err != nil {
+			return nil, err
+		}
+
+		// A read outside the plan makes all other commands wait for its round trip.
+		leftThePlan := tx.reads > readsBefore
+		if leftThePlan && w.isShared() {
+			b.noteDetour(w, i)
+		}
+	}
+	return results, nil
+}
+
+// run executes one command against the overlay, and stores its result or rejection in out. An error aborts the attempt: it
+// is the engine's, or has left the command partly applied.
+func (b *batch) run(c *ledger.Command, out *Applied) (err error) {
+	defer b.recoverCommand(out, &err)
+
+	hook := hooks.Of(b.s).BeforeDecide
+	if hook != nil {
 		hook(c)
 	}
-	if c.Term != 0 && c.Term != b.leader.Term {
+
+	fromDeposedLeader := c.Term != 0 && c.Term != b.leader.Term
+	if fromDeposedLeader {
 		out.Err = b.leader.StaleTerm(c.Term)
 		return nil
 	}
+
 	if c.NeedsLive {
 		if err := b.requireLive(); err != nil {
 			return rejectOrAbort(err, out)
 		}
 	}
+
 	c = b.afterReturn(c)
 	b.books.Resent = c.By.Resent
 
-	switch {
-	case c.Op == ledger.OpFund && c.Replacement() != nil:
-		err = b.runReplacement(c, out)
-	case c.Op.OnBudget():
-		err = b.runBudget(c, out)
-	case b.undoesAbandoned(c):
-		err = neverGranted(b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order)).Attempt(1).Grant)
-	case c.Op.OnOrder():
-		err = b.runWholeOrder(c, out)
-	case c.Grant != nil && c.Op == ledger.OpReverse:
-		err = b.runReturn(c, out)
-	case c.Grant != nil:
-		err = b.runRedemption(c, out)
-	default:
-		err = b.runBenefit(c, out)
-	}
-	if b.applying || b.owesGrant {
-		return err // partly applied, so the attempt must abort
+	err = b.dispatch(c, out)
+	if b.isPartlyApplied() {
+		return err
 	}
 	return rejectOrAbort(err, out)
+}
+
+// dispatch runs a command by its kind. The error may be a rejection.
+func (b *batch) dispatch(c *ledger.Command, out *Applied) error {
+	replacesGrant := c.Op == ledger.OpFund && c.Replacement() != nil
+	isRedemption := c.Grant != nil
+
+	switch {
+	case replacesGrant:
+		return b.runReplacement(c, out)
+	case c.Op.OnBudget():
+		return b.runBudget(c, out)
+	case b.undoesAbandoned(c):
+		payment := b.rows.Reservation(payingKey(c.Key.Tenant, c.Key.Order))
+		return neverGranted(payment.Attempt(1).Grant)
+	case c.Op.OnOrder(): // such as HoldOrder and CommitOrder
+		return b.runWholeOrder(c, out)
+	case isRedemption && c.Op == ledger.OpReverse:
+		return b.runReturn(c, out)
+	case isRedemption:
+		return b.runRedemption(c, out)
+	default:
+		return b.runBenefit(c, out)
+	}
+}
+
+// isPartlyApplied reports whether the overlay has only a part of the current command, so that it must not be flushed.
+func (b *batch) isPartlyApplied() bool { return b.applying || b.owesGrant }
+
+// recoverCommand, when deferred, turns a panic into a rejection. A panic during the decision fails only the command,
+// because deciding has no side effects. A panic while applying the decision also aborts the attempt.
+func (b *batch) recoverCommand(out *Applied, abort *error) {
+	p := recover()
+	if p == nil {
+		return
+	}
+
+	r := &ledger.Rejection{
+		Code: ledger.Internal, Message: "the command failed inside the ledger",
+		Cause: fmt.Errorf("panic: %v\n%s", p, debug.Stack()),
+	}
+	*out = Applied{Reply: ledger.Reply{Err: r}}
+
+	if b.isPartlyApplied() || b.books.Applying || b.review.Applying {
+		*abort = r
+	}
+}
+
+// requireLive rejects a command if the store is in standby. The transaction itself checks, because a database can be
+// restored while a command waits for it.
+func (b *batch) requireLive() error {
+	if b.notLive != nil {
+		return b.notLive
+	}
+
+	// Only a new incarnation begins a standby, so a live store needs no further read.
+	knownLive := b.s.liveIncarnation.Load() == b.incarnation
+	if knownLive {
+		return nil
+	}
+
+	b.notLive = b.s.db.RequireLive(b.tx)
+	if b.notLive == nil {
+		b.s.liveIncarnation.Store(b.incarnation)
+	}
+	return b.notLive
 }
 
 // flush writes the batch's changes to the transaction. It returns a record of the writes, with which a retry can detect
 // that this attempt committed.
 func (b *batch) flush() (writes attemptWrites) {
-	writes.rows = b.rows.Flush(!b.books.HasEntries())
+	hasNoBlock := !b.books.HasEntries() // only its rows can then identify the attempt
+	writes.rows = b.rows.Flush(hasNoBlock)
 	b.usage.Flush()
 	if b.format >= schema.Format5 {
 		b.rows.FlushHints()
 		b.usage.FlushHints()
 	}
+
 	b.codes.Flush()
 	writeDemand(b.tx, b.demand)
 	writes.blocks = b.books.Flush(b.incarnation, b.format)
@@ -155,60 +231,29 @@ func (b *batch) flush() (writes attemptWrites) {
 	return writes
 }
 
-// actor returns the name that the entries and receipts of c record, which older formats cannot store.
-func (b *batch) actor(c *ledger.Command) string {
-	if b.format < schema.Format3 {
-		return ""
-	}
-	return c.By.Person
-}
-
-// require rejects a feature if the store's format is lower than the one that it needs.
-func (b *batch) require(format uint64, feature string) error {
-	if b.format >= format {
-		return nil
-	}
-	return b.s.db.Require(b.tx, format, feature)
-}
-
-// requireLive rejects a command if the store is in standby. The transaction itself checks, because a database can be
-// restored while a command waits for it. Only a new incarnation begins a standby, so a live store needs no further read.
-func (b *batch) requireLive() error {
-	if b.notLive != nil || b.s.liveIncarnation.Load() == b.incarnation {
-		return b.notLive
-	}
-
-	b.notLive = b.s.db.RequireLive(b.tx)
-	if b.notLive == nil {
-		b.s.liveIncarnation.Store(b.incarnation)
-	}
-	return b.notLive
-}
-
-// checkFeatureFormat rejects a command with an option that the store's format does not allow.
-func (b *batch) checkFeatureFormat(c *ledger.Command) error {
-	if feature := c.Format3Feature(); feature != "" {
-		return b.require(schema.Format3, feature)
-	}
-	return nil
-}
-
 // rejectOrAbort stores a rejection in out and returns nil. It returns any other error, which aborts the attempt.
 func rejectOrAbort(err error, out *Applied) error {
 	if err == nil { // before r, which is allocated on the heap
 		return nil
 	}
+
 	var r *ledger.Rejection
-	if errors.As(err, &r) {
-		out.Err = r
-		return nil
+	if !errors.As(err, &r) {
+		return err
 	}
-	return err
+
+	out.Err = r
+	return nil
 }
 
 // addCurrency sets the budget's currency on a rejection that contains amounts. Either argument may be nil.
-func addCurrency(r *ledger.Rejection, b *ledger.Budget) {
-	if r != nil && b != nil && (r.Requested != 0 || r.Spent != nil || strings.HasSuffix(r.Field, "_minor")) {
-		r.Currency = b.Currency
+func addCurrency(r *ledger.Rejection, budget *ledger.Budget) {
+	if r == nil || budget == nil {
+		return
+	}
+
+	hasAmounts := r.Requested != 0 || r.Spent != nil || strings.HasSuffix(r.Field, "_minor")
+	if hasAmounts {
+		r.Currency = budget.Currency
 	}
 }

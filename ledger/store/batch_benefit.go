@@ -7,18 +7,34 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/books"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/usage"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
+// maxDecisions is the number of times that a command may be decided. It needs at most six loads before the last: its code,
+// limits and allocation, a pull, and a sink or twice the credits of a merged wallet.
+const maxDecisions = 7
+
+// benefitRows holds the cached rows that a command on one benefit may change.
+type benefitRows struct {
+	reservation *rows.Row
+	// bucket is nil if the command needs none, and sink until a decision has asked for it.
+	bucket, sink *books.Bucket
+	// merged is set if bucket is a wallet that was merged into another, and the store's format is below 5.
+	merged *books.Merged
+}
+
 // runBenefit runs a command on one benefit of an order, unless an earlier command on that benefit was rerouted.
 func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
-	if first := b.rerouted[c.Key]; first != nil {
-		out.Reroute, out.Budget = first.Reroute, first.Budget
+	earlier := b.rerouted[c.Key]
+	if earlier != nil {
+		out.Reroute = earlier.Reroute
+		out.Budget = earlier.Budget
 		return nil
 	}
+
 	row := b.rows.Row(c.Key)
 	err := b.decide(row.Value.Retarget(c), row, row.Value.Fence, out)
+
 	if out.Reroute != nil {
 		if b.rerouted == nil {
 			b.rerouted = map[ledger.OrderKey]*Applied{}
@@ -28,93 +44,295 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	return err
 }
 
-// decide decides and applies a command on one benefit, as if its row had the given fence.
-func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Applied) (err error) {
+// decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
+// step of a command on a whole order.
+func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Applied) error {
 	if err := b.checkFeatureFormat(c); err != nil {
 		return err
 	}
-	v := &b.decideView
-	*v = ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
-	if v.BackupEnd, err = b.backupEnd(c); err != nil {
+
+	v, err := b.resetView(c, row, fence)
+	if err != nil {
 		return err
 	}
 	b.books.Resent = c.By.Resent // a step has the sender of its change, whichever command runs it
-	if fence != row.Value.Fence {
-		b.stepRow = row.Value
-		b.stepRow.Fence, v.Row = fence, &b.stepRow
+
+	c, err = b.resolveBudget(c, v)
+	if err != nil {
+		return err
 	}
-	if a := v.Row.Attempt(c.Attempt); a == nil || !a.State.HasLeg() { // a retry needs no code
-		if c, err = b.withImpliedBudgets(c); err != nil {
-			return err
-		}
-	} else {
-		c = c.WithoutGuesses()
-	}
+
 	bucket, reroute, err := b.findBucket(c, v)
 	if err != nil {
 		return err
 	}
-	out.Budget, out.Reroute = v.Budget, reroute
+	out.Budget = v.Budget
+	out.Reroute = reroute
 	if reroute != nil {
 		return nil
 	}
-	if bucket != nil {
-		v.Bucket = &bucket.Value
-		v.Wallets = b.books.WalletsFor(v.Budget, b.format)
-		if err := b.books.Refresh(v.Bucket, b.format); err != nil {
-			return err
-		}
-	}
-	merged, err := b.books.Merged(v.Bucket, b.format)
-	if err != nil {
+
+	target := benefitRows{reservation: row, bucket: bucket}
+	if err := b.loadBucket(v, &target); err != nil {
 		return err
 	}
-	var sink *books.Bucket
-	for range 7 { // at most six loads (code, limits, allocation, pull, and a sink or twice merged credits), then the decision
-		var d ledger.Decision
-		if err = b.books.WithLots(func() { d = ledger.Decide(v, c) }); err != nil {
+
+	var d ledger.Decision
+	if err := b.reachDecision(c, v, &target, &d); err != nil {
+		return err
+	}
+
+	// A merged wallet passes its credits on again, even if the command fails now.
+	err = b.carryOut(c, v, &target, &d, out)
+	target.merged.Settle(d.Attempt, b.actor(c))
+	if err != nil || !d.Continues {
+		return err
+	}
+	return b.continueCommand(c, row, fence, out)
+}
+
+// resetView returns the batch's view, with only the reservation of a new command in it.
+func (b *batch) resetView(c *ledger.Command, row *rows.Row, fence uint64) (v *ledger.View, err error) {
+	v = &b.decideView
+	*v = ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
+
+	v.BackupEnd, err = b.backupEnd(c)
+	if err != nil {
+		return nil, err
+	}
+
+	// Only the decision sees another fence, so it gets a copy of the row.
+	if fence != row.Value.Fence {
+		b.stepRow = row.Value
+		b.stepRow.Fence = fence
+		v.Row = &b.stepRow
+	}
+	return v, nil
+}
+
+// resolveBudget returns c with the budget that its code implies. A retry needs no code, because its attempt has a bucket.
+func (b *batch) resolveBudget(c *ledger.Command, v *ledger.View) (*ledger.Command, error) {
+	if hasBucket(v.Row.Attempt(c.Attempt)) {
+		return c.WithoutGuesses(), nil
+	}
+	return b.withImpliedBudgets(c)
+}
+
+// hasBucket reports whether an attempt, which may be nil, is bound to a bucket.
+func hasBucket(a *ledger.Attempt) bool { return a != nil && a.State.HasLeg() }
+
+// findBucket sets v.Budget and returns the command's bucket, or the ID to reroute to if that bucket is not part of the
+// batch. It returns neither if the command needs no bucket.
+func (b *batch) findBucket(c *ledger.Command, v *ledger.View) (bucket *books.Bucket, reroute *ledger.BucketID, err error) {
+	id, needed, err := b.routeBenefit(c, v)
+	if err != nil || !needed {
+		return nil, nil, err
+	}
+
+	bucket = b.books.Owned(id)
+	if bucket == nil {
+		return nil, new(id), nil
+	}
+	if !bucket.Exists {
+		return nil, nil, schema.Corrupt("bucket "+id.String(), errors.New("row is missing"))
+	}
+	return bucket, nil, nil
+}
+
+// routeBenefit sets v.Budget and returns the ID of the command's bucket, or false if it needs none.
+func (b *batch) routeBenefit(c *ledger.Command, v *ledger.View) (id ledger.BucketID, needed bool, err error) {
+	// An attempt stays in the bucket that it was opened in.
+	a := v.Row.Attempt(c.Attempt)
+	if hasBucket(a) {
+		id = a.Leg.Bucket
+		v.Budget, err = b.books.Budget(id.Budget)
+		if err == nil && v.Budget == nil {
+			err = schema.Corrupt("budget "+id.Budget.String(), fmt.Errorf("row is missing, but reservation %s refers to it", c.Key))
+		}
+		return id, true, err
+	}
+
+	// A command such as a release that overtakes its hold moves no money.
+	if !c.Op.Opens() {
+		return id, false, nil
+	}
+
+	// If the budget does not exist, the decision rejects the command.
+	v.Budget, err = b.books.Budget(c.Budget)
+	if err != nil || v.Budget == nil {
+		return id, false, err
+	}
+	return v.Budget.Route(c.Key), true, nil
+}
+
+// loadBucket adds the command's bucket, if it has one, to v. A wallet's plans and expiries are brought up to date first.
+func (b *batch) loadBucket(v *ledger.View, target *benefitRows) (err error) {
+	if target.bucket == nil {
+		return nil
+	}
+
+	v.Bucket = &target.bucket.Value
+	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
+	if err := b.books.Refresh(v.Bucket, b.format); err != nil {
+		return err
+	}
+
+	target.merged, err = b.books.Merged(v.Bucket, b.format)
+	return err
+}
+
+// reachDecision sets d to the complete decision on c. [ledger.Decide] reads nothing, so it names what it lacks in v, and is
+// called again once that is there.
+func (b *batch) reachDecision(c *ledger.Command, v *ledger.View, target *benefitRows, d *ledger.Decision) error {
+	for range maxDecisions {
+		if err := b.books.WithLots(func() { *d = ledger.Decide(v, c) }); err != nil {
 			return err
 		}
-		switch d.Need {
-		case ledger.NeedCode:
-			err = b.loadCode(c, v)
-		case ledger.NeedLimits:
-			if c.Op.Opens() {
-				err = b.loadLimits(c, row, v)
-			} else {
-				err = b.loadReacquiredLimits(c, d.Counts, v)
-			}
-		case ledger.NeedPull:
-			err = b.books.Pull(v, bucket, d.Short, c.UpTo, b.actor(c))
-		case ledger.NeedAllocation:
-			err = b.rows.LoadAllocation(c, v)
-		case ledger.NeedSink:
-			sink, err = b.books.Sink(v, &d, b.actor(c))
-		default:
-			if merged != nil && merged.Fetch(&d, v.Row.Attempt(c.Attempt), b.actor(c)) {
-				continue
-			}
 
-			var credits *ledger.Command
-			credits, err = b.finalizeDecision(c, v, &d)
-			if err == nil {
-				b.write(c, row, bucket, sink, &d, out)
+		if d.Need != ledger.NeedNothing {
+			if err := b.supply(c, v, target, d); err != nil {
+				return err
 			}
-			if err == nil && credits != nil && d.Rejection == nil {
-				err = b.moveCredits(credits, refundedOf(d.Attempt))
-			}
-
-			merged.Settle(d.Attempt, b.actor(c))
-			if err == nil && d.Continues {
-				return b.continueCommand(c, row, fence, out)
-			}
-			return err
+			continue
 		}
-		if err != nil {
-			return err
+
+		// A merged wallet has passed its credits on, and must fetch back those that the command needs.
+		fetched := target.merged != nil && target.merged.Fetch(d, v.Row.Attempt(c.Attempt), b.actor(c))
+		if !fetched {
+			return nil
 		}
 	}
 	return &ledger.Rejection{Code: ledger.Internal, Message: "the command could not be decided"}
+}
+
+// supply adds to v what the incomplete decision d needs.
+func (b *batch) supply(c *ledger.Command, v *ledger.View, target *benefitRows, d *ledger.Decision) (err error) {
+	switch d.Need {
+	case ledger.NeedCode:
+		return b.loadCode(c, v)
+	case ledger.NeedLimits:
+		if c.Op.Opens() {
+			return b.loadLimits(c, target.reservation, v)
+		}
+		return b.loadReacquiredLimits(c, d.Counts, v)
+	case ledger.NeedPull:
+		return b.books.Pull(v, target.bucket, d.Short, c.UpTo, b.actor(c))
+	case ledger.NeedAllocation:
+		return b.rows.LoadAllocation(c, v)
+	case ledger.NeedSink:
+		target.sink, err = b.books.Sink(v, d, b.actor(c))
+	}
+	return err
+}
+
+// loadCode loads the state of the command's code into v.
+func (b *batch) loadCode(c *ledger.Command, v *ledger.View) error {
+	if err := b.require(schema.Format3, "a coupon code"); err != nil {
+		return err
+	}
+
+	if c.Op.Opens() {
+		return b.codes.Check(c, v)
+	}
+	return b.codes.CheckHeld(c.Key.Tenant, v.Row.Attempt(c.Attempt), v)
+}
+
+// carryOut applies a complete decision to the overlay, unless a rule of the store forbids it.
+func (b *batch) carryOut(c *ledger.Command, v *ledger.View, target *benefitRows, d *ledger.Decision, out *Applied) error {
+	// The refund of a redemption also takes its credits out of the wallet, and the undo of that refund puts them back.
+	credits, err := b.planCredits(c, d)
+	if err != nil {
+		return err
+	}
+
+	if err := b.finalizeDecision(c, v, d); err != nil {
+		return err
+	}
+
+	b.write(c, target, d)
+	if d.Rejection != nil {
+		out.Err = d.Rejection
+		return nil
+	}
+	out.Result = d.Result
+
+	if credits == nil {
+		return nil
+	}
+	return b.moveCredits(credits, refundedOf(d.Attempt))
+}
+
+// finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
+// its cases.
+func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
+	if !b.continuing {
+		if err := b.review.AdmitBenefit(c, v, d); err != nil {
+			return err
+		}
+	}
+
+	if d.Rejection != nil {
+		if err := b.finalizeRejection(c, v, d); err != nil {
+			return err
+		}
+	}
+
+	// Older releases cannot audit such a commit.
+	if c.Op == ledger.OpCommit && d.Allocation != nil {
+		if err := b.require(schema.Format3, "a commit with a quote"); err != nil {
+			return err
+		}
+	}
+
+	// A campaign must not pay 10 for a code whose credits the wallet then refuses.
+	takesEffect := d.Rejection == nil && !d.Result.Replayed
+	if c.Grant != nil && takesEffect {
+		if err := b.checkGrant(c.Grant, v.Budget); err != nil {
+			return err
+		}
+	}
+
+	return b.review.ChangeCases(v, d)
+}
+
+// finalizeRejection adds what only the store knows to the rejection of d, and notes it if another region could help.
+func (b *batch) finalizeRejection(c *ledger.Command, v *ledger.View, d *ledger.Decision) (err error) {
+	r := d.Rejection
+	addCurrency(r, v.Budget)
+
+	// The generic message would be misleading for these commands.
+	switch {
+	case r.Code == ledger.InsufficientBudget && c.Op == ledger.OpAdjust:
+		r.Message = "is the increase, which " + r.Message
+	case r.Code == ledger.LimitReachedCode && !c.Op.Opens():
+		b.codes.Clarify(r, c.Key.Tenant, v.Row.Attempt(c.Attempt))
+	}
+
+	if err := b.noteDemand(c, v.Budget, r); err != nil {
+		return err
+	}
+
+	if r.Code == ledger.WrongRegion {
+		d.Rejection, err = b.s.Regions.Redirect(b.tx.Snapshot(), r)
+	}
+	return err
+}
+
+// write applies a decision to the batch's cached rows. A rejection may have something to write too, such as its record.
+func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision) {
+	b.applying = true
+
+	b.books.Apply(c, d, target.bucket, target.sink, b.actor(c))
+	if d.Entry != nil {
+		before := target.reservation.Value.Attempt(d.Attempt.Number)
+		target.bucket.Value.CountHeld(before, d.Attempt)
+	}
+
+	b.rows.Apply(c, d, target.reservation)
+	b.usage.Add(d.Attempt, d.Counts)
+	b.usage.NoteCause(c, d)
+
+	b.applying = false
 }
 
 // continueCommand decides the rest of a command, whose approval has covered all of it.
@@ -123,152 +341,4 @@ func (b *batch) continueCommand(c *ledger.Command, row *rows.Row, fence uint64, 
 	defer func() { b.continuing = false }()
 
 	return b.decide(c, row, fence, out)
-}
-
-// finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
-// its cases. It returns the result of [batch.planCredits].
-func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) (credits *ledger.Command, err error) {
-	credits, err = b.planCredits(c, d)
-	if err != nil {
-		return nil, err
-	}
-
-	if !b.continuing {
-		if err := b.review.AdmitBenefit(c, v, d); err != nil {
-			return nil, err
-		}
-	}
-	addCurrency(d.Rejection, v.Budget)
-	b.clarifyRejection(d.Rejection, c, v)
-	if err := b.noteDemand(c, v.Budget, d.Rejection); err != nil {
-		return nil, err
-	}
-	if r := d.Rejection; r != nil && r.Code == ledger.WrongRegion {
-		if d.Rejection, err = b.s.Regions.Redirect(b.tx.Snapshot(), r); err != nil {
-			return nil, err
-		}
-	}
-	if c.Op == ledger.OpCommit && d.Allocation != nil { // older releases cannot audit such a commit
-		if err := b.require(schema.Format3, "a commit with a quote"); err != nil {
-			return nil, err
-		}
-	}
-	if c.Grant != nil && d.Rejection == nil && !d.Result.Replayed {
-		if err := b.checkGrant(c.Grant, v.Budget); err != nil {
-			return nil, err
-		}
-	}
-	return credits, b.review.ChangeCases(v, d)
-}
-
-// findBucket sets v.Budget and returns the command's bucket, or the ID to reroute to if that bucket is not part of the
-// batch. It returns neither if the command needs no bucket.
-func (b *batch) findBucket(c *ledger.Command, v *ledger.View) (bucket *books.Bucket, reroute *ledger.BucketID, err error) {
-	id := ledger.BucketID{Budget: c.Budget}
-	a := v.Row.Attempt(c.Attempt)
-	hasLeg := a != nil && a.State.HasLeg()
-	if hasLeg {
-		id = a.Leg.Bucket
-	} else if !c.Op.Opens() {
-		return nil, nil, nil
-	}
-	v.Budget, err = b.books.Budget(id.Budget)
-	switch {
-	case err != nil, v.Budget == nil && !hasLeg:
-		return nil, nil, err
-	case v.Budget == nil:
-		return nil, nil, schema.Corrupt("budget "+id.Budget.String(), fmt.Errorf("row is missing, but reservation %s refers to it", c.Key))
-	case !hasLeg:
-		id = v.Budget.Route(c.Key)
-	}
-	bucket = b.books.Owned(id)
-	switch {
-	case bucket == nil:
-		return nil, new(id), nil
-	case !bucket.Exists:
-		return nil, nil, schema.Corrupt("bucket "+id.String(), errors.New("row is missing"))
-	}
-	return bucket, nil, nil
-}
-
-// write applies a decision to the batch's cached rows.
-func (b *batch) write(c *ledger.Command, row *rows.Row, bucket, sink *books.Bucket, d *ledger.Decision, out *Applied) {
-	b.applying = true
-	b.books.Apply(c, d, bucket, sink, b.actor(c))
-	if d.Entry != nil {
-		bucket.Value.CountHeld(row.Value.Attempt(d.Attempt.Number), d.Attempt)
-	}
-	b.rows.Apply(c, d, row)
-	b.usage.Add(d.Attempt, d.Counts)
-	b.usage.NoteCause(c, d)
-	b.applying = false
-	if d.Rejection != nil {
-		out.Err = d.Rejection
-		return
-	}
-	out.Result = d.Result
-}
-
-// loadCode loads the state of the command's code into v.
-func (b *batch) loadCode(c *ledger.Command, v *ledger.View) error {
-	if err := b.require(schema.Format3, "a coupon code"); err != nil {
-		return err
-	}
-	if !c.Op.Opens() {
-		return b.codes.CheckHeld(c.Key.Tenant, v.Row.Attempt(c.Attempt), v)
-	}
-	return b.codes.Check(c, v)
-}
-
-// loadLimits loads the limits of a command that opens an attempt into v.
-func (b *batch) loadLimits(c *ledger.Command, row *rows.Row, v *ledger.View) error {
-	views, r, err := b.limitViews(v.Budget, c, row)
-	if err != nil {
-		return err
-	}
-	if r != nil {
-		return r
-	}
-	claim := usage.Claim{Step: c.Step, Attributes: c.Attributes, Bucket: v.Bucket.ID, UpTo: c.UpTo}
-	for i := range views {
-		claim.Amount = views[i].Use.Opening(c.Amount)
-		if views[i].Left, err = b.usage.Remaining(&views[i], claim); err != nil {
-			return err
-		}
-	}
-	v.Limits = views
-	return nil
-}
-
-// loadReacquiredLimits loads the limits for a command, such as a late commit, that takes back usage after the attempt
-// has released it. counts is the change in usage of each limit.
-func (b *batch) loadReacquiredLimits(c *ledger.Command, counts []int64, v *ledger.View) (err error) {
-	a := v.Row.Attempt(c.Attempt)
-	v.Limits = make([]ledger.LimitView, len(a.Uses))
-	for i := range a.Uses {
-		view := &v.Limits[i]
-		view.Use = a.Uses[i]
-		switch {
-		case counts[i] <= 0:
-		case view.Use.CodeID() != "":
-			err = b.codes.Reacquire(c, a, view)
-		default:
-			err = b.usage.Reacquire(c, a, view, counts[i])
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// clarifyRejection rewords r if its generic message would be misleading for c. r may be nil.
-func (b *batch) clarifyRejection(r *ledger.Rejection, c *ledger.Command, v *ledger.View) {
-	switch {
-	case r == nil:
-	case r.Code == ledger.InsufficientBudget && c.Op == ledger.OpAdjust:
-		r.Message = "is the increase, which " + r.Message
-	case r.Code == ledger.LimitReachedCode && !c.Op.Opens():
-		b.codes.Clarify(r, c.Key.Tenant, v.Row.Attempt(c.Attempt))
-	}
 }

@@ -6,42 +6,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// runBudget decides and applies a budget command.
+// runBudget decides and applies a command on a budget itself, such as one that creates or funds it.
 func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
-	if err := b.checkFeatureFormat(c); err != nil {
+	if err := b.checkBudgetFormat(c); err != nil {
 		return err
-	}
-	if feature := c.Format4Feature(); feature != "" {
-		if err := b.require(schema.Format4, feature); err != nil {
-			return err
-		}
-	}
-	if feature := c.Format5Feature(); feature != "" {
-		if err := b.require(schema.Format5, feature); err != nil {
-			return err
-		}
-	}
-	if feature := c.Format6Feature(); feature != "" {
-		if err := b.require(schema.Format6, feature); err != nil {
-			return err
-		}
-	}
-	if c.CreditedOrder(nil) != "" {
-		if err := b.require(schema.Format7, "store credit for an order"); err != nil {
-			return err
-		}
-	}
-	if c.Terms != nil && c.Terms.Forfeit {
-		if err := b.require(schema.Format8, "forfeiting credits"); err != nil {
-			return err
-		}
 	}
 
 	v := ledger.BudgetView{Now: b.now, Format: b.format}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
 	}
-	if isNew := v.Receipt == nil; isNew && c.Price.Stated() {
+
+	// A retry is answered from its receipt, and so stores no price.
+	isNew := v.Receipt == nil
+	if isNew && c.Price.Stated() {
 		if err := b.require(schema.Format7, "the price of credits"); err != nil {
 			return err
 		}
@@ -52,37 +30,17 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 		return err
 	}
 
-	var credited *rows.Order
-	if d.Rejection == nil && !d.Result.Replayed {
-		if err := b.s.Regions.VerifyIncoming(b.tx, c); err != nil {
-			return err
-		}
-
-		credited = b.creditedOrder(c, &v)
-		d.Rejection = checkCredit(c, credited)
-	}
-	addCurrency(d.Rejection, v.Budget)
-	if err := b.review.AdmitBudget(c, &v, &d); err != nil {
+	credited, err := b.finalizeBudgetDecision(c, &v, &d)
+	if err != nil {
 		return err
 	}
 	if d.Rejection != nil {
 		return d.Rejection
 	}
-	b.applying = true
-	if err := b.applyBudget(c, &d); err != nil {
+
+	if err := b.writeBudget(c, &v, &d, credited); err != nil {
 		return err
 	}
-	if credited != nil {
-		b.recordCredit(c, &d, credited)
-	}
-	if v.Into != nil {
-		merged, err := b.books.Merged(v.Buckets[0], b.format)
-		if err != nil {
-			return err
-		}
-		merged.Settle(nil, b.actor(c))
-	}
-	b.applying = false
 	out.Result = d.Result
 	return nil
 }
@@ -90,44 +48,75 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 // loadBudgetView loads the state that the decision on a budget command reads into v.
 func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err error) {
 	tenant := c.Budget.Tenant
-	if v.Budget, err = b.books.Budget(c.Budget); err != nil {
+
+	v.Budget, err = b.books.Budget(c.Budget)
+	if err != nil {
 		return err
 	}
-	if receipt := b.rows.Receipt(tenant, c.ID); receipt != nil {
+
+	receipt := b.rows.Receipt(tenant, c.ID)
+	if receipt != nil {
 		v.Receipt = receipt.Value
 	}
-	if sink := c.Policy.ReversalSink; !sink.IsZero() {
-		if v.Sink, err = b.books.Budget(sink); err != nil {
+
+	if !c.Policy.ReversalSink.IsZero() {
+		v.Sink, err = b.books.Budget(c.Policy.ReversalSink)
+		if err != nil {
 			return err
 		}
 	}
-	if v.Limits, err = b.usage.Limits(tenant, c.Limits); err != nil {
+
+	v.Limits, err = b.usage.Limits(tenant, c.Limits)
+	if err != nil {
 		return err
 	}
-	if c.Op == ledger.OpCreate || v.Budget == nil || v.Receipt != nil {
+
+	// A new or missing budget has no balances, and a retry is answered from its receipt.
+	needsBalances := c.Op != ledger.OpCreate && v.Budget != nil && v.Receipt == nil
+	if !needsBalances {
 		return nil
 	}
-	if v.Buckets, err = b.books.BucketsFor(c, v.Budget); err != nil {
+	return b.loadBalances(c, v)
+}
+
+// loadBalances loads the buckets of an existing budget into v, with the grant, payment and recipient that c refers to.
+func (b *batch) loadBalances(c *ledger.Command, v *ledger.BudgetView) (err error) {
+	v.Buckets, err = b.books.BucketsFor(c, v.Budget)
+	if err != nil {
 		return err
 	}
-	paid := c
-	if c.Op == ledger.OpUndoVoid {
-		paid = possibleRedemption(c.Budget, c.NamedGrant())
-	}
-	if order, redeemed := paid.PayingOrder(); redeemed {
-		v.Payment = b.rows.Reservation(order)
-	}
+
+	v.Payment = b.redemptionPayment(c)
 	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
+
 	// BREAKAGE renews a wallet's plans itself, so that the renewal appears in the command's result.
-	if len(v.Buckets) > 0 && v.Budget.Kind == ledger.KindWallet && c.Op != ledger.OpBreakage {
+	isWallet := len(v.Buckets) > 0 && v.Budget.Kind == ledger.KindWallet
+	if isWallet && c.Op != ledger.OpBreakage {
 		if err := b.books.Refresh(v.Buckets[0], b.format); err != nil {
 			return err
 		}
-		if grant := c.NamedGrant(); grant != "" {
-			v.Grant = b.rows.Receipt(tenant, grant).Value
+
+		grant := c.NamedGrant()
+		if grant != "" {
+			v.Grant = b.rows.Receipt(c.Budget.Tenant, grant).Value
 		}
 	}
+
 	return b.loadRecipient(c.Recipient(), v)
+}
+
+// redemptionPayment returns the reservation that pays for the grant of c if that may be a redemption, and otherwise nil.
+func (b *batch) redemptionPayment(c *ledger.Command) *ledger.Reservation {
+	grant := c
+	if c.Op == ledger.OpUndoVoid {
+		grant = possibleRedemption(c.Budget, c.NamedGrant())
+	}
+
+	order, redeemed := grant.PayingOrder()
+	if !redeemed {
+		return nil
+	}
+	return b.rows.Reservation(order)
 }
 
 // loadRecipient loads a wallet into v, unless its ID is zero.
@@ -135,37 +124,91 @@ func (b *batch) loadRecipient(id ledger.BudgetID, v *ledger.BudgetView) error {
 	if id.IsZero() {
 		return nil
 	}
-	b.books.PrefetchBucket(ledger.BucketID{Budget: id})
-	bucket, err := b.books.Bucket(ledger.BucketID{Budget: id})
+
+	wallet := ledger.BucketID{Budget: id}
+	b.books.PrefetchBucket(wallet)
+	bucket, err := b.books.Bucket(wallet)
 	if err != nil || !bucket.Exists {
 		return err
 	}
+
 	v.Into, _ = b.books.Cached(id)
 	v.IntoBucket = &bucket.Value
 	return b.books.Refresh(v.IntoBucket, b.format)
 }
 
-// applyBudget applies the decision on a budget command to the batch's cached rows.
-func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
-	if err := b.books.ApplyBudget(c.Op, d, b.actor(c)); err != nil {
+// finalizeBudgetDecision applies the rules that a budget does not know: those of regions, of store credit and of approvals.
+// They may turn d into a rejection. It returns the order whose store credit c concerns, or nil.
+func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision) (*rows.Order, error) {
+	var credited *rows.Order
+
+	takesEffect := d.Rejection == nil && !d.Result.Replayed
+	if takesEffect {
+		if err := b.s.Regions.VerifyIncoming(b.tx, c); err != nil {
+			return nil, err
+		}
+
+		credited = b.creditedOrder(c, v)
+		d.Rejection = checkCredit(c, credited)
+	}
+
+	addCurrency(d.Rejection, v.Budget)
+	return credited, b.review.AdmitBudget(c, v, d)
+}
+
+// writeBudget applies an accepted decision to the overlay, with all that follows from it. credited may be nil.
+func (b *batch) writeBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision, credited *rows.Order) error {
+	b.applying = true // stays set after an error, which then aborts the attempt
+
+	if err := b.applyBudget(c, d); err != nil {
 		return err
 	}
+	if credited != nil {
+		b.recordCredit(c, d, credited)
+	}
+
+	// Before format 5, the decision on a merge leaves the credits where they are, and they move to the recipient here.
+	if v.Into != nil {
+		merged, err := b.books.Merged(v.Buckets[0], b.format)
+		if err != nil {
+			return err
+		}
+		merged.Settle(nil, b.actor(c))
+	}
+
+	b.applying = false
+	return nil
+}
+
+// applyBudget applies the decision on a budget command to the batch's cached rows.
+func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
+	tenant, actor := c.Budget.Tenant, b.actor(c)
+
+	if err := b.books.ApplyBudget(c.Op, d, actor); err != nil {
+		return err
+	}
+
 	if d.Grant != nil {
-		b.rows.Receipt(c.Budget.Tenant, c.NamedGrant()).Set(d.Grant)
+		b.rows.Receipt(tenant, c.NamedGrant()).Set(d.Grant)
 	}
 	if d.Receipt != nil {
-		d.Receipt.Actor = b.actor(c)
-		b.rows.Receipt(c.Budget.Tenant, c.ID).Set(d.Receipt)
+		d.Receipt.Actor = actor
+		b.rows.Receipt(tenant, c.ID).Set(d.Receipt)
 	}
 	if !d.Result.Replayed {
 		b.linkRedemption(c)
 	}
-	if c.Op == ledger.OpFund || c.Op == ledger.OpDefund {
+
+	mayBeTransfer := c.Op == ledger.OpFund || c.Op == ledger.OpDefund
+	if mayBeTransfer {
 		b.s.Regions.RecordTransfer(b.tx, b.now, c, d.Result.Replayed)
 	}
+
+	// The rest follows from a new definition.
 	if d.Budget == nil {
 		return nil
 	}
+
 	b.usage.MarkAttached(c)
 	if b.format < schema.Format3 {
 		return nil

@@ -7,8 +7,29 @@
 //	overlay  apply each decision in memory, where the next command sees it
 //	flush    write rows, buckets, blocks, outbox pointers, signals and expiry rows
 //
-// Apply is the only way to change a balance. Preview takes the same steps but aborts instead of flushing. Both use a
-// batch, which coordinates the parts under internal:
+// Apply is the only way to change a balance. ApplyShared is Apply for unrelated budgets, and may leave commands out. Preview
+// takes the same steps but aborts instead of flushing.
+//
+// # The path of a command
+//
+// Package shard calls [Store.Apply] or [Store.ApplyShared]. Each attempt of the transaction (transaction.attempt in
+// apply.go) has a new batch, and takes these steps:
+//
+//  1. batch.loadWorkload reads the rows of all commands together (batch_plan.go).
+//  2. batch.run takes each command in turn, and batch.dispatch tells their kinds apart (batch.go).
+//  3. A command on a whole order, such as HoldOrder or CommitOrder, goes to batch.runWholeOrder (batch_order.go). Package
+//     ledger/order turns it into steps on single benefits, and passes those in the batch's buckets to orderTransaction.Run
+//     (batch_steps.go). If steps in other buckets remain, the result says so, and package shard/orders continues.
+//  4. A step, like a caller's command on one benefit, goes to batch.decide (batch_benefit.go). That calls [ledger.Decide],
+//     and batch.write applies the decision to the overlay. A command on a budget goes to batch.runBudget and
+//     [ledger.DecideBudget] instead (batch_budget.go).
+//  5. batch.flush writes the overlay to the transaction (batch.go).
+//  6. [kv.Transact], which Store.transact reaches through package db, commits. After a conflict it starts another attempt.
+//     After a commit whose outcome is unknown, that attempt first looks for the earlier one's writes (apply_committed.go).
+//
+// # Subpackages
+//
+// A batch coordinates the parts under internal:
 //
 //	cell    one cached row, and the upgrade of a snapshot read to a conflict
 //	books   budgets, buckets, blocks, outbox pointers and expiry rows

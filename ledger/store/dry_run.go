@@ -116,8 +116,8 @@ func (b *batch) loadDryRun(cmds ...*ledger.Command) error {
 		return b.load(nil, cmds)
 	}
 	b.books.PrefetchAll(cmds[0].Budget)
-	for _, d := range demands(cmds) {
-		b.books.PrefetchAll(d.budget)
+	for _, request := range holdRequests(cmds) {
+		b.books.PrefetchAll(request.budget)
 	}
 	for _, c := range redeem.Reserves(cmds, b.books.Issued) {
 		if budget := b.s.hints.of(c.Budget).budget; budget != nil {
