@@ -76,7 +76,7 @@ func TestReleasedWalletsContinue(t *testing.T) {
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 				w.wantLines(dir, openMonth, w.reportLines(openMonth))
 
-				w.finishWallets(raise)
+				w.finishWallets(raise || version.Name() >= "0.8.0")
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 			})
 		}
