@@ -89,7 +89,7 @@ linters:
         - -ST1022
         - -QF1001 # De Morgan's law is not always clearer
         - -QF1008 # embedded fields may be named where that says more
-    # Which packages of ours import which is held by TestLayering in cmd/coffer.
+    # Which packages of ours import which is held by TestLayering.
     # These are the libraries.
     depguard:
       rules:

@@ -100,7 +100,7 @@ type Forecast struct {
 // The last two lines assume Poisson arrivals. A bucket becomes idle if nothing arrives during a batch. A command that
 // arrives during a batch waits for that batch to end (half a batch on average), and then for its own batch.
 //
-// TestModelAgainstCluster in cmd/coffer checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
+// TestModelAgainstCluster checks Home against a cluster 10 and 30 ms away and a satellite 100 ms away.
 func (f *Figures) Forecast(regions int) (cluster, shares Forecast) {
 	localLatency := 2 * f.Local
 	clusterLatency := localLatency + f.Satellite

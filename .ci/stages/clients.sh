@@ -12,7 +12,7 @@ vendure() {
   npm --prefix rpc/vendure test
 }
 
-# The tests that need a server are run by the Go tests of cmd/coffer.
+# The tests that need a server are run by the Go tests in cmd/coffer/internal/blackbox.
 python_client() {
   if ! python=$(aiohttp_python); then
     echo "skipped: the asyncio client: aiohttp is not installed"

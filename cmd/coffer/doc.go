@@ -6,13 +6,14 @@
 // error. Printf carries user data and does not substitute the name.
 //
 // A command's flags, calls and output are in a file named after it, or in several if it is large (order_refund.go).
-// The end-to-end tests of all commands are in this package, because each test binary that links the server takes
+// The end-to-end tests of all commands share one package, because each test binary that links the server takes
 // seconds to build.
 //
-//	internal/app      the command tree; parses a command line and runs it
-//	internal/…cmd     the commands, one package per feature group; they do not import each other
-//	internal/display  tables that several groups print
-//	internal/cli      the command context, common flags, the server connection and errors
+//	internal/app       the program and its command tree; parses a command line and runs it
+//	internal/…cmd      the commands, one package per feature group; they do not import each other
+//	internal/display   tables that several groups print
+//	internal/cli       the command context, common flags, the server connection and errors
+//	internal/blackbox  the end-to-end tests
 //
 // Supporting code is in these packages:
 //

@@ -1,3 +1,4 @@
+// Package blackbox tests whole nodes through their API. The tests that need the inside of a node are in package node.
 package blackbox
 
 import (

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What only some engines can do. The tests of cmd/coffer check which.
+// What only some engines can do. The end-to-end tests check which.
 
 // ChecksumVerifier is an engine that can check all of its files.
 type ChecksumVerifier interface {

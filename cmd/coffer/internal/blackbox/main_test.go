@@ -1,3 +1,4 @@
+// Package blackbox tests the command line from end to end, with the manual and the deployment files.
 package blackbox
 
 import (

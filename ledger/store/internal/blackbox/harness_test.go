@@ -1,3 +1,4 @@
+// Package blackbox tests package store and most of its subpackages, through their exported names.
 package blackbox
 
 import (
