@@ -47,3 +47,17 @@ func TestTransactionAddsUpItsForfeits(t *testing.T) {
 	}}
 	expect(t, "the change", tx.Forfeited(), 13)
 }
+
+func TestForfeitsAreVoidedAfterExpiredCreditsAndRestoredBeforeThem(t *testing.T) {
+	l := &Lot{ID: ID{Wallet: "w"}, Listing: Listing{Wallet: "w"}, Amount: 100, Expired: 70, Removed: 30, Forfeited: 30, Ended: true}
+	tx := &Tx{accounts: []*account{{name: "w", lots: []*Lot{l}}}}
+
+	expect(t, "the voided amount", tx.VoidPart([]Stake{l.Stake()}, 80, Partial), 80)
+	expect(t, "the expired credits after the void", l.Expired, 0)
+	expect(t, "the forfeits after the void", l.Forfeited, 20)
+
+	expect(t, "what the undo of a whole void gives", tx.undo([]*Lot{l}, Whole, 15), 0)
+	expect(t, "the restored amount", tx.undo([]*Lot{l}, Partial, 15), 15)
+	expect(t, "the expired credits after the undo", l.Expired, 5)
+	expect(t, "the forfeits after the undo", l.Forfeited, 30)
+}

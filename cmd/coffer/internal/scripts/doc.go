@@ -47,6 +47,7 @@
 //
 //	follow                   brings the order index and the sums up to date
 //	backfill                 lists the orders that were paid before the raise to format 8
+//	archive BUDGET DURATION  archives what is older than that, in one story of a file, which has the option format
 //	delete-carts DURATION    deletes the carts that are abandoned under that retention
 //	drop-attributes DURATION drops the attributes that are older than that
 //	erasures                 runs the erasures that "customer erase --no-wait" has started

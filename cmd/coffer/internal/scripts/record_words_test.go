@@ -1,13 +1,17 @@
 package scripts
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/store/archiver"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -46,6 +50,53 @@ func deleteCarts(n *node, args []string) error {
 		seen, err = n.store.Archiver().DeleteCarts(n.ctx, cutoff)
 	}
 	return err
+}
+
+// archiveBudget moves a budget's entries and orders to one file. All nodes of a format share the files, so a script has
+// only one story that archives, with the option format.
+func archiveBudget(n *node, args []string) error {
+	if len(args) != 2 {
+		return errors.New("usage: archive BUDGET DURATION")
+	}
+	cutoff, err := n.cutoff(args[1:])
+	if err != nil {
+		return err
+	}
+
+	a := n.store.Archiver()
+	if err := a.Trim(n.ctx, cutoff, archiver.Followers{}); err != nil {
+		return err
+	}
+	plan, err := a.Plan(n.ctx, ledger.ParseBudget(tenant, args[0]), cutoff, true)
+	if err != nil {
+		return err
+	}
+
+	for _, err = a.Start(n.ctx, plan); err == nil; {
+		var f *schema.ArchiveFile
+		if f, err = a.InProgress(n.ctx); f == nil {
+			break
+		}
+		err = n.advanceFile(a, f)
+	}
+	return err
+}
+
+func (n *node) advanceFile(a *archiver.Archiver, f *schema.ArchiveFile) error {
+	unpaced := func(context.Context, int) error { return nil }
+
+	switch f.Step {
+	case schema.ArchivePlanned:
+		return a.Write(n.ctx, f, unpaced)
+	case schema.ArchiveWritten:
+		replies := n.chain.Internal.DoAll(n.ctx, []ledger.Command{ledger.Checkpoint(f.Budget, f.Number, f.Name(), f.Digest)})
+		if err := replies[0].Err; err != nil {
+			return err
+		}
+		return a.Cut(n.ctx, f)
+	default:
+		return a.Clear(n.ctx, f, unpaced)
+	}
 }
 
 func dropAttributes(n *node, args []string) error {

@@ -19,6 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/files"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/shard/executors"
@@ -51,8 +52,13 @@ type services struct {
 }
 
 func (s *services) open(format uint64) (err error) {
+	archive, err := files.New(s.current.script.t.TempDir(), nil)
+	if err != nil {
+		return err
+	}
+
 	now := func() time.Time { return s.current.now }
-	s.store, err = store.Open(s.ctx, &s.engine, store.Options{MaxFormat: format, Now: now})
+	s.store, err = store.Open(s.ctx, &s.engine, store.Options{MaxFormat: format, Now: now, Archive: archive})
 	if err != nil {
 		return err
 	}

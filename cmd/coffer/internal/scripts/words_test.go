@@ -35,6 +35,7 @@ var words = map[string]func(n *node, args []string) error{
 	"repeat":   repeat,
 	"wait":     wait,
 
+	"archive":         archiveBudget,
 	"backfill":        backfill,
 	"delete-carts":    deleteCarts,
 	"drop-attributes": dropAttributes,
