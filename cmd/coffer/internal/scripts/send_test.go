@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
@@ -118,6 +119,32 @@ func (s *services) resend(ctx context.Context, x exchange) error {
 		return err
 	}
 	return s.client.CallUnary(ctx, x.spec, x.request, output.New().Interface())
+}
+
+// resendCart sends the HoldOrder that the last HoldCart has returned. Another order than its own stands for a lost one.
+func resendCart(n *node, args []string) error {
+	var hold *cofferv1.HoldOrderRequest
+	for _, x := range n.history {
+		if cart, isCart := x.response.(*cofferv1.HoldCartResponse); isCart {
+			hold = proto.CloneOf(cart.GetHold())
+		}
+	}
+	if hold == nil || len(args) != 1 {
+		return errors.New("usage: resend ORDER, after a cart")
+	}
+	hold.OrderId = args[0]
+
+	var calls []exchange
+	ctx, info := connect.NewClientContext(context.WithValue(n.ctx, callsKey{}, &calls))
+	info.RequestHeader().Set(client.ResentHeader, "true")
+
+	_, err := cofferv1connect.NewReservationServiceClient(n.client).HoldOrder(ctx, hold)
+	if len(calls) == 0 || err != nil && calls[0].rejection == nil {
+		return err
+	}
+
+	n.history = append(n.history, calls[0])
+	return n.printResponse(calls[0], nil)
 }
 
 // readers holds idle parsers of the command line, which are slow to build.

@@ -83,7 +83,7 @@ func (s *services) openAPI(registered *payments.Payments) (err error) {
 		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
 		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
-		Coupons: st.Coupons, CodeChecker: st, Imports: st, Privacy: st.Privacy,
+		Coupons: st.Coupons, CodeChecker: st, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
 		Status:    func(context.Context) rpc.Status { return rpc.Status{} },
 		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
 	}

@@ -33,6 +33,7 @@ var words = map[string]func(n *node, args []string) error{
 	"quote":    writeQuote,
 	"raise":    func(n *node, _ []string) error { return n.raise() },
 	"repeat":   repeat,
+	"resend":   resendCart,
 	"wait":     wait,
 
 	"archive":         archiveBudget,
