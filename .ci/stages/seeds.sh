@@ -14,7 +14,7 @@ randomized_packages() {
   RAPID_CHECKS=100 COFFER_TEST_MOVES=12 go_test -tags long -run . "${packages[@]}"
 }
 
-archive() { COFFER_TEST_ARCHIVE_SEEDS=45 go_test -run '^TestArchiveSurvivesKillsAndPauses$' ./node; }
+archive() { COFFER_TEST_ARCHIVE_SEEDS=45 go_test -run '^TestArchiveSurvivesKillsAndPauses$' ./node/internal/blackbox; }
 backups() { COFFER_TEST_SEEDS=40 go_test -run '^TestBackupSequences$' ./cmd/coffer/internal/blackbox; }
 
 step "the TypeScript client, which some tests run" need_modules rpc/typescript

@@ -19,7 +19,7 @@ var state struct {
 	running int // flushes and compactions
 }
 
-// Enable allows Track to change GOMAXPROCS. Package main calls it unless the user has set GOMAXPROCS.
+// Enable allows Track to change GOMAXPROCS. app.Main calls it unless the user has set GOMAXPROCS.
 func Enable() {
 	state.Lock()
 	defer state.Unlock()
