@@ -3,6 +3,9 @@
 //
 // A machine that dies closes no connection. Left alone, net/http would send every retry over the same HTTP/2
 // connection, or over one idle HTTP/1.1 connection after another.
+//
+// It also bounds new connections. While those of a pool are full, net/http begins a TLS handshake for each further request,
+// and thousands of them leave a busy server no time for calls.
 package redial
 
 import (
@@ -30,6 +33,11 @@ const (
 	firstDialTimeout = 1500 * time.Millisecond
 	connectTimeout   = 10 * time.Second // of the second dial, and again of the TLS handshake
 	idleTimeout      = 90 * time.Second
+
+	// maxConnecting is the most requests that may wait for a TLS connection to one server. The others wait for their turn.
+	maxConnecting = 16
+	// abandonedDialTime is how long a request that has given up still counts among them, because its dial goes on.
+	abandonedDialTime = time.Second
 )
 
 // Transport is an http.RoundTripper. It is safe for concurrent use.
@@ -38,6 +46,8 @@ type Transport struct {
 	pool *http.Transport
 	// silentSince is the start of the first request that has failed since the pool's last response, or zero.
 	silentSince time.Time
+	// connecting has an element for each request that waits for a connection, by server. A client has few servers.
+	connecting map[string]chan struct{}
 }
 
 // New returns a Transport that takes over base, and sets its timeouts and probes.
@@ -53,7 +63,7 @@ func New(base *http.Transport) *Transport {
 	}
 	base.DialContext = dialTwice(base.DialContext)
 
-	return &Transport{pool: base}
+	return &Transport{pool: base, connecting: map[string]chan struct{}{}}
 }
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -74,14 +84,32 @@ func dialTwice(dial dialFunc) dialFunc {
 
 // RoundTrip sends a request over the current pool. Replacing a pool does not interrupt its other requests.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	endTurn, err := t.awaitTurn(r)
+	if err != nil {
+		if r.Body != nil {
+			_ = r.Body.Close()
+		}
+		return nil, err
+	}
+
 	var connected atomic.Bool
-	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	gotConn := func(httptrace.GotConnInfo) {
+		if !connected.Swap(true) {
+			endTurn()
+		}
+	}
+	trace := &httptrace.ClientTrace{GotConn: gotConn}
 	r = r.WithContext(httptrace.WithClientTrace(r.Context(), trace))
 
 	pool := t.current()
 	began := time.Now()
 	res, err := pool.RoundTrip(r)
-	if !connected.Load() {
+	if !connected.Swap(true) {
+		if r.Context().Err() == nil {
+			endTurn()
+		} else {
+			time.AfterFunc(abandonedDialTime, endTurn)
+		}
 		return res, err // a slow dial continues in its pool, and serves the retry
 	}
 
@@ -90,6 +118,28 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		pool.CloseIdleConnections()
 	}
 	return res, err
+}
+
+// awaitTurn returns when a request may ask the pool for a connection. Call endTurn once it has one, or has failed.
+func (t *Transport) awaitTurn(r *http.Request) (endTurn func(), err error) {
+	if r.URL.Scheme != "https" {
+		return func() {}, nil
+	}
+
+	t.mu.Lock()
+	turns := t.connecting[r.URL.Host]
+	if turns == nil {
+		turns = make(chan struct{}, maxConnecting)
+		t.connecting[r.URL.Host] = turns
+	}
+	t.mu.Unlock()
+
+	select {
+	case turns <- struct{}{}:
+		return func() { <-turns }, nil
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	}
 }
 
 // CloseIdleConnections closes the idle connections of the current pool.
