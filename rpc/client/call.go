@@ -45,13 +45,27 @@ func callWithAttempts[Req, Res any](
 	if err := ctx.Err(); err != nil {
 		return nil, false, classify(err, false).err // nothing was sent
 	}
+
+	throttle := c.throttleOf(ctx, req)
+	throttled := 0 // attempts that the throttle has kept from being sent
 	var prevErr error
+
 	for {
+		wasSent := *attempts > throttled
 		*attempts++
-		res, err := send(ctx, req)
+
+		err := throttle.admit(wasSent)
+		isThrottled := err != nil
+		if isThrottled {
+			throttled++
+		} else {
+			res, err = send(ctx, req)
+		}
 		if err == nil {
+			throttle.accepted()
 			return res, maybeApplied, nil
 		}
+
 		class := classify(err, ctx.Err() == nil)
 		if class.err.Detail == nil { // no Coffer server responded
 			if e := encodingError(req); e != nil {
@@ -59,19 +73,28 @@ func callWithAttempts[Req, Res any](
 				return nil, false, e
 			}
 		}
-		class.err.Attempts = *attempts
+
+		class.err.Attempts = *attempts - throttled
 		if ctx.Err() != nil {
 			class.err.Before = prevErr
 		}
 		prevErr = err
-		if k == kindCommand && class.unknown {
-			maybeApplied = true
-		}
+
 		// The outcome of a lost attempt stays unknown until the server has evaluated the command's key.
 		// Errors such as "overloaded" and "permission denied" show only that the last attempt was not
 		// applied.
+		if k == kindCommand && class.unknown {
+			maybeApplied = true
+		}
 		class.err.Unknown = maybeApplied && (class.retry || class.unknown || class.err.Detail == nil || class.err.handledAs().Unevaluated())
-		if !class.retry || *attempts >= c.opt.maxAttempts || !wait(ctx, c.delay(*attempts, class.err)) {
+
+		delay := c.delay(*attempts, class.err)
+		isLast := !class.retry || *attempts >= c.opt.maxAttempts || !hasTimeFor(ctx, delay)
+		if !isThrottled {
+			throttle.failed(class.err, isLast)
+		}
+
+		if isLast || !pause.For(ctx, delay) {
 			return nil, class.err.Unknown, class.err
 		}
 	}
@@ -101,8 +124,11 @@ func (c *Client) delay(attempt int, e *Error) time.Duration {
 // wait sleeps for d and reports whether ctx is still live. It returns false immediately if ctx's deadline would pass
 // first.
 func wait(ctx context.Context, d time.Duration) bool {
-	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= d {
-		return false
-	}
-	return pause.For(ctx, d)
+	return hasTimeFor(ctx, d) && pause.For(ctx, d)
+}
+
+// hasTimeFor reports whether ctx's deadline, if any, is more than d away.
+func hasTimeFor(ctx context.Context, d time.Duration) bool {
+	deadline, ok := ctx.Deadline()
+	return !ok || time.Until(deadline) > d
 }

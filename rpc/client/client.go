@@ -94,6 +94,7 @@ type clientOptions struct {
 	noBatching     bool
 	resent         bool
 	regions        *regionList // a pointer keeps the options comparable
+	throttles      *throttles
 }
 
 // Option configures a Client.
@@ -141,6 +142,8 @@ func New(baseURL string, opts ...Option) *Client {
 	for _, opt := range opts {
 		opt(&o)
 	}
+
+	o.throttles = &throttles{}
 	if o.http == nil {
 		o.http = newHTTPClient(o.protocol, o.tls)
 	}

@@ -20,6 +20,8 @@ type encodedCommands struct {
 	commands int               // number of commands
 	benefits []ledger.OrderKey // the benefit of each command
 	lane     lane
+	// opensWork is set for the single command of a call that may be throttled.
+	opensWork bool
 }
 
 // encodeCommands encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
@@ -170,6 +172,7 @@ func sendCommand[Req proto.Message, Res, Out any](
 		return call(ctx, c, kindCommand, sendAlone, req)
 	}
 
+	encoded.opensWork = opensWork(req)
 	res, _, err := callWithAttempts(ctx, c, kindCommand, c.sendInLane, encoded, new(int))
 	if there, follows := c.redirect(ctx, fromBatch(res), err); follows {
 		return callInRegion(there, c, kindCommand, sendAlone, req)

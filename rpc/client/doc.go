@@ -12,6 +12,13 @@
 //
 // A retry after a timeout uses a new connection, so that a load balancer can choose another node.
 //
+// # Overload
+//
+// Once the server keeps refusing new work, the client sends only a tenth more of it than the server accepts. It refuses
+// the rest itself, with the same OVERLOADED error. New work is HoldCart, HoldOrder, CheckCode, Reserve, Hold and Charge.
+// Commits, settlements, refunds, releases, Execute and resent calls are always sent. Share one Client among your callers,
+// so that they share what it has learned.
+//
 // # Batching
 //
 // Concurrent commands and checks of codes are combined into batches. Each caller keeps its own deadline and result. See

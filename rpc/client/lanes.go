@@ -9,7 +9,7 @@ import (
 )
 
 // maxCarts is the maximum number of checks, or of holds of carts, that share a request. The server takes more holds for
-// a bulk load, which it does not put behind paid orders.
+// a bulk load, which may wait until its timeout.
 const maxCarts = 64
 
 // A lane is a class of commands that share requests. A response waits for its slowest command, and a busy server delays
