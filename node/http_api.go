@@ -59,7 +59,9 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (rpc.Deps, error
 		RefusedCheck: p.record.RefusedCheck,
 		Imports:      p.ledger,
 		Loads:        p.exec,
-		Distance:     p.ledger.Distance,
+
+		Distance:         p.ledger.Distance,
+		MaybeSkipBenefit: p.exec.MaybeSkipBenefit,
 
 		Queue:        p.ledger.Jobs,
 		Facts:        p.facts,

@@ -28,6 +28,7 @@ import (
 type sale struct {
 	*client.Client
 	server *Server
+	store  *storetest.Store
 	exec   *shard.Executor
 	old    bool // the server lacks CheckCodes
 
@@ -53,20 +54,25 @@ func onSale(t *testing.T, funds int64, test func(*testing.T, *sale), opts ...cli
 		_, _, err := st.Coupons.Create(t.Context(), coupon.Request{Budget: budget, Text: "SALE", Terms: coupon.Terms{Uses: coupon.Unlimited}})
 		must(err)
 
-		s, reads := &sale{counts: map[string]int{}}, &fakeStore{}
+		s, reads := &sale{store: st, counts: map[string]int{}}, &fakeStore{}
 		s.exec, err = shard.New(shard.DefaultConfig(), st.Store)
 		must(err)
 		s.server, err = NewServer(DefaultConfig(), Deps{
 			Executor: s, CodeChecker: saleChecker{st.Store, s}, Coupons: st.Coupons, Reader: reads, Lists: reads, Previewer: reads, Maintainer: reads,
-			Status:        func(context.Context) Status { return Status{} },
-			RecordsResent: st.DB().RecordsResent,
+			Status:           func(context.Context) Status { return Status{} },
+			RecordsResent:    st.DB().RecordsResent,
+			MaybeSkipBenefit: s.exec.MaybeSkipBenefit,
 		})
 		must(err)
 
-		defaults := []client.Option{client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(budget.Tenant), client.WithMaxAttempts(1)}
-		s.Client = client.New("http://127.0.0.1", append(defaults, opts...)...)
+		s.Client = s.newClient(opts...)
 		test(t, s)
 	})
+}
+
+func (s *sale) newClient(opts ...client.Option) *client.Client {
+	defaults := []client.Option{client.WithHTTPClient(&http.Client{Transport: s}), client.WithTenant(storetest.Budget("sale").Tenant), client.WithMaxAttempts(1)}
+	return client.New("http://127.0.0.1", append(defaults, opts...)...)
 }
 
 func (s *sale) RoundTrip(r *http.Request) (*http.Response, error) {

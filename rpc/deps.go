@@ -108,6 +108,9 @@ type Deps struct {
 	Loads Loads
 	// Distance returns the round trip to the store without load. If it is nil, the store counts as near.
 	Distance func() time.Duration
+	// MaybeSkipBenefit, if set, applies a budget's policy for outages to a Reserve that the server refuses in an overload.
+	// See shard.Executor.MaybeSkipBenefit.
+	MaybeSkipBenefit func(*ledger.Command, *ledger.Reply)
 
 	// Tasks, facts, payments and sagas
 

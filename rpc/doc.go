@@ -19,7 +19,7 @@
 // result shows which service enters where. From the outside in:
 //
 //	locatingExecutor     names the right region in the reply to a misdirected command     locate.go
-//	gatedExecutor        makes new carts wait during an overload, or refuses them         admission_carts.go
+//	gatedExecutor        makes new work wait during an overload, or refuses it            admission_gates.go
 //	attributingExecutor  names the caller in each command                                 tenant.go
 //	repairGuard          stops the repair of a case if the order no longer needs it       repair.go
 //	standbyExecutor      marks new spending, which a restored store refuses until live    resent.go

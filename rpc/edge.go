@@ -7,7 +7,9 @@ import (
 
 	"connectrpc.com/connect/v2"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/internal/shedding"
 )
 
 // panicError is a recovered handler panic with its stack trace.
@@ -26,9 +28,16 @@ func edgeInterceptor(next connect.ServerFunc) connect.ServerFunc {
 				err = &panicError{value: v, stack: debug.Stack()}
 			}
 			if err != nil {
-				err = convert.WireError(ctx, err)
+				err = wireError(ctx, err)
 			}
 		}()
 		return next(ctx, spec, stream)
 	}
+}
+
+func wireError(ctx context.Context, err error) *connect.Error {
+	if r := ledger.RetryableRejection(err); r == shedding.Flooded {
+		return floodedOnWire()
+	}
+	return convert.WireError(ctx, err)
 }

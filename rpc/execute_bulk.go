@@ -27,7 +27,9 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	cmds := make([]ledger.Command, rows)
 	duplicates := bulkCommands(m, &template, cmds)
 	cmds = cmds[:rows-len(duplicates)]
-	replies := s.exec.DoAll(ctx, cmds)
+
+	// The sender of a bulk load paces it, so it does not wait at the gate.
+	replies := s.ungated.DoAll(ctx, cmds)
 	if len(replies) != len(cmds) {
 		return nil, fmt.Errorf("%d commands returned %d replies", len(cmds), len(replies))
 	}

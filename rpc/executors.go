@@ -10,9 +10,9 @@ package rpc
 //
 // On a node, Deps.Executor is the entrance Clients of package shard/executors, which adds four more wrappers.
 type executorChain struct {
-	// gated is for ReservationService, apart from HoldCart. CommitOrder enters here, and passes the gate without waiting.
+	// gated is for ReservationService and CreditService. CommitOrder enters here, and passes the gate without waiting.
 	gated Executor
-	// ungated is for CreditService, and for HoldCart, whose handler has already entered the gate.
+	// ungated is for HoldCart, whose handler has already entered the gate, and for ExecuteBulk, which its sender paces.
 	ungated Executor
 	// attributed is for BudgetService and CaseService.
 	attributed Executor
@@ -38,9 +38,9 @@ func newExecutorChain(deps *Deps, gates *cartGates) executorChain {
 	// Name the caller in each command.
 	var attributed Executor = attributingExecutor{next: approved}
 
-	// Make new carts wait during an overload.
+	// Make new carts and charges wait during an overload.
 	ungated := attributed
-	var gated Executor = gatedExecutor{next: attributed, gates: gates}
+	var gated Executor = gatedExecutor{next: attributed, gates: gates, maybeSkip: deps.MaybeSkipBenefit}
 
 	// Name the right region in the reply to a misdirected command. That may ask other regions, so it is outside the gate.
 	if deps.Locator != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // newInterceptors returns the interceptors of every call, outermost first.
-func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) []connect.ServerInterceptor {
+func newInterceptors(cfg Config, deps *Deps, g *gate, carts *cartGates, m *metrics, rules rules) []connect.ServerInterceptor {
 	var all []connect.ServerInterceptor
 	add := func(next connect.ServerInterceptor) { all = append(all, next) }
 	requiresTokens := deps.Tokens != nil
@@ -28,6 +28,9 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, m *metrics, rules rules) [
 	} else {
 		add(tenantInterceptor(cfg.DefaultTenant))
 	}
+
+	// During a flood, most new work ends here. All later rejections may quote a secret code, and are masked.
+	add(carts.interceptor)
 	add(maskInterceptor(deps.Coupons))
 
 	// A call takes one of its tenant's slots before its message is read and checked against the schema.

@@ -76,7 +76,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 
 	// A call passes the interceptors, and reaches its handler in one of the services.
-	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, m, rules)...)
+	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, s.carts, m, rules)...)
 
 	// The handler turns it into commands, which enter the chain of executors.
 	chain := newExecutorChain(&deps, s.carts)

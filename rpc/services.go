@@ -37,7 +37,7 @@ var services = []string{
 func (s *Server) registerCommandServices(deps *Deps, chain executorChain, m *metrics) {
 	carts := newCartService(deps, chain.ungated, s.carts)
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, chain.gated, carts, m))
-	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.ungated, m))
+	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.gated, m))
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, newBudgetService(deps, chain.attributed))
 
 	if deps.Cases != nil {

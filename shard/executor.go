@@ -90,7 +90,7 @@ func (e *Executor) Do(ctx context.Context, c ledger.Command) (ledger.Result, err
 func (e *Executor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	replies := e.admitAndRun(ctx, cmds, false)
 	for i := range cmds {
-		e.maybeSkipBenefit(&cmds[i], &replies[i])
+		e.MaybeSkipBenefit(&cmds[i], &replies[i])
 	}
 	return replies
 }

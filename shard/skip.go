@@ -7,9 +7,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// maybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
+// MaybeSkipBenefit replaces the rejection of a Reserve that definitely did not run with a "no benefit" result, if the
 // budget's policy asks for it. An order of 100 with a coupon of 10 then costs 100 during an outage, instead of failing.
-func (e *Executor) maybeSkipBenefit(c *ledger.Command, reply *ledger.Reply) {
+// DoAll calls it for its own replies.
+func (e *Executor) MaybeSkipBenefit(c *ledger.Command, reply *ledger.Reply) {
 	// The step of a cart and the redemption of a code are parts of something larger, which must learn of the failure.
 	isPlainReserve := c.Op == ledger.OpReserve && c.Step == nil && c.Grant == nil
 	if !isPlainReserve || !skippable(reply.Err) {

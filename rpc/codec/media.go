@@ -41,7 +41,7 @@ func (w *mediaWriter) Write(b []byte) (int, error) {
 		return w.ResponseWriter.Write(b)
 	}
 	w.failed = false
-	if _, err := w.ResponseWriter.Write(readableError(b)); err != nil {
+	if _, err := w.ResponseWriter.Write(readableErrorOnce(b)); err != nil {
 		return 0, err
 	}
 	return len(b), nil

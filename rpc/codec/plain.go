@@ -1,10 +1,12 @@
 package codec
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"net/http"
 	"strings"
+	"sync/atomic"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
@@ -44,6 +46,23 @@ type jsonDetail struct {
 	Type  string          `json:"type"`
 	Value string          `json:"value"`
 	Debug json.RawMessage `json:"debug,omitempty"` // the full detail
+}
+
+// lastError is the error that was made readable last. A flood is answered with the same one thousands of times a second.
+var lastError atomic.Pointer[rewrittenError]
+
+type rewrittenError struct{ plain, readable []byte }
+
+// readableErrorOnce is like readableError, but does not repeat the work for the same body. Do not change the result.
+func readableErrorOnce(body []byte) []byte {
+	if last := lastError.Load(); last != nil && bytes.Equal(last.plain, body) {
+		return last.readable
+	}
+
+	plain := bytes.Clone(body)
+	readable := readableError(plain)
+	lastError.Store(&rewrittenError{plain: plain, readable: readable})
+	return readable
 }
 
 // readableError adds the decoded detail to a Connect error body. If it cannot parse the body, it returns the body

@@ -1,19 +1,25 @@
-// Package shedding keeps new carts from delaying paid orders. It is not public API.
+// Package shedding keeps new work from delaying paid orders, and a flood from lowering the sales. It is not public API.
 //
 // On a saturated node every call waits for the processor and the store, where no queue of ours can reorder it. A [Gate]
 // therefore lets only as many checks and holds run as keep the node busy. The others wait at the gate, where they cost
-// nothing. Commits, releases and refunds do not pass it.
-//
-// Work is refused if it cannot start in time. Holds enter before checks, so a cart is refused at its first call and not
-// half way.
+// nothing. Here, a hold is anything that opens an order or a charge. Commits, settlements, releases and refunds do not
+// pass the gate. Holds enter before checks, so a cart is refused at its first call and not half way.
 //
 // A gate runs at least 64 of a tenant's checks and holds at once, and more for as long as they take under 50 ms or stay
-// near their best latency: within twice that, and within 50 ms and four round trips to the store above it. Reserve,
-// Charge, Hold and bulk loads of more than 64 holds wait behind commits in the executor's queues instead.
+// near their best latency: within twice that, and within 50 ms and four round trips to the store above it.
 //
-// A call with a timeout keeps at least a fifth of it for its work. From when one wait runs out until the queue is
-// empty, the node refuses at once the calls that it expects to start too late. The retry delay is the time that the
-// queue needs, from 1 to 5 seconds.
+// # Bursts and floods
+//
+// In a burst, a call waits for up to 5 seconds, and keeps at least a fifth of its timeout for its work. If it is refused,
+// the retry delay is the time that the queue needs, from 1 to 5 seconds. A call with more than 64 items may be a bulk load,
+// which its sender paces, so it waits for as long as its caller does.
+//
+// A backlog that keeps growing beyond 3 seconds of work is a flood; see backlog. A long queue would then serve nobody
+// more, and would make the node work for callers who have gone. So the gate keeps only half a second of work, refuses the
+// rest at once, and asks for a delay of 6 seconds. A short wait with a short delay would multiply the refusals, which cost
+// up to two fifths of a checkout. The flood ends 6 seconds after its last refusal.
+//
+// # Bounds
 //
 // A waiting call is dropped when its caller disconnects, unless it shares a request with others. Over HTTP/1 it
 // occupies one of http.max_connections. Waiting checks may take three eighths of api.max_calls, by default 1,536
@@ -25,7 +31,8 @@ package shedding
 import (
 	"container/list"
 	"context"
-	"fmt"
+	"math"
+	"strconv"
 	"sync"
 	"time"
 
@@ -50,7 +57,23 @@ const (
 	maxWait = 5 * time.Second
 	// minRetryAfter is long, so that retries add little to the overload.
 	minRetryAfter = time.Second
+
+	// maxCombined is the most holds of carts that the clients combine in a call.
+	maxCombined = 64
+
+	// floodWait bounds a wait during a flood. It leaves enough in the queue to keep the node busy.
+	floodWait = 500 * time.Millisecond
+	// floodRetryAfter is the retry delay during a flood. It is longer than any other, by which the clients know a flood.
+	floodRetryAfter = maxWait + time.Second
 )
+
+// Flooded is the refusal of every call during a flood. It is shared, so do not change it.
+var Flooded = &ledger.Rejection{
+	Code:       ledger.Overloaded,
+	Field:      "queue",
+	Message:    "is full, because more holds and checks keep arriving than this node can serve",
+	RetryAfter: floodRetryAfter,
+}
 
 // Gate admits the new work of one tenant. It is safe for concurrent use.
 type Gate struct {
@@ -63,9 +86,10 @@ type Gate struct {
 	window  window
 	queues  [kinds]list.List // of *waiter; the node's limits on calls bound them
 	waiting [kinds]int       // items in each queue
-	// overloaded is set from when a wait runs out until the queues are empty. Only then is work refused on an estimate,
-	// which is too high while the window opens for a burst, and after a stall.
-	overloaded bool
+	backlog backlog
+	// floodEnds is in the future during a flood. Only then is work refused on an estimate, which is too high while the
+	// window opens for a burst, and after a stall.
+	floodEnds time.Time
 }
 
 // New returns an open gate at which up to maxCheckCalls calls with checks may wait.
@@ -78,15 +102,16 @@ type waiter struct {
 	items    int
 	patience time.Duration
 
-	place    *list.Element // nil unless it is queued
-	admitted chan struct{} // nil if it was never queued
+	place   *list.Element     // nil unless it is queued
+	decided chan struct{}     // closed when it is admitted or refused; nil if it was never queued
+	refusal *ledger.Rejection // set before decided is closed
 }
 
 // Do calls work, which has the given number of items, when there is room for it. After a rejection, work has not run.
 func (g *Gate) Do(ctx context.Context, kind Kind, items int, work func()) *ledger.Rejection {
 	w := &waiter{kind: kind, items: items}
 	refusal := g.arrive(ctx, w)
-	if w.admitted != nil {
+	if w.decided != nil {
 		refusal = g.await(ctx, w)
 	}
 	if refusal != nil {
@@ -109,13 +134,18 @@ func (g *Gate) arrive(ctx context.Context, w *waiter) *ledger.Rejection {
 	}
 
 	w.patience = g.patience(ctx)
-	tooLate := g.overloaded && g.expectedWait(w.kind) > w.patience
-	full := w.kind == Check && g.queues[Check].Len() >= g.maxCheckCalls
-	if tooLate || full {
-		return g.refusal(w.kind)
+	if w.items > maxCombined && !g.isFlooded() {
+		w.patience = math.MaxInt64
 	}
 
-	w.admitted = make(chan struct{})
+	tooLate := g.isFlooded() && g.expectedWait(w.kind) > w.patience
+	full := w.kind == Check && g.queues[Check].Len() >= g.maxCheckCalls
+	if tooLate || full {
+		return g.refuse(w)
+	}
+
+	g.backlog.queue()
+	w.decided = make(chan struct{})
 	w.place = g.queues[w.kind].PushBack(w)
 	g.waiting[w.kind] += w.items
 	return nil
@@ -126,13 +156,26 @@ func (g *Gate) arrive(ctx context.Context, w *waiter) *ledger.Rejection {
 func (g *Gate) patience(ctx context.Context) time.Duration {
 	deadline, ok := ctx.Deadline()
 	if !ok {
-		return maxWait
+		return g.longestWait()
 	}
 
 	left := time.Until(deadline)
 	toFinish := max(left/5, g.window.target())
-	return min(left-min(toFinish, left/2), maxWait)
+	return min(left-min(toFinish, left/2), g.longestWait())
 }
+
+// longestWait returns how long any call may wait. With a distant store, room is made only once in each turnover of the
+// window, so a flood does not shorten the wait below that.
+func (g *Gate) longestWait() time.Duration {
+	if g.isFlooded() {
+		return max(floodWait, g.window.target())
+	}
+	return maxWait
+}
+
+func (g *Gate) isFlooded() bool { return time.Now().Before(g.floodEnds) }
+
+func (g *Gate) allWaiting() int { return g.waiting[Hold] + g.waiting[Check] }
 
 // expectedWait estimates the wait of work that arrives now.
 func (g *Gate) expectedWait(kind Kind) time.Duration {
@@ -149,25 +192,23 @@ func (g *Gate) await(ctx context.Context, w *waiter) *ledger.Rejection {
 	defer timeout.Stop()
 
 	select {
-	case <-w.admitted:
-		return nil
+	case <-w.decided:
+		return w.refusal
 	case <-ctx.Done():
 	case <-timeout.C:
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if w.place == nil { // admitted meanwhile
-		return nil
+	if w.place == nil { // decided meanwhile
+		return w.refusal
 	}
 
 	defer g.dequeue(w)
 	if ctx.Err() != nil {
 		return &ledger.Rejection{Code: ledger.Unavailable, Message: "the call ended before it started", Cause: context.Cause(ctx)}
 	}
-
-	g.overloaded = true
-	return g.refusal(w.kind)
+	return g.refuse(w)
 }
 
 // leave passes the room of finished work on.
@@ -180,12 +221,35 @@ func (g *Gate) leave(items int, began time.Time) {
 	}
 	g.window.leave(items, time.Since(began))
 
+	started := 0
 	for kind := range kinds {
 		for g.queues[kind].Len() > 0 && g.window.hasRoom() {
 			w, _ := g.queues[kind].Front().Value.(*waiter)
-			g.dequeue(w)
+			started += w.items
 			g.window.running += w.items
-			close(w.admitted)
+
+			g.dequeue(w)
+			close(w.decided)
+		}
+	}
+
+	queueStands := started > 0 && g.allWaiting() > 0
+	if queueStands && g.backlog.start(started, g.allWaiting(), g.window.size) {
+		g.beginFlood()
+	}
+}
+
+// beginFlood shortens the queues to what may wait during a flood. It refuses the oldest calls, which have the least time left.
+func (g *Gate) beginFlood() {
+	g.prolongFlood()
+
+	for kind := range kinds {
+		for g.queues[kind].Len() > 0 && g.expectedWait(kind) > g.longestWait() {
+			w, _ := g.queues[kind].Front().Value.(*waiter)
+			w.refusal = g.refuse(w)
+
+			g.dequeue(w)
+			close(w.decided)
 		}
 	}
 }
@@ -195,16 +259,41 @@ func (g *Gate) dequeue(w *waiter) {
 	g.waiting[w.kind] -= w.items
 	w.place = nil
 
-	if g.waiting == [kinds]int{} {
-		g.overloaded = false
+	if g.allWaiting() == 0 {
+		g.backlog = backlog{}
 	}
 }
 
-// refusal asks the caller to return when the present queue has been served. A sooner retry would only use up its attempts.
-func (g *Gate) refusal(kind Kind) *ledger.Rejection {
+// RefusesFlood reports whether Do would return Flooded at once. If so, the caller must refuse its work.
+func (g *Gate) RefusesFlood(kind Kind) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	refuses := g.isFlooded() && g.expectedWait(kind) > g.longestWait()
+	if refuses {
+		g.prolongFlood()
+	}
+	return refuses
+}
+
+func (g *Gate) prolongFlood() { g.floodEnds = time.Now().Add(floodRetryAfter) }
+
+// refuse returns the refusal of a call.
+func (g *Gate) refuse(w *waiter) *ledger.Rejection {
+	if g.isFlooded() {
+		g.prolongFlood()
+		return Flooded
+	}
+
+	// The caller should return when the present queue has been served. A sooner retry would only use up its attempts.
+	retryAfter := min(max(g.expectedWait(w.kind), minRetryAfter), maxWait)
+	g.backlog.sendAway(w.items, retryAfter)
+
 	return &ledger.Rejection{
-		Code: ledger.Overloaded, Field: "queue", Value: fmt.Sprint(g.waiting[Hold] + g.waiting[Check]),
+		Code:       ledger.Overloaded,
+		Field:      "queue",
+		Value:      strconv.Itoa(g.allWaiting()),
 		Message:    "more holds and checks are waiting than this node can start in time",
-		RetryAfter: min(max(g.expectedWait(kind), minRetryAfter), maxWait),
+		RetryAfter: retryAfter,
 	}
 }

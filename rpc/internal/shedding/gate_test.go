@@ -88,8 +88,8 @@ func TestThreeTimesTheCapacity(t *testing.T) {
 		afterOnset := n.ahead[len(n.ahead)/4:]
 		within(t, "paid checkouts", paid, 9700, 10000)
 		within(t, "refused holds", n.refused[Hold], 0, 0)
-		within(t, "refused checks", n.refused[Check], 17000, 19000) // the last five seconds of the queue are served too
-		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 19000)
+		within(t, "refused checks", n.refused[Check], 19500, 20000) // the last half second of the queue is served too
+		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 20000)
 		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, 256)
 
 		n.refused[Check] = 0

@@ -13,17 +13,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/internal/shedding"
 )
 
-const (
-	// maxCombinedCarts is the most holds that the clients combine. A larger call is a bulk load, which its sender paces.
-	maxCombinedCarts = 64
-	// maxCartGates is the number of tenants whose gates are remembered.
-	maxCartGates = 16384
-)
+// maxCartGates is the number of tenants whose gates are remembered.
+const maxCartGates = 16384
 
-// cartGates holds back each tenant's new carts during an overload. They wait on the node that was called, before their
-// first step, so a cart that has entered is not refused between its steps or after forwarding.
+// cartGates holds back each tenant's new carts and charges during an overload. They wait on the node that was called,
+// before their first step, so a cart that has entered is not refused between its steps or after forwarding.
 type cartGates struct {
-	shed          *prometheus.CounterVec
+	shed          map[shedding.Kind]prometheus.Counter
 	maxCheckCalls int
 	distance      func() time.Duration // may be nil
 
@@ -32,11 +28,14 @@ type cartGates struct {
 }
 
 func newCartGates(cfg Config, deps *Deps) *cartGates {
-	shed := promauto.With(deps.Registerer).NewCounterVec(prometheus.CounterOpts{
-		Name: "coffer_rpc_shed_total", Help: "Holds of carts and checks of codes refused during an overload, by kind.",
+	total := promauto.With(deps.Registerer).NewCounterVec(prometheus.CounterOpts{
+		Name: "coffer_rpc_shed_total", Help: "New work refused during an overload, by kind: check for codes, and hold for carts, reserves and charges.",
 	}, []string{"kind"})
-	shed.WithLabelValues(shedding.Hold.String())
-	shed.WithLabelValues(shedding.Check.String())
+
+	shed := map[shedding.Kind]prometheus.Counter{}
+	for _, kind := range []shedding.Kind{shedding.Hold, shedding.Check} {
+		shed[kind] = total.WithLabelValues(kind.String())
+	}
 
 	// A tenant may use half of MaxCalls. Its waiting checks leave a quarter of that to reads and reports of payments.
 	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8, distance: deps.Distance}
@@ -56,24 +55,31 @@ func (g *cartGates) of(tenant string) *shedding.Gate {
 
 // do runs work once the gate of the caller's tenant lets it in, or returns why it is refused. See [shedding.Gate.Do].
 func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work func()) *ledger.Rejection {
+	// A resent call is no new work: its order may have been paid and shipped before the restore.
+	if callerFrom(ctx).Resent {
+		work()
+		return nil
+	}
+
 	r := g.of(tenantOf(ctx)).Do(ctx, kind, items, work)
 	if r != nil && r.Code == ledger.Overloaded {
-		g.shed.WithLabelValues(kind.String()).Add(float64(items))
+		g.shed[kind].Add(float64(items))
 	}
 	return r
 }
 
-// gatedExecutor is the wrapper that makes new carts wait at their tenant's gate during an overload, and refuses those that
-// cannot start in time. It holds back only calls that consist of HoldOrder commands. Others, such as a CommitOrder, pass
-// at once, so that paid orders go first.
+// gatedExecutor is the wrapper that makes new work wait at its tenant's gate during an overload, and refuses what cannot
+// start in time. Other calls, such as a CommitOrder or a Settle, pass at once, so that what has begun ends first.
 type gatedExecutor struct {
 	next  Executor
 	gates *cartGates
+	// maybeSkip is Deps.MaybeSkipBenefit, and may be nil.
+	maybeSkip func(*ledger.Command, *ledger.Reply)
 }
 
 // DoAll implements Executor.
 func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replies []ledger.Reply) {
-	if !areNewCarts(cmds) {
+	if !isNewWork(cmds) {
 		return e.next.DoAll(ctx, cmds)
 	}
 
@@ -85,16 +91,19 @@ func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replie
 	replies = make([]ledger.Reply, len(cmds))
 	for i := range replies {
 		replies[i].Err = r
+		if e.maybeSkip != nil {
+			e.maybeSkip(&cmds[i], &replies[i])
+		}
 	}
 	return replies
 }
 
-// areNewCarts reports whether a call only holds orders, and is no bulk load.
-func areNewCarts(cmds []ledger.Command) bool {
+// isNewWork reports whether a call consists only of HoldOrder, Reserve, Hold and Charge commands.
+func isNewWork(cmds []ledger.Command) bool {
 	for i := range cmds {
-		if cmds[i].Op != ledger.OpHoldOrder {
+		if op := cmds[i].Op; op != ledger.OpHoldOrder && !op.Opens() {
 			return false
 		}
 	}
-	return len(cmds) > 0 && len(cmds) <= maxCombinedCarts
+	return len(cmds) > 0
 }
