@@ -166,12 +166,20 @@ groups:
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferbenefitsskipped
 
       - alert: CofferOverloaded
-        expr: sum by (job) (rate(coffer_overloaded_total[5m])) - sum by (job) (rate(coffer_tenant_limited_total[5m])) > 1 or sum by (job) (rate(coffer_rpc_shed_total[5m])) > 1
+        expr: sum by (job) (rate(coffer_overloaded_total[5m])) - sum by (job) (rate(coffer_tenant_limited_total[5m])) > 1
         for: 5m
         labels: {severity: page}
         annotations:
           summary: Nodes are rejecting {{ $value | humanize }} commands per second because they are overloaded.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferoverloaded
+
+      - alert: CofferRefusingCarts
+        expr: sum by (job) (rate(coffer_rpc_shed_total[2m])) > 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: Nodes are refusing {{ $value | humanize }} new carts, checks or charges per second, and the clients may be refusing many more.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferrefusingcarts
 
       - alert: CofferTenantAtLimit
         expr: sum by (job) (rate(coffer_tenant_limited_total[5m])) > 1

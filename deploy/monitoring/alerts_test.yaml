@@ -128,3 +128,21 @@ tests:
       - expr: *firing
         eval_time: 10m
         exp_samples: [{labels: '{alertname="CofferBackupNotOwner", instance="b"}', value: 1}]
+
+  - name: a flash sale is flooded for five minutes, and a later burst loses a few carts
+    interval: 1m
+    input_series:
+      - {series: 'coffer_rpc_shed_total{job="j", instance="a", kind="hold"}', values: 0 0+3000x5 15000x9 15030x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{labels: '{alertname="CofferRefusingCarts"}', value: 1}]
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="CofferRefusingCarts"}', value: 1}]
+      - expr: *firing
+        eval_time: 8m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 18m
+        exp_samples: []
