@@ -53,7 +53,11 @@ class AsyncTransport:
     async def _send(self, call: UnaryCall) -> dict[str, Any]:
         """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
-            answer = await self._attempt(call)
+            answer = call.throttle()
+            if answer is None:
+                answer = await self._attempt(call)
+                call.record(answer)
+
             if answer.ok:
                 return answer.body
             await self._sleep(call.retry_delay(answer.body))

@@ -14,6 +14,7 @@ from ._codec import encode
 from ._durations import with_seconds
 from ._error import REJECTIONS, CofferError
 from ._options import Options
+from ._throttle import NEW_WORK
 from .v1.services import DURATIONS, READ_ONLY
 
 _FIRST_DELAY, _MAX_DELAY = 0.02, 2.0  # seconds
@@ -71,11 +72,14 @@ class UnaryCall(Call):
         super().__init__(options, method, fields)
         #: The transport sets this as soon as the current attempt may reach the server.
         self.sent: bool = False
+        #: The call's class if it is new work, which may be throttled. Otherwise None.
+        self.new_work: str | None = None if options.resent else NEW_WORK.get(method)
         self._is_command: bool = method not in READ_ONLY
         self._end: float = math.inf if options.deadline is None else monotonic() + options.deadline
         if first is not None:
             self._end = first._end
         self._attempts: int = 0
+        self._throttled: int = 0  # the attempts that the throttle has refused
         self._lost: bool = False
 
     def time_left(self) -> float:
@@ -88,6 +92,24 @@ class UnaryCall(Call):
     def timeout(self) -> float:
         """Returns the seconds that the next wait for the server may take. Raises TimeoutError after the deadline."""
         return min(self.time_left(), self._options.attempt_timeout)
+
+    def throttle(self) -> Answer | None:
+        """Returns None if the next attempt may be sent, and otherwise the refusal that takes its place."""
+        if self.new_work is None:
+            return None
+
+        sent_before = self._attempts > self._throttled
+        refusal = self._options.throttles.refusal(self.new_work, sent_before)
+        if refusal is None:
+            return None
+
+        self._throttled += 1
+        return Answer(False, refusal)
+
+    def record(self, answer: Answer) -> None:
+        """Tells the throttle the result of an attempt that it let through."""
+        if self.new_work is not None:
+            self._options.throttles.record(self.new_work, None if answer.ok else answer.body)
 
     def retry_delay(self, error: Mapping[str, Any]) -> float:
         """Records a failed attempt and returns the seconds to wait before the next. Raises CofferError if there is none."""
@@ -106,14 +128,15 @@ class UnaryCall(Call):
         key_checked = from_server and rejected and code not in ("unauthenticated", "permission_denied")
         unknown = self._lost and not key_checked
 
+        times_sent = self._attempts - self._throttled
         final = rejected or (from_server and code == "internal")
         if final or self._attempts >= self._options.max_attempts:
-            raise CofferError(error, self._attempts, unknown)
+            raise CofferError(error, times_sent, unknown)
 
         delay = _backoff(self._attempts, error.get("retry_after_ms", 0) / 1000)
         if monotonic() + delay >= self._end:
             message = f"{error.get('message') or code}; the deadline of {self._options.deadline:g} s allows no retry"
-            raise CofferError({**error, "message": message}, self._attempts, unknown)
+            raise CofferError({**error, "message": message}, times_sent, unknown)
         return delay
 
 

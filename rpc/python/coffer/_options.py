@@ -8,6 +8,8 @@ import re
 from typing import Mapping, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
+from ._throttle import Throttles
+
 _ORDERS_DEADLINE: float = 5.0  # seconds; short because a shopper is waiting
 
 
@@ -19,7 +21,7 @@ class Region(NamedTuple):
 
 
 class Options:
-    """The server's address, the headers of every request, and the bounds of a call."""
+    """The server's address, the headers of every request, the bounds of a call, and what all calls to the server share."""
 
     def __init__(self, base_url: str, token: str, plain_token: bool, tenant: str, max_attempts: int, attempt_timeout: float, deadline: float | None,
                  regions: Mapping[str, Region] | None = None, resent: bool = False) -> None:
@@ -39,6 +41,9 @@ class Options:
         if resent:
             self.headers["Coffer-Resent"] = "true"
 
+        self.resent: bool = resent
+        self.throttles: Throttles = Throttles()
+
         self.max_attempts: int = max_attempts
         self.attempt_timeout: float = attempt_timeout
         self.deadline: float | None = deadline
@@ -47,7 +52,7 @@ class Options:
             for name, region in (regions or {}).items()}
 
     def for_orders(self) -> Options:
-        """Returns the options of a checkout's calls, which always have a deadline."""
+        """Returns the options of a checkout's calls, which always have a deadline. They share the throttles."""
         options = copy.copy(self)
         options.deadline = self.deadline or _ORDERS_DEADLINE
         options.regions = {name: other.for_orders() for name, other in self.regions.items()}

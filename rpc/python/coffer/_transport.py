@@ -47,7 +47,11 @@ class Transport:
     def _send(self, call: UnaryCall) -> dict[str, Any]:
         """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
-            answer = self._attempt(call)
+            answer = call.throttle()
+            if answer is None:
+                answer = self._attempt(call)
+                call.record(answer)
+
             if answer.ok:
                 return answer.body
             self._sleep(call.retry_delay(answer.body))
