@@ -4,7 +4,7 @@ import { validateHeaderValue } from "node:http";
 import { create, type DescMethod, toBinary } from "@bufbuild/protobuf";
 import { Code, ConnectError } from "@connectrpc/connect";
 
-type HeadersInit = ConstructorParameters<typeof Headers>[0];
+export type HeadersInit = ConstructorParameters<typeof Headers>[0];
 
 class ArgumentError extends Error {}
 

@@ -5,6 +5,7 @@ import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 
 import { argumentFault } from "./arguments.js";
 import { CofferError, isRejection } from "./error.js";
+import { type Identity, Throttles } from "./throttle.js";
 
 /** Controls how calls are retried. */
 export interface RetryOptions {
@@ -28,13 +29,16 @@ const noTimeout = 0;
 /**
  * Returns a transport that retries a call while that may help. Each attempt is the same request, so a command takes
  * effect once for its key. A HoldOrder without a revision has no key. A call's `timeoutMs` covers all its attempts.
+ * An attempt that the throttle refuses is handled like the server's refusal.
  * Streams are not retried, because only the caller knows where to resume.
  */
-export function withRetries(base: Transport, options: Partial<RetryOptions>): Transport {
+export function withRetries(base: Transport, options: Partial<RetryOptions> & Identity): Transport {
   const { deadlineMs = Infinity, maxAttempts = 8, attemptTimeoutMs = 5_000, wait = sleepUnlessAborted } = options;
   if (typeof deadlineMs !== "number" || !(deadlineMs > 0)) {
     throw new RangeError(`deadlineMs must be a positive number, not ${deadlineMs}`);
   }
+
+  const throttles = new Throttles(options);
 
   return {
     stream: base.stream.bind(base),
@@ -42,29 +46,42 @@ export function withRetries(base: Transport, options: Partial<RetryOptions>): Tr
       const allowedMs = timeoutMs ?? deadlineMs;
       const end = Date.now() + allowedMs;
       const command = method.idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
+      const throttleKey = signal?.aborted ? undefined : throttles.keyOf(method, header);
       let lost = false;
+      let sent = 0;
+
       for (let attempt = 1; ; attempt++) {
-        try {
-          const time = allowedMs > 0 ? attemptTime(attemptTimeoutMs, end) : noTimeout;
-          return await base.unary(method, signal, time, header, input, contextValues);
-        } catch (reason) {
-          const cause = ConnectError.from(reason);
-          const fault = argumentFault(cause, method, header, input);
-          if (fault) {
-            throw new CofferError(fault, attempt - 1, lost);
+        let cause = throttles.refusal(throttleKey, sent > 0);
+        if (cause === undefined) {
+          try {
+            const time = allowedMs > 0 ? attemptTime(attemptTimeoutMs, end) : noTimeout;
+            const response = await base.unary(method, signal, time, header, input, contextValues);
+            throttles.record(throttleKey);
+            return response;
+          } catch (reason) {
+            cause = ConnectError.from(reason);
           }
 
-          const result = classify(cause);
-          lost ||= command && result.lost;
-          const error = new CofferError(cause, attempt, lost && !result.settled);
-          const pause = backoff(attempt, error.detail.retryAfterMs);
-          if (!result.retry || signal?.aborted || attempt >= maxAttempts || Date.now() + pause >= end) {
-            throw error;
+          const fault = argumentFault(cause, method, header, input);
+          if (fault) {
+            throw new CofferError(fault, sent, lost);
           }
-          await wait(pause, signal).catch(() => {
-            throw error;
-          });
+
+          sent++;
+          throttles.record(throttleKey, cause);
         }
+
+        const result = classify(cause);
+        lost ||= command && result.lost;
+        const error = new CofferError(cause, sent, lost && !result.settled);
+
+        const pause = backoff(attempt, error.detail.retryAfterMs);
+        if (!result.retry || signal?.aborted || attempt >= maxAttempts || Date.now() + pause >= end) {
+          throw error;
+        }
+        await wait(pause, signal).catch(() => {
+          throw error;
+        });
       }
     },
   };

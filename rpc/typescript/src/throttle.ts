@@ -1,0 +1,189 @@
+/**
+ * Holds back new work while a server refuses it. A refusal costs the server up to two fifths of a checkout, so a flood
+ * that reaches it leaves little time for sales. A client that is being refused therefore sends about as many calls as
+ * the server accepts, and a tenth more to find out whether there is room again. It refuses the rest itself.
+ */
+import type { DescMethod } from "@bufbuild/protobuf";
+import { Code, ConnectError } from "@connectrpc/connect";
+
+import { CouponService } from "../gen/coffer/v1/coupon_pb.js";
+import { CreditService } from "../gen/coffer/v1/credit_pb.js";
+import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
+import { ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
+import { areValid, type HeadersInit } from "./arguments.js";
+
+/** The class of each method that starts new work. Each class has its own throttle, so that refused checks stop no cart. */
+export const newWork: ReadonlyMap<DescMethod, string> = new Map<DescMethod, string>([
+  [ReservationService.method.holdCart, "hold"],
+  [ReservationService.method.holdOrder, "hold"],
+  [ReservationService.method.reserve, "hold"],
+  [CreditService.method.hold, "hold"],
+  [CreditService.method.charge, "hold"],
+  [CouponService.method.checkCode, "check"],
+]);
+
+// Counts are in tenths of a call, so that they add up exactly.
+const call = 10;
+const tenth = 1;
+const engageAt = 10 * call;
+const probesPerSecond = 2 * call;
+
+/** How long a throttle lasts after its last refusal. */
+const memoryMs = 5_000;
+/** The maximum number of throttles for one server. Calls can name any tenant in their headers. */
+const maxThrottles = 1024;
+/** The fields that name a configured rate limit. Such a limit says nothing about the server's load. */
+const rateLimits = new Set(["key", "rate"]);
+
+/** The client's options that replace a call's own headers. */
+export interface Identity {
+  token?: string;
+  tenant?: string;
+  resent?: boolean;
+}
+
+/** The throttles of a client at one server, by tenant and class. */
+export class Throttles {
+  /** In the order of their last refusals. */
+  private readonly byKey = new Map<string, Throttle>();
+
+  constructor(private readonly client: Identity) {}
+
+  /** Returns the key of a call's throttle, or undefined if the call is never throttled. */
+  keyOf(method: DescMethod, header: HeadersInit): string | undefined {
+    const work = newWork.get(method);
+    if (work === undefined || this.client.resent) {
+      return undefined;
+    }
+    if (header === undefined) {
+      return work;
+    }
+
+    // A call with invalid headers fails on its arguments.
+    const own = areValid(header) ? new Headers(header) : undefined;
+    if (own === undefined || own.get("Coffer-Resent") === "true") {
+      return undefined;
+    }
+
+    // Unless a tenant is named, the token decides it.
+    const ownToken = this.client.token ? null : own.get("Authorization");
+    const otherTenant = this.client.tenant ? null : own.get("Coffer-Tenant") || ownToken;
+    return otherTenant ? `${work} ${otherTenant}` : work;
+  }
+
+  /** Returns undefined if an attempt may be sent, and otherwise the error that takes its place. */
+  refusal(key: string | undefined, isRetry: boolean): ConnectError | undefined {
+    const throttle = this.find(key);
+    if (throttle === undefined || throttle.admit(performance.now(), isRetry)) {
+      return undefined;
+    }
+
+    return notSent(throttle.retryAfterMs);
+  }
+
+  /** Counts the result of an attempt that was sent. `error` is undefined after a success. */
+  record(key: string | undefined, error?: ConnectError): void {
+    if (key === undefined) {
+      return;
+    }
+
+    const detail = error?.findDetails(ErrorDetailSchema)[0];
+    const fromServer = error === undefined || detail !== undefined; // as opposed to a proxy or the network
+    if (!fromServer) {
+      return;
+    }
+
+    if (detail?.reason !== "OVERLOADED") {
+      this.find(key)?.countAcceptance();
+    } else if (!rateLimits.has(detail.field)) {
+      this.countRefusal(key, detail.retryAfterMs);
+    }
+  }
+
+  private countRefusal(key: string, retryAfterMs: number): void {
+    const throttle = this.find(key) ?? new Throttle();
+    throttle.countRefusal(performance.now(), retryAfterMs);
+
+    this.byKey.delete(key);
+    this.byKey.set(key, throttle);
+
+    if (this.byKey.size > maxThrottles) {
+      const [oldest] = this.byKey.keys();
+      this.byKey.delete(oldest!);
+    }
+  }
+
+  /** Returns a throttle, unless its last refusal is forgotten. */
+  private find(key: string | undefined): Throttle | undefined {
+    const throttle = key === undefined ? undefined : this.byKey.get(key);
+    const remembered = throttle !== undefined && performance.now() - throttle.refusedAt < memoryMs;
+    return remembered ? throttle : undefined;
+  }
+}
+
+/** The state of one tenant and class, from its first refusal until that is forgotten. Times are in milliseconds. */
+class Throttle {
+  refusedAt = 0;
+  retryAfterMs = 0;
+
+  private refusals = 0;
+  private engagedAt: number | undefined;
+  private sends = 0;
+  private retries = 0;
+  /** What time has added to each allowance. */
+  private probes = 0;
+
+  countRefusal(now: number, retryAfterMs: number): void {
+    this.refusedAt = now;
+    this.retryAfterMs = retryAfterMs;
+    this.refusals += call;
+
+    if (this.refusals >= engageAt) {
+      this.engagedAt ??= now;
+    }
+  }
+
+  countAcceptance(): void {
+    // Ten acceptances cancel a refusal, so a server that refuses 1 call in 20 never engages the throttle.
+    if (this.engagedAt === undefined) {
+      this.refusals = Math.max(0, this.refusals - tenth);
+      return;
+    }
+
+    // 100 acceptances allow 110 more attempts, of which 10 may be retries.
+    this.sends += call + tenth;
+    this.retries += tenth;
+  }
+
+  /** Reports whether an attempt may be sent, and if so takes it from the allowances. */
+  admit(now: number, isRetry: boolean): boolean {
+    if (this.engagedAt === undefined) {
+      return true;
+    }
+
+    // A client whose calls were all refused earns no acceptances. It still sends 2 calls a second.
+    const probes = Math.floor(((now - this.engagedAt) * probesPerSecond) / 1000);
+    this.sends += probes - this.probes;
+    this.retries += probes - this.probes;
+    this.probes = probes;
+
+    const maySend = this.sends >= call;
+    const mayRetry = this.retries >= call;
+    if (!maySend || (isRetry && !mayRetry)) {
+      return false;
+    }
+
+    this.sends -= call;
+    if (isRetry) {
+      this.retries -= call;
+    }
+    return true;
+  }
+}
+
+function notSent(retryAfterMs: number): ConnectError {
+  const message = "this client did not send the request, because the server is refusing new work";
+  const next = "wait for the retry delay, then send the same request";
+  const detail = { desc: ErrorDetailSchema, value: { reason: "OVERLOADED", message, next, retryAfterMs } };
+  return new ConnectError(`OVERLOADED: ${message}; ${next}`, Code.Unavailable, undefined, [detail]);
+}
