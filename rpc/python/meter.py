@@ -81,7 +81,7 @@ class Meter:
         self._db.execute("INSERT INTO charges VALUES (?, 0, NULL)", [charge_id])
 
         try:
-            await self._credits.hold(job_id=charge_id, wallet=wallet, amount_minor=at_most, currency=CURRENCY, ttl=HOLD_TTL, attributes=attributes)
+            await self._hold(charge_id, wallet, at_most, attributes)
             yield charge_id
         finally:
             # Nothing is awaited here, so no cancellation can interrupt it. It also covers a hold that got no response.
@@ -166,6 +166,16 @@ class Meter:
     @functools.cached_property
     def _flushing(self) -> asyncio.Lock:
         return asyncio.Lock()  # before Python 3.10, a lock must be created in its event loop
+
+    async def _hold(self, charge_id: str, wallet: str, at_most: int, attributes: dict[str, str] | None) -> None:
+        try:
+            await self._credits.hold(job_id=charge_id, wallet=wallet, amount_minor=at_most, currency=CURRENCY, ttl=HOLD_TTL, attributes=attributes)
+        except CofferError as error:
+            # Releases are never throttled, so 1,000 refused holds must not become 1,000 releases of nothing.
+            nothing_held = error.reason == "OVERLOADED" and not error.unknown
+            if nothing_held:
+                self._db.execute("DELETE FROM charges WHERE id = ?", [charge_id])
+            raise
 
     async def _finish(self, charge_id: str, cost: int) -> None:
         try:

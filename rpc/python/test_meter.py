@@ -20,6 +20,7 @@ from meter import MAX_RETRY_SECONDS, RETRY_SECONDS, Meter
 
 SERVER = os.environ.get("COFFER_TEST_SERVER")
 NO_RESPONSE = CofferError({"code": "unavailable"}, 8, True)
+OVERLOADED = {"code": "unavailable", "reason": "OVERLOADED"}
 
 CRASH = """
 import asyncio, os, sys
@@ -105,6 +106,25 @@ class MeterCase(unittest.IsolatedAsyncioTestCase):
 
 
 class Metering(MeterCase):
+    async def test_a_refused_hold_is_released_only_if_its_outcome_is_unknown(self) -> None:
+        for unknown, releases in (False, 0), (True, 1):
+            with mock.patch.object(self.coffer.credits, "hold", side_effect=CofferError(OVERLOADED, 1, unknown)), self.assertRaises(CofferError):
+                await self.use(7)
+
+            with mock.patch.object(self.coffer.credits, "release_hold") as release_hold:
+                await self.meter.flush()
+            self.assertEqual(release_hold.call_count, releases)
+
+    async def test_a_throttled_charge_is_billed_later(self) -> None:
+        charge = await self.use(30)
+        self.meter.set_final_cost(charge, 45)
+
+        with mock.patch.object(self.coffer.credits, "charge", side_effect=CofferError(OVERLOADED, 0, False)), self.assertLogs("meter"):
+            await self.meter.flush()
+        self.assertEqual(self.meter.unsettled(), {charge: 15})
+
+        await self.assert_spent(45)
+
     async def test_a_running_call_is_not_settled(self):
         async with self.meter.charge(self.wallet, 50) as charge:
             self.meter.add(charge, 3)
