@@ -14,8 +14,10 @@ from . import _keepalive, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._error import CofferError
 from ._options import Options
+from ._slots import Slots
+from ._throttle import NEW_WORK
 
-_MAX_CONNECTIONS: int = 100  # further calls wait for one, within their attempt's timeout
+_MAX_CONNECTIONS: int = 100  # for new work, and again for all other calls; further calls wait, within their attempt's timeout
 _MAX_IDLE: float = 4.0  # seconds for which an unused connection is kept
 _NETWORK_FAULTS = (OSError, EOFError, asyncio.TimeoutError, aiohttp.ClientError)
 
@@ -27,6 +29,10 @@ class AsyncTransport:
         self._options, self._sleep = options, sleep
         self._regions: dict[str, AsyncTransport] = {name: AsyncTransport(other, sleep) for name, other in options.regions.items()}
         self._pool: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
+
+        # A busy server keeps holds waiting. If they could take all connections, a commit would wait behind thousands.
+        self._new_work: Slots = Slots(_MAX_CONNECTIONS)
+        self._other_calls: Slots = Slots(_MAX_CONNECTIONS)
 
     async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
         """Sends a call, follows its redirects to known regions, and returns the response."""
@@ -67,7 +73,7 @@ class AsyncTransport:
         call = StreamCall(self._options, method, fields)
         timeout = aiohttp.ClientTimeout(connect=self._options.attempt_timeout)  # a stream may be idle
         try:
-            async with aiohttp.ClientSession(timeout=timeout) as session, self._post(session, call) as response:
+            async with aiohttp.ClientSession(connector=_Connector(self._options), timeout=timeout) as session, self._post(session, call) as response:
                 if not call.has_begun(response.status, response.headers.get("Content-Type")):
                     raise call.error(call.parse(response.status, response.reason, await response.read()))
 
@@ -99,7 +105,7 @@ class AsyncTransport:
             return call.unanswered(cause)
 
         # Before Python 3.12, asyncio.wait_for can lose a cancellation, and aiohttp rounds its own timeouts up.
-        exchange = asyncio.create_task(self._exchange(call))
+        exchange = asyncio.create_task(self._exchange(call, timeout))
         try:
             done, _ = await asyncio.wait([exchange], timeout=timeout)
         finally:
@@ -109,17 +115,22 @@ class AsyncTransport:
             return call.unanswered(TimeoutError("timed out"))
         return exchange.result()
 
-    async def _exchange(self, call: UnaryCall) -> Answer:
-        if self._pool is None:
-            self._pool = _new_pool(self._options.attempt_timeout)
+    async def _exchange(self, call: UnaryCall, timeout: float) -> Answer:
+        is_new_work = call.new_work is not None
+        slots = self._new_work if is_new_work else self._other_calls
 
         try:
-            async with self._post(self._pool, call) as response:
+            async with slots.hold_async(timeout, is_new_work), self._post(self._open_pool(), call) as response:
                 return call.parse(response.status, response.reason, await response.read())
         except aiohttp.InvalidURL:  # a ValueError, which no retry can fix
             raise
         except _NETWORK_FAULTS as cause:
             return call.unanswered(cause)
+
+    def _open_pool(self) -> aiohttp.ClientSession:
+        if self._pool is None:
+            self._pool = _new_pool(self._options)
+        return self._pool
 
     def _post(self, session: aiohttp.ClientSession, call: Call) -> AsyncContextManager[aiohttp.ClientResponse]:
         url = f"{self._options.url.scheme}://{self._options.url.netloc}{call.path}"
@@ -127,15 +138,27 @@ class AsyncTransport:
         return session.post(url, data=call.body, headers=call.headers, allow_redirects=False, trace_request_ctx={"call": call})
 
 
-def _new_pool(attempt_timeout: float) -> aiohttp.ClientSession:
+class _Connector(aiohttp.TCPConnector):
+    """A pool that bounds its handshakes. It does not bound its connections, because the transport does."""
+
+    def __init__(self, options: Options) -> None:
+        # A machine that dies closes no connection. Idle ones expire within an attempt, so that its retry gets none of them.
+        super().__init__(limit=0, keepalive_timeout=min(options.attempt_timeout, _MAX_IDLE))
+        self._handshakes: Slots = options.handshakes
+
+    # aiohttp calls this only if no connection is free. Its public trace hooks leak an entry of the pool when cancelled.
+    async def _create_connection(self, req: aiohttp.ClientRequest, *args: Any, **kwargs: Any) -> Any:
+        _, _, method = req.url.path.rpartition("/coffer.v1.")
+        async with self._handshakes.hold_async(is_new_work=method in NEW_WORK):
+            return await super()._create_connection(req, *args, **kwargs)
+
+
+def _new_pool(options: Options) -> aiohttp.ClientSession:
     trace = aiohttp.TraceConfig()
     trace.on_request_headers_sent.append(_mark_sent)
 
-    # A machine that dies closes no connection. Idle ones expire within an attempt, so that its retry gets none of them.
-    connector = aiohttp.TCPConnector(limit=_MAX_CONNECTIONS, keepalive_timeout=min(attempt_timeout, _MAX_IDLE))
-
     return aiohttp.ClientSession(
-        connector=connector, cookie_jar=aiohttp.DummyCookieJar(),
+        connector=_Connector(options), cookie_jar=aiohttp.DummyCookieJar(),
         timeout=aiohttp.ClientTimeout(total=None), trace_configs=[trace])
 
 

@@ -10,9 +10,13 @@ import threading
 from typing import Any, Callable
 
 
-def connect(connection: http.client.HTTPConnection, seconds: float) -> None:
-    """Connects, or raises TimeoutError, after which the connection must not be used."""
+def connect(connection: http.client.HTTPConnection, seconds: float, on_end: Callable[[], None]) -> None:
+    """Connects, or raises TimeoutError, after which the connection must not be used.
+
+    on_end is called once the handshake has ended, which can be after the timeout.
+    """
     connected: concurrent.futures.Future[None] = concurrent.futures.Future()
+    connected.add_done_callback(lambda _: on_end())
 
     def run() -> None:
         try:
@@ -22,7 +26,11 @@ def connect(connection: http.client.HTTPConnection, seconds: float) -> None:
             connected.set_exception(error)
 
     # A lookup cannot be interrupted, so it runs in a thread that can be left behind.
-    threading.Thread(target=run, name="coffer-connect", daemon=True).start()
+    try:
+        threading.Thread(target=run, name="coffer-connect", daemon=True).start()
+    except RuntimeError as no_thread:
+        connected.set_exception(no_thread)
+
     try:
         connected.result(seconds)
     except concurrent.futures.TimeoutError:

@@ -8,9 +8,13 @@ import re
 from typing import Mapping, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
+from ._slots import Slots
 from ._throttle import Throttles
 
 _ORDERS_DEADLINE: float = 5.0  # seconds; short because a shopper is waiting
+
+# A TLS handshake costs a server more than a checkout. Unbounded, 2,000 calls that time out together would start 2,000 more.
+_MAX_HANDSHAKES: int = 16
 
 
 class Region(NamedTuple):
@@ -43,6 +47,7 @@ class Options:
 
         self.resent: bool = resent
         self.throttles: Throttles = Throttles()
+        self.handshakes: Slots = Slots(_MAX_HANDSHAKES if self.url.scheme == "https" else math.inf)
 
         self.max_attempts: int = max_attempts
         self.attempt_timeout: float = attempt_timeout
@@ -52,7 +57,7 @@ class Options:
             for name, region in (regions or {}).items()}
 
     def for_orders(self) -> Options:
-        """Returns the options of a checkout's calls, which always have a deadline. They share the throttles."""
+        """Returns the options of a checkout's calls, which always have a deadline. They share the throttles and the bound on handshakes."""
         options = copy.copy(self)
         options.deadline = self.deadline or _ORDERS_DEADLINE
         options.regions = {name: other.for_orders() for name, other in self.regions.items()}

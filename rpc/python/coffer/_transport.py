@@ -61,7 +61,8 @@ class Transport:
         call = StreamCall(self._options, method, fields)
         with contextlib.closing(self._new_connection()) as connection:
             try:
-                connection.connect()
+                with self._options.handshakes.hold(self._options.attempt_timeout):
+                    connection.connect()
                 connection.sock.settimeout(None)  # a stream may be idle
                 _keepalive.enable(connection.sock)
                 response = _post(connection, call)
@@ -102,18 +103,28 @@ class Transport:
 
     def _connection(self, call: UnaryCall) -> http.client.HTTPConnection:
         """Returns the calling thread's connection, and opens it if necessary."""
-        time_left = call.time_left()
+        call.time_left()  # raises after the deadline
         connection: http.client.HTTPConnection | None = getattr(self._thread, "connection", None)
         if connection is not None and connection.sock is not None:
             return connection
 
-        connection = self._new_connection()
-        if self._options.deadline is None:
-            connection.connect()
-        else:
-            _deadline.connect(connection, time_left)
-
+        connection = self._connect(call)
         self._thread.connection = connection
+        return connection
+
+    def _connect(self, call: UnaryCall) -> http.client.HTTPConnection:
+        """Waits for the turn to open a connection, and opens it."""
+        with contextlib.ExitStack() as slot:
+            slot.enter_context(self._options.handshakes.hold(call.timeout(), is_new_work=call.new_work is not None))
+            connection = self._new_connection()
+
+            if self._options.deadline is None:
+                connection.connect()
+            else:
+                # A handshake that outlasts the call keeps its slot.
+                time_left = call.time_left()
+                _deadline.connect(connection, time_left, on_end=slot.pop_all().close)
+
         return connection
 
     def _new_connection(self) -> http.client.HTTPConnection:
