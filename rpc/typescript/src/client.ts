@@ -1,3 +1,5 @@
+import type { Agent } from "node:https";
+
 import { type Client, createClient, type Interceptor, type Transport } from "@connectrpc/connect";
 import { createConnectTransport } from "@connectrpc/connect-node";
 
@@ -21,6 +23,7 @@ import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { SagaService } from "../gen/coffer/v1/saga_pb.js";
 import { areValid, invalidArgument } from "./arguments.js";
 import { withBatching } from "./batch.js";
+import { withBoundedHandshakes } from "./handshakes.js";
 import { Orders } from "./orders.js";
 import { withRegions } from "./regions.js";
 import { type RetryOptions, withRetries } from "./retry.js";
@@ -104,7 +107,11 @@ export class Coffer {
 
 /** Returns the transport to one server. */
 function transportOf(options: Options): Transport {
-  const base = createConnectTransport({ baseUrl: options.baseUrl, httpVersion: "1.1", interceptors: [credentials(options)] });
+  const { baseUrl } = options;
+  const interceptors = [credentials(options)];
+  const connect = (agent?: Agent) => createConnectTransport({ baseUrl, httpVersion: "1.1", interceptors, nodeOptions: { agent } });
+
+  const base = new URL(baseUrl).protocol === "https:" ? withBoundedHandshakes(connect) : connect();
   return withRetries(options.batching === false ? base : withBatching(base), options);
 }
 

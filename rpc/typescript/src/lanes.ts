@@ -1,10 +1,11 @@
 import { create, type DescMethod, type Message } from "@bufbuild/protobuf";
 import { WireType } from "@bufbuild/protobuf/wire";
-import type { Transport, UnaryResponse } from "@connectrpc/connect";
+import { createContextValues, type Transport, type UnaryResponse } from "@connectrpc/connect";
 
 import { CheckCodesRequestSchema, type CodeCheckResult, CouponService } from "../gen/coffer/v1/coupon_pb.js";
 import { type CommandResult, ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { type EncodedCommand, mergeCommands } from "./command.js";
+import { isNewWork } from "./handshakes.js";
 
 /** The maximum number of commands in a request, as on the server. */
 const maxBatch = 1000;
@@ -29,16 +30,21 @@ export interface Lane {
 
 const execute: Lane["send"] = (base, signal, calls) => base.unary(ReservationService.method.execute, signal, undefined, undefined, mergeCommands(calls));
 
+const asNewWork = createContextValues().set(isNewWork, true);
+
+const executeNewWork: Lane["send"] = (base, signal, calls) =>
+  base.unary(ReservationService.method.execute, signal, undefined, undefined, mergeCommands(calls), asNewWork);
+
 const checkCodes: Lane["send"] = (base, signal, calls) => {
   const request = create(CheckCodesRequestSchema);
   request.$unknown = calls.map(({ wire }) => ({ no: CheckCodesRequestSchema.field.checks.number, wireType: WireType.LengthDelimited, data: wire }));
-  return base.unary(CouponService.method.checkCodes, signal, undefined, undefined, request);
+  return base.unary(CouponService.method.checkCodes, signal, undefined, undefined, request, asNewWork);
 };
 
 const checks: Lane = { size: maxCarts, eager: true, optional: true, send: checkCodes };
-const carts: Lane = { size: maxCarts, eager: true, send: execute };
+const carts: Lane = { size: maxCarts, eager: true, send: executeNewWork };
 const settling: Lane = { size: maxBatch, send: execute };
-const others: Lane = { size: maxBatch, send: execute };
+const others: Lane = { size: maxBatch, send: executeNewWork };
 
 const lanesByMethod: Record<string, Lane> = { CheckCode: checks, HoldOrder: carts, Reserve: others, Hold: others, Charge: others };
 
