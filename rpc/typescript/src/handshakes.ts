@@ -133,6 +133,9 @@ class Handshakes {
     if (!this.known.has(socket)) {
       this.known.add(socket);
       socket.on("free", () => this.advance());
+
+      // Node 20 ignores the agent's noDelay under TLS, so each body would wait 40 ms for the acknowledgment of its headers.
+      socket.setNoDelay(true);
     }
   }
 }
