@@ -45,7 +45,7 @@ func TuneGC() {
 	runtime.SetFinalizer(new(*byte), func(**byte) { TuneGC() })
 }
 
-// OwnsGC allows SaveMemory to change GOGC. Package main sets it unless the user has set GOGC in the environment.
+// OwnsGC allows SaveMemory to change GOGC. app.Main sets it unless the user has set GOGC in the environment.
 var OwnsGC bool
 
 // SaveMemory lowers GOGC, trading CPU time for memory. Commands call it if their memory use grows with the input file.
