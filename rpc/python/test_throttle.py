@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import unittest
 from typing import Any, Callable
 from unittest import mock
 
 from coffer import AsyncClient, Client, CofferError, Region
 from coffer._call import Answer, UnaryCall
+from coffer._options import Options
 from coffer._throttle import Throttles
 from test_asyncio import Blocking, needs_aiohttp
 
@@ -28,10 +30,11 @@ def error(code: str, reason: str, field: str = "", retry_after_ms: int = 0) -> A
 
 
 DONE = Answer(True, {})
-BUSY = error("unavailable", "OVERLOADED", "queue", 5000)
+BUSY = error("unavailable", "OVERLOADED", "queue", 6000)
 BRIEFLY_BUSY = error("unavailable", "OVERLOADED", "queue", 100)
 REJECTED = error("failed_precondition", "INSUFFICIENT_BUDGET")
-LOST = Answer(False, {"code": "unavailable", "message": "timed out"})
+LOST = Answer(False, {"code": "unavailable", "message": "connection reset"})
+TIMED_OUT = UnaryCall(Options("http://127.0.0.1:1", "", False, "", 1, 5, None), HOLD, {}).unanswered(socket.timeout())
 
 
 class Throttling(unittest.TestCase):
@@ -81,16 +84,16 @@ class Throttling(unittest.TestCase):
                 pass
         return self.sent - before
 
-    def engaged(self, answer: Answer = BUSY, **options: Any) -> Any:
+    def engaged(self, **options: Any) -> Any:
         """Returns a client whose holds are throttled, with nothing left to send."""
         client = self.client(**options)
-        self.assertEqual(self.offer(client, 20, answer), 10)
+        self.assertEqual(self.offer(client, 20, BUSY), 10)
         self.waits.clear()
         return client
 
     def test_nothing_changes_without_refusals(self) -> None:
         client = self.client()
-        for answer in DONE, REJECTED, LOST:
+        for answer in DONE, REJECTED, LOST, TIMED_OUT:
             self.assertEqual(self.offer(client, 200, answer), 200)
         self.assertEqual(self.waits, [])
 
@@ -102,6 +105,20 @@ class Throttling(unittest.TestCase):
             self.assertEqual(self.offer(client, 1, BUSY), 1)
             self.assertEqual(self.offer(client, 5, DONE), 5)
             self.assertEqual(self.offer(client, 5, REJECTED), 5)
+
+    def test_the_refusals_of_a_burst_count_only_if_they_end_their_calls(self) -> None:
+        burst = error("unavailable", "OVERLOADED", "queue", 5000)
+        answers = iter([burst, burst, DONE] * 100)
+        self.server = lambda: next(answers)
+        self.assertEqual(self.offer(self.client(max_attempts=3), 100), 300)
+
+        self.assertEqual(self.offer(self.client(max_attempts=3), 100, burst), 30)
+        self.assertEqual(self.offer(self.client(max_attempts=3, deadline=5), 100, burst), 10)
+
+    def test_timeouts_after_a_refusal_count_as_refusals(self) -> None:
+        client = self.client()
+        self.offer(client, 1, BUSY)
+        self.assertEqual(self.offer(client, 50, TIMED_OUT), 9)
 
     def test_acceptances_are_not_saved_up_against_a_flood(self) -> None:
         client = self.client()
@@ -159,11 +176,11 @@ class Throttling(unittest.TestCase):
     def test_retries_have_a_budget(self) -> None:
         throttles = Throttles()
         for _ in range(10):
-            throttles.record("hold", BUSY.body)
+            throttles.count_failure("hold", BUSY.body, timed_out=False, is_last=False)
 
         # Calls that were in flight are accepted. They earn 110 sends, of which 10 may be retries.
         for _ in range(100):
-            throttles.record("hold", None)
+            throttles.count_acceptance("hold")
 
         self.assertEqual([throttles.refusal("hold", True) for _ in range(200)].count(None), 10)
         self.assertEqual([throttles.refusal("hold", False) for _ in range(200)].count(None), 100)
@@ -240,7 +257,9 @@ class Throttling(unittest.TestCase):
         self.assertIn("this client did not send the request, because the server is refusing new work", str(local))
 
     def test_a_throttled_attempt_is_used_up_and_waits_for_the_last_delay(self) -> None:
-        client = self.engaged(BRIEFLY_BUSY, max_attempts=3)
+        client = self.client(max_attempts=3)
+        self.offer(client, 10, BRIEFLY_BUSY)
+        self.waits.clear()
 
         self.assertEqual(self.fail_with(client).attempts, 0)
         self.assertEqual([0.1 <= wait <= 0.125 for wait in self.waits], [True, True])

@@ -59,14 +59,11 @@ class AsyncTransport:
     async def _send(self, call: UnaryCall) -> dict[str, Any]:
         """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
-            answer = call.throttle()
-            if answer is None:
-                answer = await self._attempt(call)
-                call.record(answer)
-
+            answer = call.throttle() or await self._attempt(call)
             if answer.ok:
+                call.succeeded()
                 return answer.body
-            await self._sleep(call.retry_delay(answer.body))
+            await self._sleep(call.retry_delay(answer))
 
     async def stream(self, method: str, fields: Mapping[str, Any]) -> AsyncGenerator[dict[str, Any], None]:
         """Yields the messages of a server stream."""

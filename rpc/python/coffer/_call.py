@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import math
 import random
 import re
+import socket
 import struct
 from time import monotonic
 from typing import Any, Mapping, NamedTuple
@@ -18,6 +20,7 @@ from ._throttle import NEW_WORK
 from .v1.services import DURATIONS, READ_ONLY
 
 _FIRST_DELAY, _MAX_DELAY = 0.02, 2.0  # seconds
+_TIMEOUTS = (TimeoutError, socket.timeout, asyncio.TimeoutError)  # one class from Python 3.11 on
 
 # In a Connect stream, flags and a length precede each message.
 ENVELOPE: struct.Struct = struct.Struct(">BI")
@@ -29,6 +32,9 @@ class Answer(NamedTuple):
 
     ok: bool
     body: dict[str, Any]
+    timed_out: bool = False
+    #: True if the throttle has kept the attempt from being sent.
+    throttled: bool = False
 
 
 class Call:
@@ -61,7 +67,8 @@ class Call:
 
     def unanswered(self, cause: Exception) -> Answer:
         """Describes a network fault or a timeout."""
-        return Answer(False, {"code": "unavailable", "message": f"{self._options.url.netloc}: {str(cause) or type(cause).__name__}"})
+        error = {"code": "unavailable", "message": f"{self._options.url.netloc}: {str(cause) or type(cause).__name__}"}
+        return Answer(False, error, timed_out=isinstance(cause, _TIMEOUTS))
 
 
 class UnaryCall(Call):
@@ -104,15 +111,16 @@ class UnaryCall(Call):
             return None
 
         self._throttled += 1
-        return Answer(False, refusal)
+        return Answer(False, refusal, throttled=True)
 
-    def record(self, answer: Answer) -> None:
-        """Tells the throttle the result of an attempt that it let through."""
+    def succeeded(self) -> None:
+        """Records a successful attempt."""
         if self.new_work is not None:
-            self._options.throttles.record(self.new_work, None if answer.ok else answer.body)
+            self._options.throttles.count_acceptance(self.new_work)
 
-    def retry_delay(self, error: Mapping[str, Any]) -> float:
+    def retry_delay(self, answer: Answer) -> float:
         """Records a failed attempt and returns the seconds to wait before the next. Raises CofferError if there is none."""
+        error = answer.body
         code = error["code"]
         from_server = bool(error.get("details"))  # as opposed to a proxy or the network
         rejected = code in REJECTIONS
@@ -128,13 +136,18 @@ class UnaryCall(Call):
         key_checked = from_server and rejected and code not in ("unauthenticated", "permission_denied")
         unknown = self._lost and not key_checked
 
-        times_sent = self._attempts - self._throttled
         final = rejected or (from_server and code == "internal")
-        if final or self._attempts >= self._options.max_attempts:
-            raise CofferError(error, times_sent, unknown)
-
+        may_retry = not final and self._attempts < self._options.max_attempts
         delay = _backoff(self._attempts, error.get("retry_after_ms", 0) / 1000)
-        if monotonic() + delay >= self._end:
+        too_late = monotonic() + delay >= self._end
+
+        if self.new_work is not None and not answer.throttled:
+            self._options.throttles.count_failure(self.new_work, error, answer.timed_out, is_last=too_late or not may_retry)
+
+        times_sent = self._attempts - self._throttled
+        if not may_retry:
+            raise CofferError(error, times_sent, unknown)
+        if too_late:
             message = f"{error.get('message') or code}; the deadline of {self._options.deadline:g} s allows no retry"
             raise CofferError({**error, "message": message}, times_sent, unknown)
         return delay

@@ -28,6 +28,7 @@ _ENGAGE_AT: int = 10 * _CALL
 _PROBES_PER_SECOND: int = 2 * _CALL
 
 _MEMORY: float = 5.0  # seconds after the last refusal
+_MAX_BURST_DELAY_MS: int = 5000  # the longest retry delay that a server asks for unless it is flooded
 
 # The fields that name a configured rate limit. Such a limit says nothing about the server's load.
 _RATE_LIMITS: frozenset[str] = frozenset({"key", "rate"})
@@ -50,22 +51,32 @@ class Throttles:
 
             return _not_sent(throttle.retry_after_ms)
 
-    def record(self, work: str, error: Mapping[str, Any] | None) -> None:
-        """Counts the result of an attempt that was sent. error is None after a success."""
-        from_server = error is None or bool(error.get("details"))  # as opposed to a proxy or the network
-        if not from_server:
-            return
-
-        if error is None or error.get("reason") != "OVERLOADED":
-            self._count_acceptance(work)
-        elif error.get("field") not in _RATE_LIMITS:
-            self._count_refusal(work, error.get("retry_after_ms", 0))
-
-    def _count_acceptance(self, work: str) -> None:
+    def count_acceptance(self, work: str) -> None:
+        """Counts an attempt that the server has evaluated."""
         with self._lock:
             throttle = self._find(work, monotonic())
             if throttle is not None:
                 throttle.count_acceptance()
+
+    def count_failure(self, work: str, error: Mapping[str, Any], timed_out: bool, is_last: bool) -> None:
+        """Counts an attempt that was sent and has failed. is_last is set if its call ends with it."""
+        from_server = bool(error.get("details"))  # as opposed to a proxy or the network
+
+        if error.get("reason") == "OVERLOADED":
+            if _needs_throttle(error, is_last):
+                self._count_refusal(work, error.get("retry_after_ms", 0))
+        elif timed_out or error["code"] == "deadline_exceeded":
+            self._count_timeout(work)
+        elif from_server:
+            self.count_acceptance(work)
+
+    def _count_timeout(self, work: str) -> None:
+        """Counts a timeout that follows a refusal as another one. At ten times its capacity, a server cannot even refuse in time."""
+        with self._lock:
+            now = monotonic()
+            throttle = self._find(work, now)
+            if throttle is not None:
+                throttle.count_refusal(now, throttle.retry_after_ms)
 
     def _count_refusal(self, work: str, retry_after_ms: int) -> None:
         with self._lock:
@@ -133,6 +144,16 @@ class _Throttle:
         if is_retry:
             self._retries -= _CALL
         return True
+
+
+def _needs_throttle(refusal: Mapping[str, Any], is_last: bool) -> bool:
+    if refusal.get("field") in _RATE_LIMITS:
+        return False
+
+    # An import with 3,000 callers is refused now and then, and its retries get every call through. A throttle would give
+    # their turns to newer calls.
+    is_flood: bool = refusal.get("retry_after_ms", 0) > _MAX_BURST_DELAY_MS
+    return is_flood or is_last
 
 
 def _not_sent(retry_after_ms: int) -> dict[str, Any]:

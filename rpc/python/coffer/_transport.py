@@ -47,14 +47,11 @@ class Transport:
     def _send(self, call: UnaryCall) -> dict[str, Any]:
         """Sends a call to this server, and retries it while that is safe and may help."""
         while True:
-            answer = call.throttle()
-            if answer is None:
-                answer = self._attempt(call)
-                call.record(answer)
-
+            answer = call.throttle() or self._attempt(call)
             if answer.ok:
+                call.succeeded()
                 return answer.body
-            self._sleep(call.retry_delay(answer.body))
+            self._sleep(call.retry_delay(answer))
 
     def stream(self, method: str, fields: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
         """Yields the messages of a server stream."""
