@@ -81,7 +81,7 @@ class Handshakes {
   private giveUp(request: ClientRequest): void {
     const stillWaits = this.waitingNewWork.delete(request) && !request.destroyed;
     if (stillWaits) {
-      request.emit("error", new ConnectError("no connection became free in time", Code.Unavailable, undefined, undefined, new NotSentError()));
+      request.emit("error", new ConnectError("no connection became free in time", Code.DeadlineExceeded, undefined, undefined, new NotSentError()));
     }
   }
 

@@ -51,12 +51,13 @@ export function withRetries(base: Transport, options: Partial<RetryOptions> & Id
       let sent = 0;
 
       for (let attempt = 1; ; attempt++) {
-        let cause = throttles.refusal(throttleKey, sent > 0);
+        const throttled = throttles.refusal(throttleKey, sent > 0);
+        let cause = throttled;
         if (cause === undefined) {
           try {
             const time = allowedMs > 0 ? attemptTime(attemptTimeoutMs, end) : noTimeout;
             const response = await base.unary(method, signal, time, header, input, contextValues);
-            throttles.record(throttleKey);
+            throttles.countAcceptance(throttleKey);
             return response;
           } catch (reason) {
             cause = ConnectError.from(reason);
@@ -66,9 +67,7 @@ export function withRetries(base: Transport, options: Partial<RetryOptions> & Id
           if (fault) {
             throw new CofferError(fault, sent, lost);
           }
-
           sent++;
-          throttles.record(throttleKey, cause);
         }
 
         const result = classify(cause);
@@ -76,7 +75,12 @@ export function withRetries(base: Transport, options: Partial<RetryOptions> & Id
         const error = new CofferError(cause, sent, lost && !result.settled);
 
         const pause = backoff(attempt, error.detail.retryAfterMs);
-        if (!result.retry || signal?.aborted || attempt >= maxAttempts || Date.now() + pause >= end) {
+        const isLast = !result.retry || signal?.aborted || attempt >= maxAttempts || Date.now() + pause >= end;
+        if (!throttled) {
+          throttles.countFailure(throttleKey, cause, isLast);
+        }
+
+        if (isLast) {
           throw error;
         }
         await wait(pause, signal).catch(() => {

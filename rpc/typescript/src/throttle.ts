@@ -9,7 +9,7 @@ import { Code, ConnectError } from "@connectrpc/connect";
 import { CouponService } from "../gen/coffer/v1/coupon_pb.js";
 import { CreditService } from "../gen/coffer/v1/credit_pb.js";
 import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
-import { ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
+import { type ErrorDetail, ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
 import { areValid, type HeadersInit } from "./arguments.js";
 
 /** The class of each method that starts new work. Each class has its own throttle, so that refused checks stop no cart. */
@@ -30,6 +30,8 @@ const probesPerSecond = 2 * call;
 
 /** How long a throttle lasts after its last refusal. */
 const memoryMs = 5_000;
+/** The longest retry delay that a server asks for unless it is flooded. */
+const maxBurstDelayMs = 5_000;
 /** The maximum number of throttles for one server. Calls can name any tenant in their headers. */
 const maxThrottles = 1024;
 /** The fields that name a configured rate limit. Such a limit says nothing about the server's load. */
@@ -81,22 +83,36 @@ export class Throttles {
     return notSent(throttle.retryAfterMs);
   }
 
-  /** Counts the result of an attempt that was sent. `error` is undefined after a success. */
-  record(key: string | undefined, error?: ConnectError): void {
+  /** Counts an attempt that the server has evaluated. */
+  countAcceptance(key: string | undefined): void {
+    this.find(key)?.countAcceptance();
+  }
+
+  /** Counts an attempt that was sent and has failed. `isLast` is set if its call ends with it. */
+  countFailure(key: string | undefined, error: ConnectError, isLast: boolean): void {
     if (key === undefined) {
       return;
     }
 
-    const detail = error?.findDetails(ErrorDetailSchema)[0];
-    const fromServer = error === undefined || detail !== undefined; // as opposed to a proxy or the network
-    if (!fromServer) {
-      return;
-    }
+    const [detail] = error.findDetails(ErrorDetailSchema);
+    const fromServer = detail !== undefined; // as opposed to a proxy or the network
 
-    if (detail?.reason !== "OVERLOADED") {
-      this.find(key)?.countAcceptance();
-    } else if (!rateLimits.has(detail.field)) {
-      this.countRefusal(key, detail.retryAfterMs);
+    if (detail?.reason === "OVERLOADED") {
+      if (needsThrottle(detail, isLast)) {
+        this.countRefusal(key, detail.retryAfterMs);
+      }
+    } else if (error.code === Code.DeadlineExceeded) {
+      this.countTimeout(key);
+    } else if (fromServer) {
+      this.countAcceptance(key);
+    }
+  }
+
+  /** Counts a timeout that follows a refusal as another one. At ten times its capacity, a server cannot even refuse in time. */
+  private countTimeout(key: string): void {
+    const throttle = this.find(key);
+    if (throttle !== undefined) {
+      this.countRefusal(key, throttle.retryAfterMs);
     }
   }
 
@@ -179,6 +195,17 @@ class Throttle {
     }
     return true;
   }
+}
+
+function needsThrottle(refusal: ErrorDetail, isLast: boolean): boolean {
+  if (rateLimits.has(refusal.field)) {
+    return false;
+  }
+
+  // An import with 3,000 callers is refused now and then, and its retries get every call through. A throttle would give
+  // their turns to newer calls.
+  const isFlood = refusal.retryAfterMs > maxBurstDelayMs;
+  return isFlood || isLast;
 }
 
 function notSent(retryAfterMs: number): ConnectError {

@@ -24,9 +24,10 @@ const rejection = (code: Code, reason: string, field = "", retryAfterMs = 0) =>
   new ConnectError(reason, code, undefined, [{ desc: ErrorDetailSchema, value: { reason, field, next, retryAfterMs } }]);
 
 type Answer = "done" | ConnectError;
-const busy = rejection(Code.Unavailable, "OVERLOADED", "queue", 5000);
+const busy = rejection(Code.Unavailable, "OVERLOADED", "queue", 6000);
 const rejected = rejection(Code.FailedPrecondition, "INSUFFICIENT_BUDGET");
-const lost = new ConnectError("timed out", Code.DeadlineExceeded);
+const lost = new ConnectError("connection reset", Code.Aborted);
+const timedOut = new ConnectError("timed out", Code.DeadlineExceeded);
 
 interface Call {
   method?: DescMethodUnary;
@@ -90,16 +91,16 @@ class Model {
 }
 
 /** Returns a client whose holds are throttled, with nothing left to send. */
-async function engaged(options: Partial<Options> = {}, answer = busy): Promise<Model> {
+async function engaged(options: Partial<Options> = {}): Promise<Model> {
   const model = new Model(options);
-  assert.equal(await model.offer(20, answer), 10);
+  assert.equal(await model.offer(20, busy), 10);
   model.waits = [];
   return model;
 }
 
 test("nothing changes without refusals", async () => {
   const model = new Model();
-  for (const answer of ["done", rejected, lost] as const) {
+  for (const answer of ["done", rejected, lost, timedOut] as const) {
     assert.equal(await model.offer(200, answer), 200);
   }
   assert.deepEqual(model.waits, []);
@@ -115,6 +116,25 @@ test("sporadic refusals throttle nothing", async (t) => {
     assert.equal(await model.offer(5, "done"), 5);
     assert.equal(await model.offer(5, rejected), 5);
   }
+});
+
+test("the refusals of a burst count only if they end their calls", async (t) => {
+  stopClock(t);
+  const burst = rejection(Code.Unavailable, "OVERLOADED", "queue", 5000);
+
+  const model = new Model({ maxAttempts: 3 });
+  model.serve = () => (model.sent % 3 === 0 ? "done" : burst);
+  assert.equal(await model.offer(100), 300);
+
+  assert.equal(await new Model({ maxAttempts: 3 }).offer(100, burst), 30);
+  assert.equal(await new Model({ maxAttempts: 3, deadlineMs: 5000 }).offer(100, burst), 10);
+});
+
+test("timeouts after a refusal count as refusals", async (t) => {
+  stopClock(t);
+  const model = new Model();
+  await model.offer(1, busy);
+  assert.equal(await model.offer(50, timedOut), 9);
 });
 
 test("acceptances are not saved up against a flood", async (t) => {
@@ -251,7 +271,7 @@ test("the table of throttles is bounded", (t) => {
 
   for (const key of keys) {
     for (let i = 0; i < 10; i++) {
-      throttles.record(key, busy);
+      throttles.countFailure(key, busy, false);
     }
   }
   assert.deepEqual(keys.filter((key) => throttles.refusal(key, false)), keys.slice(-1024));
@@ -281,7 +301,9 @@ test("the error is that of the server, and is known not to be applied", async (t
 
 test("a throttled attempt is used up, and waits for the last delay", async (t) => {
   stopClock(t);
-  const model = await engaged({ maxAttempts: 3 }, rejection(Code.Unavailable, "OVERLOADED", "queue", 100));
+  const model = new Model({ maxAttempts: 3 });
+  await model.offer(10, rejection(Code.Unavailable, "OVERLOADED", "queue", 100));
+  model.waits = [];
 
   assert.equal((await model.call())?.attempts, 0);
   assert.deepEqual(model.waits.map((ms) => ms >= 100 && ms <= 125), [true, true]);
