@@ -45,7 +45,7 @@ type Cart struct {
 	Net bool
 	// UpToTotal, if positive, is the most that the UpTo benefits of a HoldOrder take together, in the order listed.
 	UpToTotal int64
-	// Paid makes a CommitOrder the report of a successful payment, which cannot be rejected.
+	// Paid makes a CommitOrder the report of a successful payment, which is not rejected for a lack of funds or holds.
 	Paid bool
 	// Total is the order's price in a HoldOrder, and Amount the payment's amount in a CommitOrder. Both may be nil.
 	// Currency is theirs, and optional for Amount.

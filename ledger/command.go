@@ -218,7 +218,8 @@ type Result struct {
 }
 
 // Normalize returns the command with defaults filled in and durations in
-// whole milliseconds, the ledger's resolution.
+// whole milliseconds, the ledger's resolution. It also gives a HoldOrder a
+// provisional route, which the router may change.
 func (c Command) Normalize() Command {
 	c.TTL = c.TTL.Truncate(time.Millisecond)
 	p := &c.Policy

@@ -17,7 +17,7 @@ import (
 const maxCartGates = 16384
 
 // cartGates holds back each tenant's new carts and charges during an overload. They wait on the node that was called,
-// before their first step, so a cart that has entered is not refused between its steps or after forwarding.
+// before their first step, so no gate refuses a cart between its steps or after forwarding.
 type cartGates struct {
 	shed          map[shedding.Kind]prometheus.Counter
 	maxCheckCalls int

@@ -54,7 +54,8 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 		return nil, r
 	}
 
-	// The cart enters the gate once, for all of its reads and holds. An overload refuses it here, and not half way.
+	// The cart enters the gate once, for all of its reads and holds. So the gate never refuses it half way, although
+	// the limits of package shard still can.
 	serve := func() { res, err = s.serveCart(ctx, m, cart) }
 	if r := s.gates.do(ctx, shedding.Hold, 1, serve); r != nil {
 		return nil, r
@@ -71,7 +72,9 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 		}
 	}
 
-	// Pricing reads nothing itself, so it first learns the terms of the codes and the balance of the wallet.
+	// Pricing reads nothing itself, so it first learns the terms of the codes and the balance of the wallet. The codes are
+	// checked in a transaction of their own, which concurrent checks share and which records wrong guesses; see
+	// store.Store.CheckCodes.
 	if err := s.identifyCodes(ctx, m.GetOrderId(), cart); err != nil {
 		return nil, err
 	}

@@ -24,14 +24,16 @@
 //	repairGuard          stops the repair of a case if the order no longer needs it       repair.go
 //	standbyExecutor      marks new spending, which a restored store refuses until live    resent.go
 //
-// On a node, Deps.Executor has the four further wrappers of package shard/executors. Behind those, package shard batches
-// the commands, and ledger/store decides and commits each batch in one transaction.
+// On a node, standbyExecutor is present only with the setting restore.wait, and Deps.Executor has the four further wrappers
+// of package shard/executors. Behind those, package shard batches the commands, and ledger/store decides and commits each
+// batch in one transaction.
 //
 // # A checkout
 //
-//   - HoldCart (cart.go) enters its tenant's gate, reads the cart's codes and wallet, and has package pricing turn the
-//     cart into a HoldOrder. That command skips gatedExecutor, because the call is already inside the gate. If the order
-//     rejects a benefit, the handler prices and holds the cart again without it.
+//   - HoldCart (cart.go) enters its tenant's gate, checks the cart's codes in a transaction that concurrent checks share
+//     (ledger/store/check_queue.go), reads its wallet, and has package pricing turn the cart into a HoldOrder. That command
+//     skips gatedExecutor, because the call is already inside the gate. If the order rejects a benefit, the handler prices
+//     and holds the cart again without it.
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
 //

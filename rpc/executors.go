@@ -43,6 +43,7 @@ func newExecutorChain(deps *Deps, gates *cartGates) executorChain {
 	var gated Executor = gatedExecutor{next: attributed, gates: gates, maybeSkip: deps.MaybeSkipBenefit}
 
 	// Name the right region in the reply to a misdirected command. That may ask other regions, so it is outside the gate.
+	// Only HoldCart, which has entered the gate already, keeps its place there meanwhile.
 	if deps.Locator != nil {
 		ungated = locatingExecutor{next: ungated, regions: deps.Locator}
 		gated = locatingExecutor{next: gated, regions: deps.Locator}

@@ -18,6 +18,7 @@ import (
 // Locator finds the region that has an order, wallet or code. Implementations must be safe for concurrent use.
 type Locator interface {
 	// Redirect amends the replies to those commands that have missed what another region has. All belong to one tenant.
+	// It stores a fact for each misdirected payment or refund.
 	Redirect(ctx context.Context, cmds []ledger.Command, replies []ledger.Reply)
 	// CheckSale rejects the sale of a gift card whose code only another region has.
 	CheckSale(ctx context.Context, tenant, code string) error
@@ -36,7 +37,8 @@ func (s *ledgerService) Locate(ctx context.Context, m *cofferv1.LocateRequest) (
 }
 
 // locatingExecutor is the wrapper that names the right region in the reply to a command that has missed an order, wallet
-// or code of another region. It changes only replies, and sends no command elsewhere.
+// or code of another region. It sends no command elsewhere. For a misdirected payment or refund, the locator also stores
+// a fact here, so that the report is not lost.
 type locatingExecutor struct {
 	next    Executor
 	regions Locator

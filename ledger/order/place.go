@@ -41,14 +41,15 @@ func (c call) place(steps []ledger.Command, triedHere bool) (placement, error) {
 		return placement{site: otherBucket, target: &steps[0]}, nil
 	}
 
-	home, wallets, away, err := c.byOwner(steps)
+	home, alongside, away, err := c.byOwner(steps)
 	if err != nil {
 		return placement{}, err
 	}
 
-	// Wallets alone wait for the other bucket, which takes them along, so that the phase can still be atomic.
+	// If only steps alongside could run here, they wait for the other bucket. That takes them along too, so that the phase
+	// can still be atomic.
 	if len(home) > 0 && !triedHere {
-		return placement{site: partlyHere, local: append(home, wallets...)}, nil
+		return placement{site: partlyHere, local: append(home, alongside...)}, nil
 	}
 
 	target := &away[0]
@@ -60,9 +61,9 @@ func (c call) place(steps []ledger.Command, triedHere bool) (placement, error) {
 	return placement{site: inParallel, target: target}, nil
 }
 
-// byOwner sorts steps into those of the bucket that runs the command, those of the wallets that the transaction has
-// taken along, and the rest.
-func (c call) byOwner(steps []ledger.Command) (home, wallets, away []ledger.Command, err error) {
+// byOwner sorts steps into those of the bucket that runs the command, those of the wallets and other campaigns that
+// the transaction has taken along, and the rest.
+func (c call) byOwner(steps []ledger.Command) (home, alongside, away []ledger.Command, err error) {
 	budget := c.command.Budget
 	if hints := c.command.Cart.Buckets; len(hints) > 0 {
 		budget = hints[0].Budget
@@ -78,10 +79,10 @@ func (c call) byOwner(steps []ledger.Command) (home, wallets, away []ledger.Comm
 		case steps[i].Budget == budget:
 			home = append(home, steps[i])
 		default:
-			wallets = append(wallets, steps[i])
+			alongside = append(alongside, steps[i])
 		}
 	}
-	return home, wallets, away, nil
+	return home, alongside, away, nil
 }
 
 // runPhases runs the pending change until it is complete, or returns what must happen in other transactions.

@@ -91,11 +91,11 @@ func (c call) dispatch() (ledger.Result, error) {
 	switch op := c.command.Op; {
 	case op.RefundsOrder():
 		return runRefund(c)
-	case c.command.Cart.Paid:
+	case c.command.Cart.Paid: // the usual CommitOrder of a checkout
 		return reportSuccess(c)
 	case op == ledger.OpHoldOrder:
 		return c.perform(beginHold)
-	case op == ledger.OpCommitOrder:
+	case op == ledger.OpCommitOrder: // before the payment, or without one
 		return runCommit(c)
 	default:
 		return c.perform(beginRelease)

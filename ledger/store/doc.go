@@ -24,8 +24,9 @@
 //     and batch.write applies the decision to the overlay. A command on a budget goes to batch.runBudget and
 //     [ledger.DecideBudget] instead (batch_budget.go).
 //  5. batch.flush writes the overlay to the transaction (batch.go).
-//  6. [kv.Transact], which Store.transact reaches through package db, commits. After a conflict it starts another attempt.
-//     After a commit whose outcome is unknown, that attempt first looks for the earlier one's writes (apply_committed.go).
+//  6. [kv.Transact], which Store.transact (distance.go) reaches through package db, commits. After a conflict it starts
+//     another attempt. After a commit whose outcome is unknown, that attempt first looks for the earlier one's writes
+//     (apply_committed.go).
 //
 // # Subpackages
 //

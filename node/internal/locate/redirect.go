@@ -11,7 +11,7 @@ import (
 )
 
 // Redirect amends the replies to those commands that have missed what another region has. A reply stays as it is if that
-// cannot be found out.
+// cannot be found out. A misdirected payment or refund is also stored as a fact; see keepReport.
 func (l *Locator) Redirect(ctx context.Context, cmds []ledger.Command, replies []ledger.Reply) {
 	misses := findMisses(cmds, replies)
 	if len(misses) == 0 {
