@@ -32,6 +32,7 @@
 //	as fay COMMAND                runs a command with the role finance
 //	repeat N COMMAND              runs a command with {n} from 1 to N
 //	meanwhile COMMAND             runs a command after the first transaction of the line above
+//	apart                         lets no two campaigns share a transaction, so that meanwhile meets a pending change
 //	wait DURATION                 is like "clock advance", but no scanner runs
 //	expire [ORDER BENEFIT]        runs the expiry scanner once, or expires one hold
 //	outcome                       prints whether the last command was accepted
@@ -55,6 +56,11 @@
 //	export DATASET FLAGS     is like "coffer export", and prints the file
 //	find ID|NAME=VALUE       prints the orders that the search finds without a benefit
 //	records CUSTOMER         prints the kinds of the records of "coffer customer export"
+//
+// The console stores a reason before it sends a command, whose correlation ID or key refers to the reason. After this line,
+// {NAME} is such a reference:
+//
+//	reason NAME ORDER AUTHOR 'TEXT'
 //
 // # Reconciliation
 //

@@ -38,6 +38,20 @@ func runErasures(n *node, _ []string) (err error) {
 	return err
 }
 
+// keepReason stores a reason as the console does before it sends a command, and gives its reference a name.
+func keepReason(n *node, args []string) error {
+	if len(args) != 4 {
+		return errors.New("usage: reason NAME ORDER AUTHOR 'TEXT'")
+	}
+
+	name := args[0]
+	reason := &schema.Reason{Tenant: tenant, Order: args[1], Author: args[2], Text: args[3]}
+	reason.ID = schema.RefundReasonID(reason.Order, "console "+name, false, "") // any ID of the right form
+
+	n.values[name] = reason.Reference()
+	return n.store.Privacy.KeepReason(n.ctx, reason)
+}
+
 // cutoff returns the time before which a retention has passed.
 func (n *node) cutoff(retention []string) (time.Time, error) {
 	d, err := bounds.ParseDuration(strings.Join(retention, " "))

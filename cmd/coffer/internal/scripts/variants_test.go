@@ -229,6 +229,13 @@ func listedDifferences(expected string) string {
 	return expected[heading[0]:]
 }
 
+// keepApart makes the orders of a story go through their phases on every node, so that the quick test has them as well.
+func keepApart(n *node, _ []string) error {
+	n.apart = true
+	n.exec.SetPeers(nodePerBucket{n.exec})
+	return nil
+}
+
 // nodePerBucket lets one executor play a node for each bucket.
 type nodePerBucket struct{ exec *shard.Executor }
 

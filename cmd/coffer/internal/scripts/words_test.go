@@ -22,6 +22,7 @@ import (
 
 // words holds the commands that only scripts have; see the package comment.
 var words = map[string]func(n *node, args []string) error{
+	"apart":    keepApart,
 	"as":       runAs,
 	"balances": showBalances,
 	"cases":    showCases,
@@ -43,6 +44,7 @@ var words = map[string]func(n *node, args []string) error{
 	"erasures":        runErasures,
 	"export":          showExport,
 	"find":            find,
+	"reason":          keepReason,
 	"records":         showRecords,
 	"follow":          follow,
 
