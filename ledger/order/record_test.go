@@ -187,7 +187,8 @@ func TestPaidWithoutBenefit(t *testing.T) {
 }
 
 func TestSaleToRecord(t *testing.T) {
-	spring, vip := ledger.BudgetID{Key: "SPRING"}, ledger.BudgetID{Key: "VIP"}
+	spring, vip := ledger.BudgetID{Funder: "acme", Key: "SPRING"}, ledger.BudgetID{Funder: "acme", Key: "VIP"}
+	namesake := ledger.BudgetID{Funder: "globex", Key: "SPRING"}
 	of := func(campaign ledger.BudgetID, a ledger.Attempt) ledger.Attempt {
 		a.Leg.Bucket.Budget = campaign
 		return a
@@ -215,6 +216,8 @@ func TestSaleToRecord(t *testing.T) {
 		{name: "a wallet", order: newOrder(credit)},
 		{name: "after a step of the campaign", order: newOrder(hold), earlier: []ledger.Command{{Budget: vip}, {Budget: spring}}},
 		{name: "after a step of another", order: newOrder(hold), earlier: []ledger.Command{{Budget: vip}}, counts: true},
+		{name: "after a step of a namesake", order: newOrder(hold), earlier: []ledger.Command{{Budget: namesake}}, counts: true},
+		{name: "a namesake was spent before", order: newOrder(hold, of(namesake, spentAt(19, nil))), counts: true},
 		{name: "the campaign was spent before", order: newOrder(hold, of(spring, spentAt(19, nil)))},
 		{name: "another was spent before", order: newOrder(hold, of(vip, spentAt(19, nil))), counts: true},
 		{name: "this commit has counted it", order: newOrder(hold, counted)},
@@ -232,4 +235,16 @@ func TestSaleToRecord(t *testing.T) {
 		}
 		expect(t, c.name, saleToRecord(c.order, r, &oneCost[0], c.earlier), want)
 	}
+}
+
+func TestUndoKeepsTheCallOfItsRefund(t *testing.T) {
+	made := revision.Act{At: minute(5), By: "ana", Correlation: "reason:made"}
+	r := &revision.Refund{At: made.At, By: made.By, Correlation: made.Correlation}
+
+	var f refundIntake
+	f.Order = newOrder()
+	f.attributeUndo(r, &ledger.Command{By: ledger.Caller{Person: "ben"}, Correlation: "reason:undone"})
+
+	expect(t, "the refund", r.Made, &made)
+	expect(t, "the undo", r.LastAct(), revision.Act{At: now, By: "ben", Correlation: "reason:undone"})
 }
