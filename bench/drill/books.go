@@ -22,6 +22,7 @@ const (
 type checkout struct {
 	caller       string
 	began, ended time.Time // ended is zero while it runs
+	held         bool      // the cart was accepted
 	paid         bool      // the commit was acknowledged
 }
 
@@ -54,6 +55,15 @@ func (b *books) begin(caller, order string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.seen.checkouts[order] = checkout{caller: caller, began: time.Now()}
+}
+
+func (b *books) hold(order string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	c := b.seen.checkouts[order]
+	c.held = true
+	b.seen.checkouts[order] = c
 }
 
 func (b *books) end(order string, paid bool) {

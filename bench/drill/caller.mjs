@@ -9,6 +9,7 @@ const lines = [{ lineId: "socks", priceMinor: 100 }];
 createInterface({ input: process.stdin }).on("line", async (orderId) => {
   try {
     const { revision, dueMinor } = await orders.holdCart({ orderId, currency: "USD", lines, codes: ["SALE"] });
+    console.log(orderId, "held");
     await orders.commitOrder({ orderId, revision, paymentId: orderId, amountMinor: dueMinor, paid: true });
     console.log(orderId, "paid");
   } catch {

@@ -18,6 +18,7 @@ def report(order: str, result: str) -> None:
 def check_out(coffer: Client, order: str) -> None:
     try:
         cart = coffer.orders.hold_cart(order_id=order, currency="USD", lines=LINES, codes=["SALE"])
+        report(order, "held")
         coffer.orders.commit_order(
             order_id=order, revision=cart["revision"], payment_id=order, amount_minor=cart["due_minor"], paid=True
         )
@@ -29,6 +30,7 @@ def check_out(coffer: Client, order: str) -> None:
 async def check_out_async(coffer: AsyncClient, order: str) -> None:
     try:
         cart = await coffer.orders.hold_cart(order_id=order, currency="USD", lines=LINES, codes=["SALE"])
+        report(order, "held")
         await coffer.orders.commit_order(
             order_id=order, revision=cart["revision"], payment_id=order, amount_minor=cart["due_minor"], paid=True
         )

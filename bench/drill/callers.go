@@ -13,14 +13,13 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 const (
 	// python is the interpreter for which Debian installs aiohttp.
 	python = "/usr/bin/python3"
 
-	// Every order takes one cent of saleBudget. Those of floodBudget are only audited, and send no events.
+	// Every order takes one cent of its budget. Those of floodBudget are compared only in total, and send no events.
 	saleBudget  = "SALE"
 	floodBudget = "FLOOD"
 	currency    = "USD"
@@ -66,16 +65,17 @@ func (r *round) goCaller(to machine) func(order string) {
 	c := r.cluster.client(to)
 	return func(order string) {
 		go func() {
-			err := checkOut(context.Background(), c, saleBudget, order)
+			err := checkOut(c, saleBudget, order, func() { r.books.hold(order) })
 			r.books.end(order, err == nil)
 		}()
 	}
 }
 
 // foreignCaller starts a program that checks out each order on its input, and prints "ORDER paid" or "ORDER failed".
+// Before that, it prints "ORDER held" if the cart is accepted.
 func (r *round) foreignCaller(args ...string) func(order string) {
 	cmd := hub.command(append(args, hub.url(apiPort))...)
-	cmd.Env = append(os.Environ(), "PYTHONPATH=rpc/python", "PYTHONDONTWRITEBYTECODE=1", "SSL_CERT_FILE="+file("cert.pem"), "NODE_EXTRA_CA_CERTS="+file("cert.pem"))
+	cmd.Env = append(os.Environ(), "PYTHONPATH=rpc/python", "PYTHONDONTWRITEBYTECODE=1", "SSL_CERT_FILE="+r.cluster.cert.File, "NODE_EXTRA_CA_CERTS="+r.cluster.cert.File)
 	orders := must(cmd.StdinPipe())
 	results := bufio.NewScanner(must(cmd.StdoutPipe()))
 	check(cmd.Start())
@@ -83,7 +83,11 @@ func (r *round) foreignCaller(args ...string) func(order string) {
 	go func() {
 		for results.Scan() {
 			order, result, _ := strings.Cut(results.Text(), " ")
-			r.books.end(order, result == "paid")
+			if result == "held" {
+				r.books.hold(order)
+			} else {
+				r.books.end(order, result == "paid")
+			}
 		}
 	}()
 	return func(order string) { must(fmt.Fprintln(orders, order)) }
@@ -103,14 +107,23 @@ func (r *round) abandonHolds(ctx context.Context) {
 	}
 }
 
-// checkOut buys goods of 1.00 with the code of a budget, which has the budget's name.
-func checkOut(ctx context.Context, c *client.Client, budget, order string) error {
+// orderCalls is a *client.Client, or its Orders, whose calls have a deadline.
+type orderCalls interface {
+	HoldCart(context.Context, *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error)
+	CommitOrder(context.Context, *cofferv1.CommitOrderRequest) (*cofferv1.Order, error)
+}
+
+// checkOut buys goods of 1.00 with the code of a budget, which has the budget's name. It calls onHeld once the cart is
+// accepted.
+func checkOut(c orderCalls, budget, order string, onHeld func()) error {
+	ctx := context.Background()
 	cart, err := c.HoldCart(ctx, &cofferv1.HoldCartRequest{
 		OrderId: order, Currency: currency, Codes: []string{budget}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 100}},
 	})
 	if err != nil {
 		return err
 	}
+	onHeld()
 
 	_, err = c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
 		OrderId: order, Revision: cart.GetRevision(), PaymentId: order, AmountMinor: new(cart.GetDueMinor()), Paid: true,

@@ -3,16 +3,8 @@
 package main
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -22,6 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
+	"github.com/coffer-ledger/coffer/bench/internal/selfsigned"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
@@ -30,7 +24,8 @@ const apiPort, raftPort, operatorPort = 7420, 7421, 7422
 // A cluster is the store and its nodes.
 type cluster struct {
 	store  string // the nodes' setting
-	tls    *tls.Config
+	cert   *selfsigned.Certificate
+	caps   *cpucap.Groups // one for each voter, or nil
 	probes *http.Client
 	moves  atomic.Int64 // how often a node's work has changed
 }
@@ -46,11 +41,18 @@ func (m machine) url(port int) string {
 }
 
 func startCluster() *cluster {
-	c := &cluster{store: startStore(), tls: writeCertificate()}
-	c.probes = &http.Client{Timeout: probeTimeout, Transport: &http.Transport{TLSClientConfig: c.tls, DisableKeepAlives: true}}
+	c := &cluster{store: startStore(), cert: writeCertificate()}
+	c.probes = &http.Client{Timeout: probeTimeout, Transport: &http.Transport{TLSClientConfig: c.cert.Trust, DisableKeepAlives: true}}
 
-	for _, m := range voters {
-		c.startNode(m)
+	if names := os.Getenv(capsEnv); names != "" {
+		c.caps = must(cpucap.Borrow(names))
+	}
+
+	for i, m := range voters {
+		node := c.startNode(m)
+		if c.caps != nil {
+			check(c.caps.Add(i, node.Process.Pid))
+		}
 	}
 	for _, m := range voters {
 		await(m.name+" to be ready (-keep keeps its log)", func() bool { return c.isReady(m) })
@@ -74,25 +76,13 @@ func startStore() string {
 	return url
 }
 
-// writeCertificate writes one certificate for all nodes, which is its own authority, and returns the callers' settings.
-func writeCertificate() *tls.Config {
-	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "drill"}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(0, 0, 1),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+// writeCertificate writes one certificate for all nodes and the balancer.
+func writeCertificate() *selfsigned.Certificate {
+	ips := []string{hub.ip}
+	for _, m := range machines {
+		ips = append(ips, m.ip)
 	}
-	for _, m := range append([]machine{hub}, machines...) {
-		template.IPAddresses = append(template.IPAddresses, net.ParseIP(m.ip))
-	}
-
-	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
-	cert := must(x509.CreateCertificate(rand.Reader, template, template, key.Public(), key))
-	check(os.WriteFile(file("cert.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert}), 0o600))
-	check(os.WriteFile(file("key.pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: must(x509.MarshalPKCS8PrivateKey(key))}), 0o600))
-
-	roots := x509.NewCertPool()
-	roots.AddCert(must(x509.ParseCertificate(cert)))
-	return &tls.Config{RootCAs: roots}
+	return must(selfsigned.Write(os.Getenv(dirEnv), ips...))
 }
 
 func (c *cluster) startNode(m machine) *exec.Cmd {
@@ -117,7 +107,11 @@ func (c *cluster) startNode(m machine) *exec.Cmd {
 	if *plain {
 		cmd.Env = append(cmd.Env, "COFFER_INSECURE=true")
 	} else {
-		cmd.Env = append(cmd.Env, "COFFER_TLS_CERT_FILE="+file("cert.pem"), "COFFER_TLS_KEY_FILE="+file("key.pem"), "COFFER_CLUSTER_CA_FILE="+file("cert.pem"))
+		cmd.Env = append(cmd.Env, c.cert.NodeEnv()...)
+		cmd.Env = append(cmd.Env, c.cert.PeerSetting())
+	}
+	if c.caps != nil {
+		cmd.Env = append(cmd.Env, "GOMAXPROCS=2") // what Go chooses in a container with less than two cores
 	}
 
 	cmd.Stderr = must(os.Create(file(m.name + ".log")))
@@ -127,7 +121,7 @@ func (c *cluster) startNode(m machine) *exec.Cmd {
 
 // client returns a new Go client of a node, or of the balancer if m is the hub.
 func (c *cluster) client(m machine) *client.Client {
-	return client.New(m.url(apiPort), client.WithTLS(c.tls))
+	return client.New(m.url(apiPort), client.WithTLS(c.cert.Trust))
 }
 
 // get reads a page from a node's operator address.

@@ -6,10 +6,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/netip"
-	"sync"
-	"sync/atomic"
+	"slices"
 	"syscall"
 	"time"
 )
@@ -21,6 +19,8 @@ type fault struct {
 	// control marks a fault that hits all nodes alike. Nothing can recover from it, and no work should move.
 	control bool
 	fdbOnly bool
+	// capped gives each node a control group, so that the fault can limit its CPU time.
+	capped bool
 }
 
 var faults = []fault{
@@ -33,7 +33,7 @@ var faults = []fault{
 	{name: "proxy-lost", apply: loseCommitProxy, fdbOnly: true},
 	{name: "store-slow", apply: func(context.Context, *round) { database.delay(100 * time.Millisecond) }, control: true},
 	{name: "receiver-slow", apply: slowReceiver, control: true},
-	{name: "overload", apply: overload, control: true},
+	{name: "overload", apply: overload, control: true, capped: true},
 }
 
 func faultNames() (names []string) {
@@ -42,6 +42,9 @@ func faultNames() (names []string) {
 	}
 	return names
 }
+
+// faultNamed returns the fault with one of the faultNames.
+func faultNamed(name string) fault { return faults[slices.Index(faultNames(), name)] }
 
 func loseSite(_ context.Context, r *round) {
 	r.victim.unplug()
@@ -55,7 +58,7 @@ func hostGuest(_ context.Context, r *round) {
 	r.balancer.add(r.cluster, guest)
 
 	r.books.begin("guest", "guest-1")
-	check(checkOut(context.Background(), r.cluster.client(guest), saleBudget, "guest-1"))
+	check(checkOut(r.cluster.client(guest), saleBudget, "guest-1", func() { r.books.hold("guest-1") }))
 	r.books.end("guest-1", true)
 
 	time.Sleep(*length / 2)
@@ -96,48 +99,4 @@ func loseCommitProxy(_ context.Context, r *round) {
 func slowReceiver(ctx context.Context, r *round) {
 	r.books.slow.Store(true)
 	context.AfterFunc(ctx, func() { r.books.slow.Store(false) })
-}
-
-// overload measures how many checkouts the cluster serves, and then offers three times as many.
-func overload(ctx context.Context, r *round) {
-	const (
-		shoppersPerNode = 128
-		measurement     = 5 * time.Second
-		deadline        = 10 * time.Second
-	)
-
-	var offered, served atomic.Int64
-	var shops []func()
-	for _, m := range voters {
-		c := r.cluster.client(m)
-		shops = append(shops, func() {
-			ctx, cancel := context.WithTimeout(ctx, deadline)
-			defer cancel()
-			if checkOut(ctx, c, floodBudget, fmt.Sprint("flood-", offered.Add(1))) == nil {
-				served.Add(1)
-			}
-		})
-	}
-
-	var shoppers sync.WaitGroup
-	began := time.Now()
-	for i := range shoppersPerNode * len(shops) {
-		shoppers.Go(func() {
-			for time.Since(began) < measurement {
-				shops[i%len(shops)]()
-			}
-		})
-	}
-	shoppers.Wait()
-	capacity := float64(served.Load()) / time.Since(began).Seconds()
-	r.note = fmt.Sprintf("capacity: %.0f checkouts/s", capacity)
-
-	interval := time.Duration(float64(time.Second) / max(1, 3*capacity))
-	go func() {
-		began := time.Now()
-		for i := 0; ctx.Err() == nil; i++ {
-			time.Sleep(time.Duration(i)*interval - time.Since(began))
-			go shops[i%len(shops)]()
-		}
-	}()
 }

@@ -89,6 +89,16 @@ func (r records) countBad(caller string, after time.Time) (bad, all int) {
 	return bad, all
 }
 
+// failedCommits counts the checkouts whose cart was accepted, but not paid.
+func (r records) failedCommits() (n int64) {
+	for _, c := range r.checkouts {
+		if c.held && !c.paid {
+			n++
+		}
+	}
+	return n
+}
+
 // delays returns the longest that an event took to arrive, and that a hold was overdue, since the fault began.
 func (r records) delays(began time.Time) (delivery, expiry time.Duration) {
 	for order, events := range r.events {

@@ -31,14 +31,22 @@ func TestCompare(t *testing.T) {
 	}
 }
 
+func TestFailedCommits(t *testing.T) {
+	r := records{checkouts: map[string]checkout{"refused": {}, "unpaid": {held: true}, "paid": {held: true, paid: true}}}
+
+	if got := r.failedCommits(); got != 1 {
+		t.Errorf("%d commits failed, want 1", got)
+	}
+}
+
 func TestStalls(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
 	r := records{
 		checkouts: map[string]checkout{
-			"early":  {"go", at(0), at(1), true},
-			"slow":   {"go", at(2), at(9), true},
-			"late":   {"go", at(5), at(6), true},
-			"failed": {"python", at(5), at(47), false},
+			"early":  {"go", at(0), at(1), true, true},
+			"slow":   {"go", at(2), at(9), true, true},
+			"late":   {"go", at(5), at(6), true, true},
+			"failed": {"python", at(5), at(47), false, false},
 		},
 		due:    map[string]time.Time{"abandoned": at(2)},
 		events: map[string][]event{"early": {{}}},

@@ -2,7 +2,7 @@
 
 // Command drill applies network faults to a cluster of three nodes under checkouts. It prints what was lost or
 // doubled, and for how long callers, events and expiry stalled. It exits with status 1 if anything was lost or doubled,
-// or did not recover while the fault lasted.
+// or did not recover while the fault lasted, or if the cluster misses a target under overload.
 //
 // Run it as root in the repository's root. bench/README.md has the method and the results.
 //
@@ -21,12 +21,16 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
 )
 
-// The drill starts itself again for each fault, with the fault's name and a directory in these variables.
+// The drill starts itself again for each fault, with the fault's name, a directory and any control groups in these
+// variables.
 const (
 	faultEnv = "COFFER_DRILL_FAULT"
 	dirEnv   = "COFFER_DRILL_DIR"
+	capsEnv  = "COFFER_DRILL_CAPS"
 )
 
 var (
@@ -45,7 +49,7 @@ func main() {
 
 	switch {
 	case os.Getenv(faultEnv) != "" && os.Getpid() == 1:
-		check(runRound(faults[slices.Index(faultNames(), os.Getenv(faultEnv))]))
+		check(runRound(faultNamed(os.Getenv(faultEnv))))
 	case *why:
 		fmt.Print(missing())
 	default:
@@ -133,7 +137,21 @@ func missing() string {
 			return need.what
 		}
 	}
+
+	names := strings.Split(*selected, ",")
+	needsCaps := slices.ContainsFunc(faults, func(f fault) bool { return f.capped && slices.Contains(names, f.name) })
+	if needsCaps && !canCap() {
+		return "a writable cgroup with the cpu controller, to cap the nodes under overload"
+	}
 	return ""
+}
+
+func canCap() bool {
+	caps, err := cpucap.New(1)
+	if err != nil {
+		return false
+	}
+	return errors.Join(caps.Limit(nodeCores), caps.Close()) == nil
 }
 
 // startRound runs one fault's round, and waits for it.
@@ -158,7 +176,20 @@ func startRound(ctx context.Context, name string) error {
 		cmd.Env = append(cmd.Env, inherited+"="+os.Getenv(inherited))
 	}
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	return cmd.Run()
+
+	if !faultNamed(name).capped {
+		return cmd.Run()
+	}
+
+	// Control groups outlive the round's namespaces, so this process creates and removes them.
+	caps, err := cpucap.New(len(voters))
+	if err != nil {
+		return err
+	}
+	cmd.Env = append(cmd.Env, capsEnv+"="+caps.Names())
+
+	err = cmd.Run()
+	return errors.Join(err, caps.Close())
 }
 
 // isolated returns a command that runs as the first process of new namespaces, with no link to the host's network.

@@ -38,9 +38,9 @@ type round struct {
 	victim, bystander, survivor machine
 
 	began          time.Time
-	stalled        []string // what did not recover while the fault lasted
-	moves, unready int      // while the fault lasted
-	note           string
+	stalled        []string     // what did not recover while the fault lasted
+	moves, unready int          // while the fault lasted
+	flood          *floodResult // nil unless the fault is an overload
 }
 
 func runRound(f fault) error {
@@ -135,6 +135,14 @@ func (r *round) verify() (lost, doubled int64, auditOK bool) {
 		lost, doubled = r.books.read().compare(spent, total)
 		return lost == 0
 	})
+
+	if r.flood != nil {
+		floodTotal := must(c.GetBudget(ctx, floodBudget)).GetBudget().GetBalances().GetCommittedMinor()
+		floodLost, floodDoubled := r.flood.compare(floodTotal)
+		lost += floodLost
+		doubled += floodDoubled
+	}
+
 	return lost, doubled, must(c.Audit(ctx, func(*cofferv1.AuditProgress) {})).GetOk()
 }
 
@@ -180,7 +188,8 @@ func (r *round) report(name string) error {
 	bad, all := seen.countBad(direct, r.began.Add(grace))
 	delivery, expiry := seen.delays(r.began)
 	row = append(row, fmt.Sprint(bad, "/", all), fmt.Sprintf("%.0f s", delivery.Seconds()), fmt.Sprintf("%.0f s", expiry.Seconds()))
-	printRow(append(row, fmt.Sprint(r.moves), fmt.Sprint(r.unready), r.note)...)
+	note, missed := r.judgeFlood(seen)
+	printRow(append(row, fmt.Sprint(r.moves), fmt.Sprint(r.unready), note)...)
 
 	if lost > 0 || doubled > 0 || !auditOK {
 		return errors.New("the ledger or its events are wrong")
@@ -188,7 +197,19 @@ func (r *round) report(name string) error {
 	if len(r.stalled) > 0 {
 		return fmt.Errorf("stalled for the whole fault: %s", strings.Join(r.stalled, ", "))
 	}
-	return nil
+	return missed
+}
+
+// judgeFlood describes and judges an overload, with the commits of all callers. Other faults have nothing to add.
+func (r *round) judgeFlood(seen records) (note string, missed error) {
+	if r.flood == nil {
+		return "", nil
+	}
+
+	flood := *r.flood
+	flood.failedCommits += seen.failedCommits()
+	flood.unready = r.unready
+	return flood.String(), flood.judge()
 }
 
 // within reports whether a condition comes true in time.

@@ -85,6 +85,29 @@ func (g *Groups) enableController() error {
 	return nil
 }
 
+// Names returns a text with which a child of this process can Borrow the groups.
+func (g *Groups) Names() string {
+	var names []string
+	for _, dir := range g.dirs {
+		names = append(names, filepath.Base(dir))
+	}
+	return strings.Join(names, ",")
+}
+
+// Borrow returns the groups that this process's parent has created, given their Names. Only the parent closes them.
+func Borrow(names string) (*Groups, error) {
+	parent, err := ownCgroup()
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+
+	g := &Groups{parent: parent}
+	for name := range strings.SplitSeq(names, ",") {
+		g.dirs = append(g.dirs, filepath.Join(parent.dir, name))
+	}
+	return g, nil
+}
+
 // Add moves a process with all of its threads to group i.
 func (g *Groups) Add(i, pid int) error { return write(g.dirs[i], "cgroup.procs", strconv.Itoa(pid)) }
 
