@@ -90,12 +90,16 @@ type Config struct {
 	Protocol string `json:"protocol"`
 	// Unary disables client-side batching.
 	Unary bool `json:"unary,omitempty"`
+	// RealClient makes the shoppers of the target "node" call as a shop does. The nodes are separate processes with TLS,
+	// and the Go client retries and throttles with its defaults. At a fixed rate, each call ends after five seconds.
+	RealClient bool `json:"real_client,omitempty"`
 	// Distance is the simulated network latency added to each round trip to FoundationDB during the load. It requires
 	// Deps.Cluster.
 	Distance time.Duration `json:"distance_ns,omitempty"`
 	// Nodes, if not 0, runs the target "node" or "http" as that many processes. It requires Deps.Cluster.
 	Nodes int `json:"nodes,omitempty"`
-	// Cores, if not 0, caps the CPU time of each of the Nodes during the load. It requires Linux control groups.
+	// Cores, if not 0, caps the CPU time of each node during the load. It requires Nodes or RealClient, and Linux
+	// control groups.
 	Cores float64 `json:"cores,omitempty"`
 	// Binary, if set, is a coffer binary that runs the target "node" or "http" in a separate process.
 	Binary string `json:"binary,omitempty"`
@@ -166,7 +170,7 @@ func (c Config) Validate() error {
 		bounds.Must(c.Duration > 0 && c.Duration <= maxDuration, "duration", c.Duration, "more than 0, up to "+maxDuration.String()),
 		bounds.Must((c.Workload == "file") == (c.File != ""), "file", strconv.Quote(c.File), "a CSV file for the file workload, and empty for other workloads"),
 		bounds.Must(c.Target != "server" || c.URL != "", "url", `""`, "the server's base URL"),
-	}, slices.Concat(c.combinationErrors(), c.monitorErrors(), c.archiveErrors(), c.pauseErrors())...)...)
+	}, slices.Concat(c.combinationErrors(), c.monitorErrors(), c.archiveErrors(), c.pauseErrors(), c.realClientErrors())...)...)
 }
 
 // storeTargets lists the targets that use the storage engine supplied by Deps.
@@ -192,8 +196,8 @@ func (c Config) combinationErrors() (errs []error) {
 	if c.Nodes > 0 && !c.startsNodes() {
 		errs = append(errs, fmt.Errorf("target %s does not support --nodes (allowed: node, http)", c.Target))
 	}
-	if c.Cores > 0 && c.Nodes == 0 {
-		errs = append(errs, errors.New("--cores requires --nodes, whose processes it caps"))
+	if c.Cores > 0 && c.Nodes == 0 && !c.RealClient {
+		errs = append(errs, errors.New("--cores requires --nodes or --real-client, whose processes it caps"))
 	}
 	if c.Target == "raw" {
 		if !slices.Contains([]string{"hot", "spread", "batch", "zipf"}, c.Workload) {
@@ -284,10 +288,15 @@ func (c Config) rateName() string {
 func (c Config) clientName() string {
 	switch c.Target {
 	case "node", "server", "noop":
-		if c.Unary {
-			return c.Protocol + ", one call per command"
+		name := c.Protocol
+		if c.RealClient {
+			name += " over TLS, with retries and throttle"
 		}
-		return c.Protocol + ", concurrent commands are batched"
+
+		if c.Unary {
+			return name + ", one call per command"
+		}
+		return name + ", concurrent commands are batched"
 	case "http":
 		return "HTTP/1.1 and JSON, one request per command"
 	case "redis":

@@ -43,6 +43,8 @@ func TestCombinationsAreRefused(t *testing.T) {
 		"tasks per second with --pause":             func(c *Config) { c.Workload, c.Pause = "checkout", 1 },
 		"shopping or member with --pause":           func(c *Config) { c.Rate, c.Pause = 1, 1 },
 		"up to 21845 tasks arrive":                  func(c *Config) { c.Workload, c.Rate, c.Pause = "checkout", 100, maxPause },
+		"node with --real-client":                   func(c *Config) { c.Workload, c.Target, c.RealClient = "checkout", "http", true },
+		"flash-sale with --real-client":             func(c *Config) { c.RealClient = true },
 		"the server's base URL":                     func(c *Config) { c.Target = "server" },
 		"a CSV file for the file workload,":         func(c *Config) { c.Workload = "file" },
 	} {

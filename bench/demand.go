@@ -43,6 +43,9 @@ type demand struct {
 	Latency Percentiles `json:"served_latency"`
 	// RefusedCalls counts refused calls by operation, including those that the runner then retried with success.
 	RefusedCalls map[string]uint64 `json:"refused_calls"`
+	// FailedCommits counts the commits, releases, refunds and settles whose last attempt was refused or timed out. It
+	// includes the warm-up, because the start of a flood is when they are most likely to fail.
+	FailedCommits uint64 `json:"failed_commits"`
 }
 
 func (r *recorder) demand(seconds float64) demand {
@@ -50,6 +53,7 @@ func (r *recorder) demand(seconds float64) demand {
 		Served: r.fates[taskServed], Refused: r.fates[taskRefused], Rejected: r.fates[taskRejected],
 		Dropped: r.fates[taskDropped], Unfinished: r.fates[taskUnfinished],
 		ServedPerSecond: float64(r.servedInWindow) / seconds, Latency: percentiles(r.servedLatency), RefusedCalls: r.refusedCalls,
+		FailedCommits: r.failedCommits,
 	}
 	for _, n := range r.fates {
 		d.Offered += n
@@ -84,6 +88,10 @@ func (r *Result) demandRows() []tableRow {
 	addAny("tasks rejected by the ledger", d.Rejected)
 	addAny("tasks that found no caller", d.Dropped)
 	addAny("tasks left unfinished", d.Unfinished)
+
+	if r.Config.RealClient || d.FailedCommits > 0 {
+		rows = append(rows, tableRow{"failed commits, with the warm-up", fmt.Sprint(d.FailedCommits)})
+	}
 
 	for _, op := range slices.Sorted(maps.Keys(r.Operations)) {
 		p := r.Operations[op]

@@ -116,6 +116,7 @@ func TestRefusedShoppersLeaveAndCommitsAreRetried(t *testing.T) {
 		wantEqual(t, "refused holds", r.Demand.RefusedCalls["hold"], 10)
 		wantEqual(t, "revisions", r.Operations["revise"].Count, 90)
 		wantEqual(t, "refused commits", r.Demand.RefusedCalls["commit"], 90-r.Operations["release"].Count)
+		wantEqual(t, "failed commits", r.Demand.FailedCommits, 0)
 	})
 }
 

@@ -46,6 +46,7 @@ type recorder struct {
 	servedLatency  *hdr.Histogram
 	servedInWindow uint64
 	refusedCalls   map[string]uint64 // by operation
+	failedCommits  uint64            // including those of the warm-up
 
 	// The monitor resets these at each sample.
 	recentLatency *hdr.Histogram
@@ -242,6 +243,7 @@ func (r *recorder) merge(o *recorder) {
 	}
 	r.servedLatency.Merge(o.servedLatency)
 	r.servedInWindow += o.servedInWindow
+	r.failedCommits += o.failedCommits
 	r.calls += o.calls
 	r.tasks += o.tasks
 	r.late += o.late

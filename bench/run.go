@@ -87,16 +87,22 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 	}
 
 	if cfg.Cores > 0 {
-		caps, err := cpucap.New(cfg.Nodes)
+		caps, err := cpucap.New(max(cfg.Nodes, 1))
 		if err != nil {
 			return nil, fmt.Errorf("--cores: %w", err)
 		}
 		deps.caps = caps
 	}
 
+	if cfg.RealClient {
+		if err := deps.certify(cfg); err != nil {
+			return nil, errors.Join(err, deps.release())
+		}
+	}
+
 	t, err := openTarget(ctx, cfg, deps)
 	if err != nil {
-		return nil, errors.Join(err, deps.caps.Close())
+		return nil, errors.Join(err, deps.release())
 	}
 
 	nodes, monitored := t.(monitoredTarget)
@@ -111,7 +117,7 @@ func Open(ctx context.Context, cfg Config, deps Deps) (*Bench, error) {
 
 // Close closes the target.
 func (b *Bench) Close() error {
-	if err := errors.Join(b.target.Close(), b.deps.caps.Close()); err != nil {
+	if err := errors.Join(b.target.Close(), b.deps.release()); err != nil {
 		return fmt.Errorf("close target %s: %w", b.cfg.Target, err)
 	}
 	return nil
@@ -193,7 +199,10 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 		return nil, err
 	}
 	res.Checks, res.Conditions, res.Store = checks, b.cond, cost
-	if b.cond.SameMachine && b.cfg.Binary == "" && b.cfg.Nodes == 0 && !slices.Contains([]string{"http", "postgres", "redis", "tigerbeetle"}, b.cfg.Target) { // these run in other processes
+
+	hasNodeProcesses := b.cfg.Binary != "" || b.cfg.Nodes > 0 || b.cfg.RealClient
+	runsElsewhere := hasNodeProcesses || slices.Contains([]string{"http", "postgres", "redis", "tigerbeetle"}, b.cfg.Target)
+	if b.cond.SameMachine && !runsElsewhere {
 		res.ResidentBytes = residentBytes()
 		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(max(r.completed.Load(), 1))
 	}

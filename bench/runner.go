@@ -56,8 +56,9 @@ func newRunner(cfg Config, w workload, t Target) *runner {
 		r.recs[i] = newRecorder()
 	}
 
-	// A closed loop keeps the client's backoff, or its refused callers would spin. Plain HTTP has no such client.
-	r.retries = cfg.hasShoppers() && (cfg.Rate > 0 || cfg.Target == "http")
+	// A closed loop keeps the client's backoff, or its refused callers would spin. So does a real client. Plain HTTP has
+	// no such client.
+	r.retries = cfg.hasShoppers() && !cfg.RealClient && (cfg.Rate > 0 || cfg.Target == "http")
 	if retrying, ok := t.(retryingTarget); ok && r.retries {
 		r.target = retrying.withoutRetries()
 	}

@@ -96,7 +96,11 @@ func (r *runner) doStep(ctx context.Context, s *step, due, from time.Time, rec *
 
 	r.completed.Add(uint64(len(responses) * len(s.commands)))
 
-	return r.recordResponses(rec, s, responses, done), done
+	ended = r.recordResponses(rec, s, responses, done)
+	if s.settles && ended == taskRefused {
+		rec.failedCommits++
+	}
+	return ended, done
 }
 
 // phase returns the workload's phase for a task's due time, or "".
@@ -109,7 +113,7 @@ func (r *runner) phase(due time.Time) string {
 
 // sendWithRetries sends a step, and reports whether its first attempt was refused. A refused shopper leaves, but a
 // shop must settle its orders, so the runner retries those steps in the client's place. In a closed loop it
-// retries every step, as the client would.
+// retries every step, as the client would. With Config.RealClient, only the client retries.
 func (r *runner) sendWithRetries(ctx context.Context, s *step) (responses [][]Reply, refused bool) {
 	for attempt := 1; ; attempt++ {
 		responses = r.send(ctx, s)
@@ -144,6 +148,9 @@ func retryDelay(attempt int, replies []Reply) time.Duration {
 // send sends a step's call, duplicating or retrying it as the step specifies. It returns all responses; the caller
 // acts on the last one.
 func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
+	ctx, cancel := r.cfg.callContext(ctx)
+	defer cancel()
+
 	if t, ok := r.target.(stockTarget); ok && s.op == claimStep {
 		return [][]Reply{{t.claim(ctx, &s.commands[0])}}
 	}

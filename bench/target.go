@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
+	"github.com/coffer-ledger/coffer/bench/internal/selfsigned"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -93,8 +94,8 @@ type Deps struct {
 	Cluster Cluster
 	// Store returns the --store argument for a node started from Config.Binary. An embedded store is placed in dir.
 	Store func(dir string) string
-	// Executable is the coffer binary that serves the target "http" and Config.Nodes, unless Config.Binary is set. If
-	// both are empty, the target "http" uses StartNode.
+	// Executable is the coffer binary that serves the target "http", Config.Nodes and Config.RealClient, unless
+	// Config.Binary is set. If both are empty, the target "http" uses StartNode.
 	Executable string
 	// OpenEngine opens the storage engine in dir.
 	OpenEngine func(ctx context.Context, dir string) (kv.Store, error)
@@ -121,6 +122,18 @@ type Deps struct {
 
 	// caps has a control group for each node. Open sets it if Config.Cores asks for it.
 	caps *cpucap.Groups
+	// cert is the nodes' certificate. Open sets it and removeCert if Config.RealClient asks for TLS.
+	cert       *selfsigned.Certificate
+	removeCert func() error
+}
+
+// release removes what Open has added. The nodes must have exited.
+func (d Deps) release() error {
+	err := d.caps.Close()
+	if d.cert != nil {
+		err = errors.Join(err, d.removeCert())
+	}
+	return err
 }
 
 // Progress is a progress update.

@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,23 +58,23 @@ func (g *nodeGroup) start(ctx context.Context, cfg Config, deps Deps, dir string
 		peers = append(peers, fmt.Sprintf("%s=127.0.0.1:%d", id, port))
 	}
 	for i, id := range ids {
-		env := append(cfg.nodeEnv(),
-			"COFFER_CLUSTER_PEERS="+strings.Join(peers, ","),
-			"COFFER_CLUSTER_DATA_DIR="+filepath.Join(dir, id),
-			"COFFER_CLUSTER_ADVERTISE=auto")
-		p, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id, env...)
+		env := []string{
+			"COFFER_CLUSTER_PEERS=" + strings.Join(peers, ","),
+			"COFFER_CLUSTER_DATA_DIR=" + filepath.Join(dir, id),
+			"COFFER_CLUSTER_ADVERTISE=auto",
+		}
+		if deps.cert != nil {
+			env = append(env, deps.cert.PeerSetting())
+		}
+
+		p, err := startNodeProcess(ctx, cfg, deps, dir, i, id, env...)
 		if err != nil {
 			return err
 		}
-		n := newRemote(p.url, cfg, nil, "")
+
+		n := newRemote(p.url, cfg, deps.nodeTrust(), "")
 		n.stop = p.stop
 		g.nodes = append(g.nodes, n)
-
-		if deps.caps != nil {
-			if err := deps.caps.Add(i, p.pid); err != nil {
-				return fmt.Errorf("cap node %s: %w", id, err)
-			}
-		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, processStartTimeout)
 	defer cancel()

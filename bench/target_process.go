@@ -2,7 +2,9 @@ package bench
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -26,6 +28,32 @@ type nodeProcess struct {
 	url  string // the base URL
 	pid  int
 	stop func() error
+}
+
+// startNodeProcess starts the run's node number i, with its certificate and in its control group if the run has them.
+func startNodeProcess(ctx context.Context, cfg Config, deps Deps, dir string, i int, id string, env ...string) (nodeProcess, error) {
+	env = append(cfg.nodeEnv(), env...)
+	if deps.cert != nil {
+		env = append(env, deps.cert.NodeEnv()...)
+	}
+
+	p, err := startProcess(ctx, cmp.Or(cfg.Binary, deps.Executable), deps.Store(dir), id, env...)
+	if err != nil || deps.caps == nil {
+		return p, err
+	}
+
+	if err := deps.caps.Add(i, p.pid); err != nil {
+		return nodeProcess{}, errors.Join(fmt.Errorf("cap node %s: %w", id, err), p.stop())
+	}
+	return p, nil
+}
+
+// nodeTrust returns the TLS configuration for calls to the run's own nodes, or nil if they use no TLS.
+func (d Deps) nodeTrust() *tls.Config {
+	if d.cert == nil {
+		return nil
+	}
+	return d.cert.Trust
 }
 
 // startProcess runs the serve command of a coffer binary with the given --store argument and node ID. Settings

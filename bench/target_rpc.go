@@ -88,12 +88,13 @@ func startNodes(ctx context.Context, cfg Config, deps Deps) (startedNodes, error
 		return openNodeGroup(ctx, cfg, deps)
 	}
 	start := deps.StartNode
-	if cfg.Binary != "" && deps.Store != nil {
+	needsProcess := cfg.Binary != "" || cfg.RealClient
+	if needsProcess && deps.Store != nil {
 		start = func(ctx context.Context, dir string) (string, func() error, error) {
-			p, err := startProcess(ctx, cfg.Binary, deps.Store(dir), "bench", cfg.nodeEnv()...)
+			p, err := startNodeProcess(ctx, cfg, deps, dir, 0, "bench")
 			return p.url, p.stop, err
 		}
-	} else if cfg.Binary != "" || start == nil {
+	} else if needsProcess || start == nil {
 		return nil, errors.New("cannot start a node: Deps.StartNode or Deps.Store is not set")
 	}
 	dir, remove, err := tempDir(cfg)
@@ -104,7 +105,7 @@ func startNodes(ctx context.Context, cfg Config, deps Deps) (startedNodes, error
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
-	r := newRemote(url, cfg, nil, "")
+	r := newRemote(url, cfg, deps.nodeTrust(), "")
 	r.engine = deps.engineName() + ", over loopback"
 	r.stop = func() error { return errors.Join(stop(), remove()) }
 	return r, nil

@@ -52,6 +52,7 @@ type benchLoad struct {
 	File       string        `help:"CSV input of the file workload, with columns order_id, benefit_key, amount_minor and optionally budget." placeholder:"FILE"`
 	Protocol   string        `help:"Protocol of the client: connect, grpc or grpcweb." default:"connect"`
 	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
+	RealClient bool          `help:"Call as a shop does: over TLS to nodes in separate processes, with the Go client's retries and throttle. At a fixed rate, each call ends after 5s."`
 	Store      string        `help:"Storage engine of in-process targets: embedded, fdb or postgres for a private server, fdb:FILE, or a PostgreSQL URL. On the last two, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
 	Distance   time.Duration `help:"Add this time to each round trip to the store, such as 10ms. Implies --store fdb."`
 	Nodes      int           `help:"Run this many nodes as separate processes, and call them in turn. Requires --store fdb." placeholder:"N"`
@@ -80,7 +81,7 @@ func (l *benchLoad) config(target string) (bench.Config, error) {
 		Duration: l.Duration, Seed: l.Seed, Tasks: l.Tasks, Batch: l.Batch, Buckets: l.Buckets, Budgets: l.Budgets, Exponent: l.Exponent,
 		Preload: l.Preload, Orders: l.Orders, Duplicates: l.Duplicates, Lost: l.Lost, Apart: l.Apart, Customers: l.Customers, File: l.File,
 		Protocol: l.Protocol, Unary: l.Unary, Dir: l.Dir, DSN: l.PgDsn, Pipeline: l.Pipeline, URL: l.Server, Distance: l.Distance,
-		Nodes: l.Nodes, Cores: l.Cores, Webhook: l.Webhook, Interval: l.Interval, Pause: l.Pause,
+		Nodes: l.Nodes, Cores: l.Cores, Webhook: l.Webhook, Interval: l.Interval, Pause: l.Pause, RealClient: l.RealClient,
 	}
 	if l.Scanners {
 		cfg.Reconcile = reconcileAfter
@@ -115,6 +116,7 @@ results and exits with code 1.
 
 With a rate, the results say how many tasks were offered, served and refused. A shopper whose
 check or hold is refused leaves; a refused commit, release or refund is counted and retried.
+With --real-client, the Go client decides what to retry, and --cores can cap a single node.
 
 --ramp runs and audits one step after another, each for --duration. It starts at --rate, or at
 70% of the max rate, and ends when it knows the capacity to within a tenth.
@@ -133,6 +135,7 @@ Examples:
   coffer bench --workload stacked --target http --store fdb --nodes 3 --cores 0.5
   coffer bench --workload shopping --rate 100 --pause 12s --duration 1m
   coffer bench --workload flash-sale --rate 300%
+  coffer bench --workload hold-cart --real-client --cores 0.25 --callers 384 --rate 300%
   coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html
   coffer bench --workload checkout --scanners --webhook --rate 200 --duration 20m
   coffer bench --workload member --target http --archive during --rate 40% --duration 20m
