@@ -15,12 +15,13 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
-bench/drill: proto/gen rpc/client
+bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench/drill: bench/internal/cpucap bench/internal/selfsigned proto/gen rpc/client
 bench/fdbserver:
 bench/internal/cpucap:
 bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
+bench/internal/selfsigned:
 bench/pgserver: bench/internal/loopback
 bench/tigerbeetle: bench ledger
 cmd: cmd/coffer/internal/app
