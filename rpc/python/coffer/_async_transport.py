@@ -14,6 +14,7 @@ from . import _keepalive, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._error import CofferError
 from ._options import Options
+from ._queue import NewWorkQueue, Overflow
 from ._slots import Slots
 from ._throttle import NEW_WORK
 
@@ -31,7 +32,7 @@ class AsyncTransport:
         self._pool: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
 
         # A busy server keeps holds waiting. If they could take all connections, a commit would wait behind thousands.
-        self._new_work: Slots = Slots(_MAX_CONNECTIONS)
+        self._new_work: NewWorkQueue = NewWorkQueue(_MAX_CONNECTIONS)
         self._other_calls: Slots = Slots(_MAX_CONNECTIONS)
 
     async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
@@ -114,11 +115,13 @@ class AsyncTransport:
 
     async def _exchange(self, call: UnaryCall, timeout: float) -> Answer:
         is_new_work = call.new_work is not None
-        slots = self._new_work if is_new_work else self._other_calls
+        turn = self._new_work.turn(timeout, call.in_flood()) if is_new_work else self._other_calls.hold_async(timeout)
 
         try:
-            async with slots.hold_async(timeout, is_new_work), self._post(self._open_pool(), call) as response:
+            async with turn, self._post(self._open_pool(), call) as response:
                 return call.parse(response.status, response.reason, await response.read())
+        except Overflow:
+            return call.overflow()
         except aiohttp.InvalidURL:  # a ValueError, which no retry can fix
             raise
         except _NETWORK_FAULTS as cause:

@@ -16,7 +16,7 @@ from ._codec import encode
 from ._durations import with_seconds
 from ._error import REJECTIONS, CofferError
 from ._options import Options
-from ._throttle import NEW_WORK
+from ._throttle import NEW_WORK, overflow
 from .v1.services import DURATIONS, READ_ONLY
 
 _FIRST_DELAY, _MAX_DELAY = 0.02, 2.0  # seconds
@@ -86,7 +86,7 @@ class UnaryCall(Call):
         if first is not None:
             self._end = first._end
         self._attempts: int = 0
-        self._throttled: int = 0  # the attempts that the throttle has refused
+        self._throttled: int = 0  # the attempts that this client has refused
         self._lost: bool = False
 
     def time_left(self) -> float:
@@ -112,6 +112,15 @@ class UnaryCall(Call):
 
         self._throttled += 1
         return Answer(False, refusal, throttled=True)
+
+    def in_flood(self) -> bool:
+        """Reports whether the call's throttle is engaged."""
+        return self.new_work is not None and self._options.throttles.is_engaged(self.new_work)
+
+    def overflow(self) -> Answer:
+        """Describes an attempt that found no connection in time. Like a refusal of the server, it can engage the throttle."""
+        self._throttled += 1
+        return Answer(False, overflow(self.in_flood()))
 
     def succeeded(self) -> None:
         """Records a successful attempt."""

@@ -29,6 +29,7 @@ _PROBES_PER_SECOND: int = 2 * _CALL
 
 _MEMORY: float = 5.0  # seconds after the last refusal
 _MAX_BURST_DELAY_MS: int = 5000  # the longest retry delay that a server asks for unless it is flooded
+_FLOOD_DELAY_MS: int = 6000
 
 # The fields that name a configured rate limit. Such a limit says nothing about the server's load.
 _RATE_LIMITS: frozenset[str] = frozenset({"key", "rate"})
@@ -50,6 +51,12 @@ class Throttles:
                 return None
 
             return _not_sent(throttle.retry_after_ms)
+
+    def is_engaged(self, work: str) -> bool:
+        """Reports whether attempts of a class may be refused."""
+        with self._lock:
+            throttle = self._find(work, monotonic())
+            return throttle is not None and throttle.engaged_at is not None
 
     def count_acceptance(self, work: str) -> None:
         """Counts an attempt that the server has evaluated."""
@@ -101,7 +108,7 @@ class _Throttle:
         self.retry_after_ms: int = 0
 
         self._refusals: int = 0
-        self._engaged_at: float | None = None
+        self.engaged_at: float | None = None
         self._sends: int = 0
         self._retries: int = 0
         self._probes: int = 0  # what time has added to each allowance
@@ -111,12 +118,12 @@ class _Throttle:
         self.retry_after_ms = retry_after_ms
         self._refusals += _CALL
 
-        if self._engaged_at is None and self._refusals >= _ENGAGE_AT:
-            self._engaged_at = now
+        if self.engaged_at is None and self._refusals >= _ENGAGE_AT:
+            self.engaged_at = now
 
     def count_acceptance(self) -> None:
         # Ten acceptances cancel a refusal, so a server that refuses 1 call in 20 never engages the throttle.
-        if self._engaged_at is None:
+        if self.engaged_at is None:
             self._refusals = max(0, self._refusals - _TENTH)
             return
 
@@ -126,11 +133,11 @@ class _Throttle:
 
     def admit(self, now: float, is_retry: bool) -> bool:
         """Reports whether an attempt may be sent, and if so takes it from the allowances."""
-        if self._engaged_at is None:
+        if self.engaged_at is None:
             return True
 
         # A client whose calls were all refused earns no acceptances. It still sends 2 calls a second.
-        probes = int((now - self._engaged_at) * _PROBES_PER_SECOND)
+        probes = int((now - self.engaged_at) * _PROBES_PER_SECOND)
         self._sends += probes - self._probes
         self._retries += probes - self._probes
         self._probes = probes
@@ -156,12 +163,17 @@ def _needs_throttle(refusal: Mapping[str, Any], is_last: bool) -> bool:
     return is_flood or is_last
 
 
-def _not_sent(retry_after_ms: int) -> dict[str, Any]:
+def overflow(in_flood: bool) -> dict[str, Any]:
+    """Returns the refusal of the client's own queue, with the delay that the server's would ask for."""
+    return _not_sent(_FLOOD_DELAY_MS if in_flood else _MAX_BURST_DELAY_MS, "it has more new work than the server can start in time")
+
+
+def _not_sent(retry_after_ms: int, because: str = "the server is refusing new work") -> dict[str, Any]:
     advice = "wait for the retry delay, then send the same request"
     return {
         "code": "unavailable",
         "reason": "OVERLOADED",
-        "message": f"OVERLOADED: this client did not send the request, because the server is refusing new work; {advice}",
+        "message": f"OVERLOADED: this client did not send the request, because {because}; {advice}",
         "next": advice,
         "retry_after_ms": retry_after_ms,
     }
