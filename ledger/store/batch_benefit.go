@@ -252,7 +252,7 @@ func (b *batch) carryOut(c *ledger.Command, v *ledger.View, target *benefitRows,
 	b.write(c, target, d)
 	if d.Rejection != nil {
 		out.Err = d.Rejection
-		return nil
+		return nil //nolint:nilerr // a rejection is the command's result, and aborts nothing
 	}
 	out.Result = d.Result
 

@@ -101,11 +101,11 @@ type Store struct {
 	// backup caches the result of batch.backupEnd.
 	backup atomic.Pointer[restoredBackup]
 
-	testHooks
+	testHooks //nolint:unused // hooks.Of reaches it
 }
 
 // testHooks is an alias so that the embedded field has an unexported name.
-type testHooks = hooks.Holder
+type testHooks = hooks.Holder //nolint:unused // Store embeds it
 
 // Retries returns the number of command transaction retries, caused by conflicts or other retryable engine errors.
 func (s *Store) Retries() uint64 { return s.retries.Load() }

@@ -56,10 +56,12 @@ func (a *allowance) isEngaged() bool { return a.refusals >= engageAt }
 
 // take pays for one attempt, and reports whether it may be sent.
 func (a *allowance) take(isRetry bool) bool {
-	gained := time.Since(a.refilled) / tenthEvery
-	a.refilled = a.refilled.Add(gained * tenthEvery)
-	a.sends += int(gained)
-	a.retries += int(gained)
+	elapsed := time.Since(a.refilled).Truncate(tenthEvery)
+	a.refilled = a.refilled.Add(elapsed)
+
+	gained := int(elapsed / tenthEvery)
+	a.sends += gained
+	a.retries += gained
 
 	lacksRetry := isRetry && a.retries < oneCall
 	if a.sends < oneCall || lacksRetry {
