@@ -8,8 +8,10 @@ import (
 const (
 	// reviewEvery is long enough for a node to finish several batches.
 	reviewEvery = 500 * time.Millisecond
-	// lastingGrowths is the number of reviews in a row, which leaves a burst two seconds to arrive.
-	lastingGrowths = 5
+	// An excess lasts if the backlog has grown for lastsAfter, at minGrowths reviews or more. That leaves a burst time to
+	// be read. A longer time would do harm: until a flood is refused, its arrivals take most of the processor.
+	lastsAfter = 2 * time.Second
+	minGrowths = 3
 	// maxBurst is the backlog that a node works off rather than refusing it. Most callers wait for four seconds.
 	maxBurst = 3 * time.Second
 )
@@ -23,7 +25,7 @@ const (
 //   - 3,000 callers each wait for their answer. Some are refused and return, but the size never passes 3,000.
 //   - The store stalls. Only work that starts brings a review, so the whole stall counts as one.
 //   - The store is distant, so the window needs seconds to open. Growth does not count while it does.
-//   - 1,500 items arrive every second. Each review finds 500 more, and the fifth finds a flood.
+//   - 1,500 items arrive every second. Each review finds 500 more, and the fourth finds a flood.
 type backlog struct {
 	began, reviewed time.Time
 
@@ -35,8 +37,9 @@ type backlog struct {
 	// peak and widest are the largest sizes of the backlog and of the window at a review.
 	peak   int
 	widest float64
-	// growths is the number of reviews in a row that have found a new peak.
-	growths int
+	// growths is the number of reviews in a row that have found a new peak, and growingSince the time before the first.
+	growths      int
+	growingSince time.Time
 }
 
 // queue notes that an item has begun to wait.
@@ -79,7 +82,8 @@ func (b *backlog) start(items, waiting int, window float64) (isLasting bool) {
 
 	perSecond := float64(b.started) / time.Since(b.began).Seconds()
 	exceedsBurst := float64(size) > perSecond*maxBurst.Seconds()
-	return b.growths >= lastingGrowths && exceedsBurst
+	keepsGrowing := b.growths >= minGrowths && time.Since(b.growingSince) >= lastsAfter
+	return keepsGrowing && exceedsBurst
 }
 
 func (b *backlog) review(size int, window float64) {
@@ -88,6 +92,9 @@ func (b *backlog) review(size int, window float64) {
 	hasGrown := size > b.peak+margin
 
 	isOpening := b.widest > 0 && window > 1.2*b.widest
+	if b.growths == 0 {
+		b.growingSince = b.reviewed
+	}
 	if hasGrown && !isOpening {
 		b.growths++
 	} else {

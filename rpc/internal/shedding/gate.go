@@ -32,6 +32,7 @@ import (
 	"container/list"
 	"context"
 	"math"
+	"runtime"
 	"strconv"
 	"sync"
 	"time"
@@ -113,6 +114,9 @@ func (g *Gate) Do(ctx context.Context, kind Kind, items int, work func()) *ledge
 	refusal := g.arrive(ctx, w)
 	if w.decided != nil {
 		refusal = g.await(ctx, w)
+
+		// Let the connections be read first. A flood would otherwise wait in their buffers, where the gate cannot see it.
+		runtime.Gosched()
 	}
 	if refusal != nil {
 		return refusal
