@@ -59,6 +59,7 @@ func (s *State) join(l *Lot) {
 }
 
 func (s *State) passDay(Event) bool {
+	startedBefore := len(s.Lots)
 	s.startScheduled()
 	yesterday := slices.Clone(s.Lots)
 
@@ -77,7 +78,12 @@ func (s *State) passDay(Event) bool {
 	}
 
 	for i := range yesterday { // rule 13
-		s.Lots[i].Lapsed = s.Lots[i].Expired - yesterday[i].Expired
+		// A scheduled grant without a price is sold when its start is recorded, which is after midnight. So the day's close
+		// has not deferred it.
+		soldAfterClose := i >= startedBefore && s.Lots[i].Sale.Price == 0
+		if !soldAfterClose {
+			s.Lots[i].Lapsed = s.Lots[i].Expired - yesterday[i].Expired
+		}
 	}
 	return true
 }
