@@ -199,7 +199,11 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 			return cartTask(ctx, s.newClient(), id)
 		}
 		s.arrive(&all, nil, unthrottled, "flood", 4*taskCapacity, 3)
-		for range 100 {
+
+		// Half a second of work is at most 250 carts, so these leave no room. They come between two milliseconds, when no
+		// work ends.
+		time.Sleep(137 * time.Microsecond)
+		for range 400 {
 			all.Go(func() { s.run(nil, unthrottled, "flood") })
 		}
 		synctest.Wait()
