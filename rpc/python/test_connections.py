@@ -146,7 +146,9 @@ class Connections(unittest.TestCase):
 
         self.server.allow_handshakes(1)
         self.wait_for(connections=17, waiting=44)
-        self.server.allow_handshakes(16)
+        self.assertEqual(len(self.client._transport._options.handshakes._waiting_new_work), 44)
+
+        self.server.allow_handshakes()
         self.assertEqual(commit.result(PATIENCE), {})
 
     def test_a_call_with_a_free_connection_does_not_wait(self) -> None:
