@@ -18,6 +18,9 @@ type Balance struct {
 	// WalletTotals has only the Debt if they are not Known.
 	ledger.WalletTotals
 	LastEntry time.Time
+
+	// history has all of the wallet's entries up to the cutoff.
+	history views.Span
 }
 
 // Balances calls visit for each wallet that had credits, holds or a debt at the cutoff.
@@ -32,6 +35,10 @@ func (s *Reports) Balances(ctx context.Context, q Query, visit func(*Balance) er
 
 	return s.eachPage(ctx, &q, func(wallets []views.Budget) error {
 		balances, err := s.balancesAt(ctx, wallets, q.Cutoff)
+		if err == nil {
+			err = s.replayUnknownTotals(ctx, balances)
+		}
+
 		for i := 0; err == nil && i < len(balances); i++ {
 			if b := &balances[i]; b.Available != 0 || b.Reserved != 0 || b.Debt != 0 || b.Deferred != 0 {
 				err = visit(b)
@@ -56,7 +63,7 @@ func (s *Reports) balancesAt(ctx context.Context, wallets []views.Budget, cutoff
 	var spans []views.Span
 	for i := range wallets {
 		w, bucket, end := &wallets[i].Budget, &wallets[i].Buckets[0], positions[i][0][0]
-		b := Balance{Wallet: w, Kind: kinds[i], Balances: end.Balances}
+		b := Balance{Wallet: w, Kind: kinds[i], Balances: end.Balances, history: views.Span{Bucket: bucket.ID, To: end}}
 		if w.BecameCard != nil && sums.IsCardAt(w.BecameCard, end.Seq, cutoff) {
 			b.Kind = report.GiftCard
 		}
@@ -64,7 +71,7 @@ func (s *Reports) balancesAt(ctx context.Context, wallets []views.Budget, cutoff
 		if end.Seq == bucket.Seq {
 			b.complete(bucket.WalletTotals(), bucket.Time)
 		} else if end.Seq > 0 {
-			changed, spans = append(changed, i), append(spans, views.Span{Bucket: bucket.ID, To: end})
+			changed, spans = append(changed, i), append(spans, b.history)
 		}
 		balances = append(balances, b)
 	}
@@ -77,6 +84,25 @@ func (s *Reports) balancesAt(ctx context.Context, wallets []views.Budget, cutoff
 		balances[changed[i]].complete(block.Wallet, block.Time)
 	}
 	return balances, nil
+}
+
+// replayUnknownTotals completes the balances whose last block, from before store format 5, does not say how much is free.
+func (s *Reports) replayUnknownTotals(ctx context.Context, balances []Balance) error {
+	var unknown []*Balance
+	var spans []views.Span
+	for i := range balances {
+		b := &balances[i]
+		if hasCredits := b.Available+b.Reserved > 0; hasCredits && !b.Known {
+			unknown, spans = append(unknown, b), append(spans, b.history)
+		}
+	}
+
+	return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
+		b := unknown[i]
+		totals, err := s.sums.ReplayTotals(ctx, b.Wallet, scan)
+		b.complete(totals, b.LastEntry)
+		return err
+	})
 }
 
 func (b *Balance) complete(totals ledger.WalletTotals, last time.Time) {

@@ -60,7 +60,12 @@ func (s *Reports) CreditSales(ctx context.Context, q Query, visit func(*CreditSa
 		if err != nil {
 			return err
 		}
-		return s.scanMonths(ctx, wallets, months, func(i int, _ []views.Position, scan views.BlockScanner) error {
+		_, spans, err := s.monthSpans(ctx, wallets, months)
+		if err != nil {
+			return err
+		}
+
+		return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
 			return scanCreditSales(&wallets[i].Budget, kinds[i], scan, visit)
 		})
 	})
@@ -111,32 +116,42 @@ func (s *Reports) RevenueByWallet(ctx context.Context, q Query, visit func(ledge
 		if err != nil {
 			return err
 		}
+		positions, spans, err := s.monthSpans(ctx, wallets, months)
+		if err != nil {
+			return err
+		}
 
-		return s.scanMonths(ctx, wallets, months, func(i int, positions []views.Position, scan views.BlockScanner) error {
+		starts := make([]sums.WalletStart, len(wallets))
+		for i := range openings {
 			b := &openings[i]
-			start := sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind, Balances: b.Balances, WalletTotals: b.WalletTotals}
+			starts[i] = sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind, Balances: b.Balances, WalletTotals: b.WalletTotals}
 
-			rows, err := sums.WalletRevenue(&start, months, positions, scan)
+			// A block from before store format 5 does not say that 4.00 of a balance of 14.00 are free. Only the history does.
+			if !b.Known {
+				starts[i], spans[i].From = sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind}, views.Position{}
+			}
+		}
+
+		return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error {
+			rows, err := s.sums.WalletRevenue(ctx, &starts[i], months, positions[i][0], scan)
 			for j := 0; err == nil && j < len(rows); j++ {
-				err = visit(b.Wallet.ID, &rows[j])
+				err = visit(wallets[i].Budget.ID, &rows[j])
 			}
 			return err
 		})
 	})
 }
 
-// scanMonths calls visit for each of a page of wallets, with its positions at the months' boundaries and the blocks between.
-func (s *Reports) scanMonths(
-	ctx context.Context, wallets []views.Budget, months []report.Period, visit func(int, []views.Position, views.BlockScanner) error,
-) error {
+// monthSpans returns the positions of a page of wallets at the months' boundaries, and the spans from the first to the last.
+func (s *Reports) monthSpans(ctx context.Context, wallets []views.Budget, months []report.Period) ([][][]views.Position, []views.Span, error) {
 	positions, err := s.positions(ctx, wallets, boundariesOf(months))
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
 
 	spans := make([]views.Span, len(wallets))
 	for i := range wallets {
 		spans[i] = views.Span{Bucket: wallets[i].Buckets[0].ID, From: positions[i][0][0], To: positions[i][0][len(months)]}
 	}
-	return s.views.ScanSpans(ctx, spans, func(i int, scan views.BlockScanner) error { return visit(i, positions[i][0], scan) })
+	return positions, spans, nil
 }

@@ -277,6 +277,10 @@ func (p *pipeline) push(ctx context.Context, b *ledger.Block, visit func(effects
 }
 
 func (p *pipeline) flush(ctx context.Context) error {
+	if len(p.blocks) == 0 {
+		return nil
+	}
+
 	known, err := p.s.loadEffects(ctx, p.blocks)
 	if err != nil {
 		return err

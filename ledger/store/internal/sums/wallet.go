@@ -1,12 +1,14 @@
 package sums
 
 import (
+	"context"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// WalletStart is a wallet before the first month of a report.
+// WalletStart is a wallet before the first block of a scan. Its totals must be known, unless it has no entries yet.
 type WalletStart struct {
 	Wallet *ledger.Budget
 	Kind   report.Kind
@@ -14,9 +16,11 @@ type WalletStart struct {
 	ledger.WalletTotals
 }
 
-// WalletRevenue returns one wallet's part of [Totals.Revenue], from the blocks of the months alone. positions holds the
-// wallet's position at the start and at each cutoff.
-func WalletRevenue(start *WalletStart, months []report.Period, positions []views.Position, scan views.BlockScanner) ([]report.Revenue, error) {
+// WalletRevenue returns one wallet's part of [Totals.Revenue], from the blocks that follow start. positions holds the
+// wallet's position before the first month and at each cutoff.
+func (s *Store) WalletRevenue(
+	ctx context.Context, start *WalletStart, months []report.Period, positions []views.Position, scan views.BlockScanner,
+) ([]report.Revenue, error) {
 	wallet, t := start.Wallet, NewTotals(Scope{Wallets: true}, months)
 
 	c := &cursor{class: giftCards, currency: wallet.Currency}
@@ -33,10 +37,9 @@ func WalletRevenue(start *WalletStart, months []report.Period, positions []views
 	c.totals[transferred] = start.Deferred
 	t.addToBooks(&change{group: c.group(wallet.ID), figures: c.totals}, 0)
 
-	err := scan(func(b *ledger.Block) error {
+	err := s.scanWithFreeUse(ctx, start.Known, scan, func(b *ledger.Block, known effects) {
 		t.place(b, positions)
-		c.advance(b, nil, t.add)
-		return nil
+		c.advance(b, known, t.add)
 	})
 	if err != nil {
 		return nil, err
@@ -44,4 +47,40 @@ func WalletRevenue(start *WalletStart, months []report.Period, positions []views
 
 	c.startCardAfter(int64(positions[len(months)].Seq), wallet.ID, t.add) // a first code needs no block
 	return t.Revenue(Expired{})
+}
+
+// ReplayTotals returns the totals that reports use for a wallet whose blocks record none. scan must begin with its first
+// block.
+func (s *Store) ReplayTotals(ctx context.Context, wallet *ledger.Budget, scan views.BlockScanner) (ledger.WalletTotals, error) {
+	c := newCursor(wallet, false)
+	err := s.scanWithFreeUse(ctx, false, scan, func(b *ledger.Block, known effects) {
+		c.advance(b, known, func(*change) {})
+	})
+	return ledger.WalletTotals{Known: true, Debt: c.totals[debt], Free: c.totals[freeOutstanding]}, err
+}
+
+// scanWithFreeUse visits a wallet's blocks in order, with the effects that tell its free credits until a block records them.
+// recorded says whether a block before the scan has.
+func (s *Store) scanWithFreeUse(ctx context.Context, recorded bool, scan views.BlockScanner, visit func(*ledger.Block, effects)) error {
+	pending, onlyBought := pipeline{s: s}, true
+
+	err := scan(func(b *ledger.Block) error {
+		recorded = recorded || b.Wallet.Known
+		onlyBought = onlyBought && !hasOtherOrigins(b)
+
+		// A wallet has 10.00 bought and 4.00 free. Only the receipt of a charge of 3.00 says that 10.00 stay deferred, not 7.00.
+		if !recorded && !onlyBought {
+			return pending.push(ctx, b, func(known effects) { visit(b, known) })
+		}
+
+		if err := pending.flush(ctx); err != nil {
+			return err
+		}
+		visit(b, nil)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return pending.flush(ctx)
 }
