@@ -45,22 +45,27 @@ func (s *Rows) IndexRefunds(tx kv.Tx, h *revision.History) {
 	}
 }
 
-// List adds an order that was paid before store format 8 to [schema.OrdersPaid]. An inline row stays inline. The order
-// may come from a snapshot, so that only the rows that change can conflict with commands.
+// List puts an order into [schema.OrdersPaid] at the earliest time by which it is known to have been paid. An inline row
+// stays inline. The order may come from a snapshot, so that only the rows that change can conflict with commands.
 func (o *Order) List(tx kv.Tx, r kv.Reader, now time.Time) error {
 	benefits, err := o.Benefits()
-	if err != nil || o.row == nil || !o.row.Paid.IsZero() {
+	if err != nil || o.row == nil {
 		return err
 	}
 
-	paid, err := o.paidBy(r, cmp.Or(o.History.Changed, now))
+	paid, err := o.paidBy(r, cmp.Or(o.row.Paid, o.History.Changed, now))
 	if err != nil {
 		return err
 	}
 
 	next := order.Order{Row: *o.row, History: o.History, Benefits: benefits, Now: paid}
 	next.Stamp()
-	if next.Paid.IsZero() {
+
+	// An order was paid at 9:00 in format 7. A return at 11:00, after the raise, has listed it at that time.
+	if paid.Before(next.Paid) {
+		next.Paid = paid
+	}
+	if next.Paid.Equal(o.row.Paid) {
 		return nil
 	}
 
