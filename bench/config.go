@@ -38,7 +38,7 @@ type Config struct {
 	// arrival that finds no free caller starts late, and the wait counts as latency. After five seconds it is dropped.
 	Callers int `json:"callers"`
 	// Pause, if not 0, is the time between the calls of a task. It requires a Rate, and does not count as latency. The
-	// run adds three pauses to the Warmup, and the tasks that arrive in that time to the Callers.
+	// run adds the pauses of one task to the Warmup, and the tasks that arrive in that time to the Callers.
 	Pause time.Duration `json:"pause_ns,omitempty"`
 	// Warmup is the unmeasured time before the measured Duration.
 	Warmup   time.Duration `json:"warmup_ns"`
@@ -64,7 +64,8 @@ type Config struct {
 	// Buckets is the number of buckets per budget, or 0 for the workload's default.
 	Buckets int `json:"buckets"`
 	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1. Budgets is
-	// also the number of wallets in the workloads that have them.
+	// also the number of wallets in the workloads that have them. The workload "storefront" has one for each cart, so it
+	// ends after that many at the rate "max", and ignores Budgets with a Rate or Tasks.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
 	// Preload is the number of items stored before the load: reservations for the workload "grown", coupon codes for
@@ -180,7 +181,7 @@ var storeTargets = []string{"node", "http", "executor", "raw", "rmw"}
 var targetWorkloads = map[string][]string{
 	"noop":        {"hot", "spread", "batch", "zipf"},
 	"tigerbeetle": {"hot", "spread", "batch", "zipf", "meter"},
-	"http":        {"hot", "spread", "zipf", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"},
+	"http":        {"hot", "spread", "zipf", "storefront", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"},
 	"redis":       {"hot", "zipf"},
 	"rmw":         {"hot", "zipf"},
 }
@@ -218,6 +219,9 @@ func (c Config) combinationErrors() (errs []error) {
 	}
 	if c.Workload == "stacked" && c.Target == "postgres" {
 		errs = append(errs, errors.New("workload stacked does not run on postgres: its carts have one campaign"))
+	}
+	if c.Workload == "hold-cart" && c.Target == "postgres" {
+		errs = append(errs, errors.New("workload hold-cart does not run on postgres: its codes are once per customer"))
 	}
 	if c.Workload == "limits" && c.Target == "postgres" {
 		errs = append(errs, errors.New("workload limits does not run on postgres: its schema has no limits"))
@@ -270,7 +274,7 @@ func (c Config) startsNodes() bool { return c.Target == "node" || c.Target == "h
 
 // hasShoppers reports whether each task is a customer's checkout or metered call.
 func (c Config) hasShoppers() bool {
-	return slices.Contains([]string{"checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"}, c.Workload)
+	return slices.Contains([]string{"storefront", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale"}, c.Workload)
 }
 
 // rateName formats the rate for display.

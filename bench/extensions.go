@@ -8,6 +8,7 @@ var (
 	_ checkoutTarget  = (*postgres)(nil)
 	_ checkoutTarget  = (*remote)(nil)
 	_ checkoutTarget  = (*executor)(nil)
+	_ cartTarget      = (*postgres)(nil)
 	_ codeTarget      = (*remote)(nil)
 	_ codeTarget      = (*executor)(nil)
 	_ stockTarget     = (*remote)(nil)
@@ -19,6 +20,7 @@ var (
 	_ monitoredTarget = (*nodeGroup)(nil)
 	_ startedNodes    = (*httpTarget)(nil)
 	_ preloader       = shopping{}
+	_ preloader       = storefront{}
 	_ sinkTarget      = (*remote)(nil)
 	_ phasedWorkload  = (*storm)(nil)
 	_ preloader       = (*checkout)(nil)

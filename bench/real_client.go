@@ -20,7 +20,7 @@ func (c Config) realClientErrors() []error {
 
 	return []error{
 		bounds.Must(c.Target == "node", "target", c.Target, "node with --real-client"),
-		bounds.Must(c.hasShoppers(), "workload", c.Workload, "checkout, stacked, hold-cart, meter, shopping, member or flash-sale with --real-client"),
+		bounds.Must(c.hasShoppers(), "workload", c.Workload, "storefront, checkout, stacked, hold-cart, meter, shopping, member or flash-sale with --real-client"),
 	}
 }
 

@@ -26,7 +26,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 	ended := taskServed
 	at := due // the first call is timed from its due time, later calls from the previous response
 	for i := 0; i < len(t) && ended == taskServed; i++ {
-		if r.cfg.Pause > 0 && i > 0 && i <= maxPauses {
+		if r.cfg.Pause > 0 && i > 0 && i <= r.cfg.maxPauses() {
 			paused += r.cfg.Pause
 			at = at.Add(r.cfg.Pause)
 			pause.For(ctx, time.Until(at)) // doStep notices a cancellation

@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-func (r *remote) createTenthOff(ctx context.Context, budget ledger.BudgetID, text string) error {
-	terms := &cofferv1.CodeTerms{Payload: `{"percent":10}`}
+func (r *remote) createTenthOff(ctx context.Context, budget ledger.BudgetID, text string, usesPerCustomer int64) error {
+	terms := &cofferv1.CodeTerms{Payload: `{"percent":10}`, UsesPerCustomer: usesPerCustomer}
 	_, err := r.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget.String(), Code: text, Terms: terms})
 	return err
 }
@@ -21,8 +21,7 @@ func (r *remote) holdCart(ctx context.Context, c *cartCall) Reply {
 		return failureOf(err)
 	}
 
-	c.payment.Revision = res.GetRevision()
-	return Reply{}
+	return c.accept(res.GetRevision(), res.GetDueMinor())
 }
 
 func (g *nodeGroup) holdCart(ctx context.Context, c *cartCall) Reply {
@@ -39,9 +38,11 @@ func (t *httpTarget) holdCart(ctx context.Context, c *cartCall) Reply {
 func (c *cartCall) parse(body []byte) (Reply, error) {
 	var res struct {
 		Revision uint64 `json:"revision,string"`
+		Due      int64  `json:"due_minor,string"`
 	}
-	err := json.Unmarshal(body, &res)
+	if err := json.Unmarshal(body, &res); err != nil {
+		return Reply{}, err
+	}
 
-	c.payment.Revision = res.Revision
-	return Reply{}, err
+	return c.accept(res.Revision, res.Due), nil
 }

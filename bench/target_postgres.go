@@ -112,7 +112,7 @@ func (p *postgres) reset(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("connect: %w", err)
 	}
-	_, err = conn.Conn().PgConn().Exec(ctx, postgresSchema+postgresCheckoutSchema).ReadAll()
+	_, err = conn.Conn().PgConn().Exec(ctx, postgresSchema+postgresCheckoutSchema+postgresCartSchema).ReadAll()
 	conn.Release()
 	if err != nil {
 		return fmt.Errorf("create schema: %w", err)
@@ -127,10 +127,15 @@ func (p *postgres) reset(ctx context.Context) error {
 	return nil
 }
 
-// expire releases expired holds once per second.
+// expire releases expired holds and carts once per second.
 func (p *postgres) expire(ctx context.Context) error {
 	for pause.For(ctx, time.Second) {
-		if _, err := p.pool.Exec(ctx, pgExpire); err != nil && ctx.Err() == nil {
+		_, err := p.pool.Exec(ctx, pgExpire)
+		if err == nil {
+			err = p.expireCarts(ctx)
+		}
+
+		if err != nil && ctx.Err() == nil {
 			return fmt.Errorf("release expired holds: %w", err)
 		}
 	}
@@ -148,7 +153,7 @@ func (p *postgres) stopExpiry() error {
 
 // Make implements Target.
 func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
-	if b.policy.Exhaustion == ledger.Exact && b.funded < ampleFunds/2048 {
+	if !b.wallet && b.policy.Exhaustion == ledger.Exact && b.funded < ampleFunds/2048 {
 		return errors.New("the PostgreSQL schema does not support EXACT budgets: buckets cannot borrow from each other")
 	}
 	p.mu.Lock()
@@ -158,6 +163,11 @@ func (p *postgres) Make(ctx context.Context, b budgetSpec) error {
 	_, err := p.pool.Exec(ctx, `INSERT INTO coffer_bench.balance (budget, bucket, funded, available)
 		SELECT $1, i, m, m FROM (SELECT i, $3::bigint / $2 + CASE WHEN i < $3::bigint % $2 THEN 1 ELSE 0 END AS m FROM generate_series(0, $2::int - 1) i) s`,
 		budget.number, b.buckets, b.funded)
+	if err != nil || !b.wallet {
+		return err
+	}
+
+	_, err = p.pool.Exec(ctx, "INSERT INTO coffer_bench.wallet VALUES ($1, $2)", b.id.Key, budget.number)
 	return err
 }
 
@@ -271,14 +281,14 @@ func (p *postgres) Counters(context.Context) (Counters, error) {
 	return Counters{NoConflicts: true}, nil
 }
 
-// Audit implements Target. It cross-checks balances, entries, holds and events.
+// Audit implements Target. It cross-checks balances, entries, holds, carts and events.
 func (p *postgres) Audit(ctx context.Context, _ func(string, uint64)) (*Audit, error) {
 	start := time.Now()
 	if err := p.stopExpiry(); err != nil {
 		return nil, err
 	}
 	a := &Audit{}
-	rows, err := p.pool.Query(ctx, "SELECT problem FROM coffer_bench.audit() LIMIT 10")
+	rows, err := p.pool.Query(ctx, "SELECT problem FROM coffer_bench.audit() UNION ALL SELECT problem FROM coffer_bench.audit_carts() LIMIT 10")
 	if err != nil {
 		return nil, err
 	}

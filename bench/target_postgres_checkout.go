@@ -32,11 +32,14 @@ func (p *postgres) checkCode(ctx context.Context, c *ledger.Command) Reply {
 	return p.call(ctx, c, pgCheckCode, c.Key.Order, c.Code, c.Attributes[0].Value, pgRoute(c))
 }
 
-// doOrder runs a command on a whole order of the checkout workload.
+// doOrder runs a command on a whole order of the workload checkout or storefront.
 func (p *postgres) doOrder(ctx context.Context, c *ledger.Command) Reply {
 	order, revision := c.Key.Order, c.Cart.Revision
 	switch c.Op {
 	case ledger.OpCommitOrder:
+		if paid := c.Cart.Amount; paid != nil { // only a priced cart has an amount to pay
+			return p.call(ctx, c, pgPayCart, order, revision, c.ID, *paid)
+		}
 		return p.call(ctx, c, pgSettleOrder, order, revision, "C", c.ID)
 	case ledger.OpReleaseOrder:
 		return p.call(ctx, c, pgSettleOrder, order, revision, "L", "")

@@ -89,6 +89,7 @@ var workloadTable = []struct {
 	name, help string
 	make       func(Config, int) (workload, error)
 }{
+	{"storefront", "HoldCart whenever the cart is shown, with 2 or 3 reloads and a change, then commit; half of the carts expire", newStorefront},
 	{"checkout", "check a shared code, hold it with a wallet, revise, commit; 10 % are released, 5 % refunded", newCheckout},
 	{"stacked", "like checkout, with free shipping from a second campaign in each cart", newStacked},
 	{"hold-cart", "HoldCart with a shared code and store credit, then commit", newHoldCart},

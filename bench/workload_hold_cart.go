@@ -10,15 +10,27 @@ import (
 
 // cartTarget is a target that serves HoldCart.
 type cartTarget interface {
-	// createTenthOff creates a shared code for 10 %.
-	createTenthOff(ctx context.Context, budget ledger.BudgetID, text string) error
+	// createTenthOff creates a shared code for 10 %. If usesPerCustomer is 0, it has no limit.
+	createTenthOff(ctx context.Context, budget ledger.BudgetID, text string, usesPerCustomer int64) error
 	holdCart(ctx context.Context, c *cartCall) Reply
 }
 
-// cartCall is a HoldCart. Its response sets the revision of the payment that follows.
+// cartCall is a HoldCart. Its response sets the revision and the amount of the payment that follows.
 type cartCall struct {
 	request *cofferv1.HoldCartRequest
 	payment *ledger.Cart
+	// due is the amount that the response must leave to pay, in minor units.
+	due int64
+}
+
+// accept takes a response. HoldCart succeeds even if it leaves out a code or a wallet, so only the price shows that.
+func (c *cartCall) accept(revision uint64, due int64) Reply {
+	if due != c.due {
+		return Reply{Code: ledger.CodeRefused, Err: fmt.Errorf("the cart leaves %d to pay instead of %d", due, c.due)}
+	}
+
+	c.payment.Revision, *c.payment.Amount = revision, due
+	return Reply{}
 }
 
 // holdCart is a checkout of one HoldCart and one commit. A shared code takes off a tenth, and store credit pays the rest.
@@ -34,7 +46,7 @@ func (w holdCart) preload(ctx context.Context, t Target, _ func(done, total int)
 	if !ok {
 		return fmt.Errorf("workload %s does not run on the target %s (allowed: node, http, server)", w.cfg.Workload, w.cfg.Target)
 	}
-	return target.createTenthOff(ctx, w.specs[0].id, w.code())
+	return target.createTenthOff(ctx, w.specs[0].id, w.code(), 0)
 }
 
 func (w holdCart) task(i uint64) task {

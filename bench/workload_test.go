@@ -84,7 +84,7 @@ func TestWorkloadsOnTheExecutor(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	for _, name := range Workloads() {
-		if name == "hold-cart" { // only the API prices a cart
+		if name == "hold-cart" || name == "storefront" { // only the API prices a cart
 			continue
 		}
 		t.Run(name, func(t *testing.T) {

@@ -41,7 +41,7 @@ type benchLoad struct {
 	Seed       uint64        `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Batch      int           `help:"Commands per call in the batch workload." default:"100"`
 	Buckets    int           `help:"Buckets per budget (default: set by the workload)." placeholder:"N"`
-	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, hold-cart, meter, shopping, member and flash-sale." default:"1000"`
+	Budgets    int           `help:"Number of budgets in the zipf workload, or of wallets in checkout, stacked, hold-cart, meter, shopping, member and flash-sale. At --rate max, storefront ends after this many carts." default:"1000"`
 	Exponent   float64       `help:"Exponent of the zipf workload; must be above 1." default:"1.1"`
 	Preload    int           `help:"Reservations to preload (grown), coupon codes (claims, unique-codes), or holds to expire (expiry-storm)." default:"100000"`
 	Orders     int           `help:"Number of orders in the exhaust workload, or that the budget of flash-sale pays for." default:"5000"`
@@ -130,10 +130,11 @@ order, and with --nodes the nodes' CPU time. To include background work in them,
 about half a minute longer.
 
 Examples:
+  coffer bench --workload storefront --budgets 20000
+  coffer bench --workload storefront --rate 100 --pause 12s --duration 1m
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
   coffer bench --workload stacked --target http --store fdb --nodes 3 --cores 0.5
-  coffer bench --workload shopping --rate 100 --pause 12s --duration 1m
   coffer bench --workload flash-sale --rate 300%
   coffer bench --workload hold-cart --real-client --cores 0.25 --callers 384 --rate 300%
   coffer bench --workload checkout --ramp 250ms --duration 30s --report ramp.html

@@ -25,7 +25,8 @@ var conditionalFlags = []struct {
 	{"protocol", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"unary", "with the targets node, server, noop", onTarget("node", "server", "noop")},
 	{"batch", "with the workload batch, or the target raw", func(cfg *bench.Config) bool { return cfg.Workload == "batch" || cfg.Target == "raw" }},
-	{"budgets", "with the workloads zipf, checkout, stacked, hold-cart, meter, shopping, member, flash-sale", onWorkload("zipf", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale")},
+	{"budgets", "with the workloads zipf, storefront, checkout, stacked, hold-cart, meter, shopping, member, flash-sale", onWorkload("zipf", "storefront", "checkout", "stacked", "hold-cart", "meter", "shopping", "member", "flash-sale")},
+	{"budgets", "with a workload other than storefront, or without --tasks and a --rate per second", countsWallets},
 	{"buckets", "with a workload other than meter, whose wallets have one bucket", func(cfg *bench.Config) bool { return cfg.Workload != "meter" }},
 	{"buckets", "with a workload other than member, whose wallets have one bucket", func(cfg *bench.Config) bool { return cfg.Workload != "member" }},
 	{"exponent", "with the workload zipf", onWorkload("zipf")},
@@ -44,6 +45,12 @@ const whenTimed = "with a percentage as --rate, or a workload other than flash-s
 
 // isTimed reports whether a round of the run lasts for a given time.
 func isTimed(cfg *bench.Config) bool { return cfg.Workload != "flash-sale" || cfg.PeakShare > 0 }
+
+// countsWallets reports whether --budgets may set the number of wallets. The workload storefront creates one for each
+// cart if it knows their number.
+func countsWallets(cfg *bench.Config) bool {
+	return cfg.Workload != "storefront" || cfg.Rate == 0 && cfg.Tasks == 0
+}
 
 func onTarget(names ...string) func(*bench.Config) bool {
 	return func(cfg *bench.Config) bool { return slices.Contains(names, cfg.Target) }
