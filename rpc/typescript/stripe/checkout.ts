@@ -10,6 +10,9 @@
  * ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts Stripe's retries,
  * resend the failed events from Stripe.
  *
+ * Floods: if setCart or openSession throws OVERLOADED, keep the cart and its codes, tell the shopper that the shop is
+ * busy, and call again after the error's `detail.retryAfterMs`.
+ *
  * Bank debits: while a debit is processing, the holds are extended to 20 days, or to 6 if their max_lifetime is
  * shorter. After a failed debit, they stay until the shopper pays or you release the order.
  *
@@ -253,6 +256,12 @@ export class StripeCheckout {
       if (!(error instanceof CofferError && mayPass(error))) {
         throw error;
       }
+
+      // A flood passes, and its shoppers have come for the discount. They wait instead of paying the full price.
+      if (error.reason === "OVERLOADED") {
+        throw error;
+      }
+
       if (!error.unanswered) {
         await this.shop.review(cart.orderId, `the order is offered at the full price: ${error.message}`);
       }

@@ -127,6 +127,40 @@ test("a second outage interrupts the webhook of a sale at full price", async () 
   }
 });
 
+test("a cart that is refused in a flood gets no offer, and keeps its codes for the next try", async () => {
+  const p = await start("busy");
+  await p.cart(2);
+
+  link.overloaded = /HoldCart/;
+  await assert.rejects(p.cart(3), { reason: "OVERLOADED" });
+  assert.equal(p.intent.amount, 1400);
+
+  link.restore();
+  await p.cart(3);
+  assert.equal(p.intent.amount, 2100);
+
+  p.payment("succeeded");
+  await p.deliver();
+  await assertPaid(p, 3000);
+});
+
+test("a flood fails the webhook of a paid order, so that Stripe repeats it", async () => {
+  for (const [i, method] of [/HoldCart/, /CommitOrder/].entries()) {
+    const p = await start(`paid-in-flood-${i}`);
+    await link.losing(/HoldCart/, () => p.cart(3));
+    p.payment("succeeded");
+
+    link.overloaded = method;
+    await assert.rejects(p.deliver(), { reason: "OVERLOADED" });
+    assert.equal(p.decisions.length, 0);
+
+    link.restore();
+    await p.deliver();
+    await assertPaid(p, 3000);
+    assert.equal(p.decision?.action, "ship");
+  }
+});
+
 test("the full price is paid while another tab holds the cart again", async () => {
   const p = await start("overtaken");
   link.cut();

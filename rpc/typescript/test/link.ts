@@ -18,6 +18,8 @@ export class Link {
   gone?: RegExp;
   /** The calls that reach Coffer with a token that it does not know. */
   revoked?: RegExp;
+  /** The calls that are refused as in a flood. */
+  overloaded?: RegExp;
 
   private outage?: { from: number; loss: Loss };
   private lost?: RegExp;
@@ -46,6 +48,7 @@ export class Link {
     this.outage = undefined;
     this.gone = undefined;
     this.revoked = undefined;
+    this.overloaded = undefined;
   }
 
   /** Runs a story without an outage, and then with one from each of its calls on. Returns those calls. */
@@ -102,7 +105,11 @@ export class Link {
       return;
     }
     if (this.gone?.test(url)) {
-      rejectAsGone(outgoing);
+      reject(outgoing, 400, "failed_precondition", { reason: "GONE" });
+      return;
+    }
+    if (this.overloaded?.test(url)) {
+      reject(outgoing, 503, "unavailable", { reason: "OVERLOADED", retryAfterMs: 6000 });
       return;
     }
     if (this.revoked?.test(url)) {
@@ -121,9 +128,9 @@ export class Link {
   }
 }
 
-function rejectAsGone(outgoing: ServerResponse): void {
-  const detail = toBinary(ErrorDetailSchema, create(ErrorDetailSchema, { reason: "GONE" }));
+function reject(outgoing: ServerResponse, status: number, code: string, fields: { reason: string; retryAfterMs?: number }): void {
+  const detail = toBinary(ErrorDetailSchema, create(ErrorDetailSchema, fields));
   const details = [{ type: ErrorDetailSchema.typeName, value: Buffer.from(detail).toString("base64") }];
-  outgoing.writeHead(400, { "Content-Type": "application/json" });
-  outgoing.end(JSON.stringify({ code: "failed_precondition", message: "GONE", details }));
+  outgoing.writeHead(status, { "Content-Type": "application/json" });
+  outgoing.end(JSON.stringify({ code, message: fields.reason, details }));
 }
