@@ -59,6 +59,11 @@ export class Backlog {
   }
 }
 
+/** Reports whether Coffer has refused a call as overloaded, and no attempt of the call can have taken effect. */
+export function isBusy(error: unknown): boolean {
+  return error instanceof CofferError && error.reason === "OVERLOADED" && !error.unknown;
+}
+
 /** A refused token, or a proxy's rejection without a reason, says nothing about the order, and so counts as an outage. */
 export function isOutage(error: unknown): boolean {
   return error instanceof CofferError && (error.unanswered || ["", "UNAUTHENTICATED", "PERMISSION_DENIED"].includes(error.reason));

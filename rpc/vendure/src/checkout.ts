@@ -7,7 +7,7 @@ import {
   TransactionalConnection, UserInputError,
 } from "@vendure/core";
 
-import { Backlog, isOutage } from "./backlog.js";
+import { Backlog, isBusy, isOutage } from "./backlog.js";
 import { type Benefit, benefitsOf, type Coupon, couponsOf, giftCardsOf, isGiftCard, keptOnRelease } from "./benefits.js";
 import { editing, Ledger, rejectedKeys } from "./ledger.js";
 
@@ -85,7 +85,9 @@ export class Checkout {
     try {
       await this.ledger.hold(order, benefits);
     } catch (error) {
-      if (!isOutage(error)) {
+      // In a flood, the shopper tries again. A task would have nothing to free, and would add to the load.
+      const shopperWaits = isBusy(error) && needConsent(benefits);
+      if (shopperWaits || !isOutage(error)) {
         throw error;
       }
 

@@ -141,6 +141,49 @@ test("an additional payment during an outage is committed", async () => {
   assert.deepEqual(await ann.ledger(), { held: 0, discount: 1200, gift: 0 });
 });
 
+test("a shopper who is refused in a flood keeps the code, and leaves no job", async () => {
+  await shop.giftCard("GIFT-CARD-BUSY", 2000n);
+  const ann = await shop.shopper();
+  await ann.apply("SAVE");
+
+  link.overloaded = /./;
+  await assert.rejects(ann.go("ArrangingPayment"), /OVERLOADED/);
+  assert.equal(await shop.jobs.run(), 0);
+
+  link.restore();
+  await ann.go("ArrangingPayment");
+
+  link.overloaded = /HoldOrder/;
+  await assert.rejects(ann.payByGiftCard("GIFT-CARD-BUSY"), /OVERLOADED/);
+  link.overloaded = /./;
+  assert.equal(await shop.jobs.run(), 0);
+
+  link.restore();
+  await ann.payByGiftCard("GIFT-CARD-BUSY");
+  await ann.payByBank();
+  await ann.expect("PaymentSettled", { discount: 600, gift: 2000, bank: 3900 });
+});
+
+test("a payment, a refund and a release that are refused in a flood are repeated", async () => {
+  const { ann, amounts } = await paying();
+  link.overloaded = /HoldOrder/;
+  assert.equal((await ann.payByBank()).state, "ArrangingPayment");
+  await recover();
+  await ann.expect("PaymentSettled", amounts);
+
+  link.overloaded = /Refund/;
+  assert.equal(await ann.refund("gift", "amount: 500"), "Settled");
+  await recover();
+  assert.deepEqual(await ann.ledger(), { held: 0, discount: 600, gift: 1500 });
+
+  const { ann: bob } = await paying();
+  link.overloaded = /HoldOrder|ReleaseOrder/;
+  await bob.go("AddingItems");
+  await toFullPrice(bob);
+  await recover();
+  assert.deepEqual(await bob.ledger(), nothing);
+});
+
 test("a gift card whose hold went unanswered is freed, and the code stays held", async () => {
   const { ann } = await paying();
   await shop.giftCard("GIFT-CARD-SECOND", 1000n);
