@@ -5,7 +5,8 @@
 #     shop.sh [URL] [ORDERS]
 set -euo pipefail
 server=${1:-http://127.0.0.1:7420} orders=${2:-50}
-deadline=20 # seconds per call, with its retries
+deadline=20  # seconds per call, with its retries
+max_tries=10 # how often a shopper tries a busy shop
 
 # field NAME: prints the first field of that name in the last response.
 field() { [[ $response =~ \"$1\":\ *\"?([^\",}]*) ]] && echo "${BASH_REMATCH[1]}"; }
@@ -44,9 +45,19 @@ call() {
 # unknown: succeeds if the last call may have taken effect.
 unknown() { [[ $(field code) =~ ^(unavailable|deadline_exceeded|internal)?$ ]]; }
 
-# hold_cart CODES: prices and holds the $lines of $order.
+# busy: succeeds if the last call was refused as overloaded.
+busy() { [[ $(field reason) == OVERLOADED ]]; }
+
+# hold_cart CODES: prices and holds the $lines of $order. During a flood, the shopper keeps the codes, and is asked to try again.
 hold_cart() {
-  call ReservationService/HoldCart order_id "$order" currency BRL lines "$lines" codes "$1" customer "c-$number" address 203.0.113.7 || return 1
+  local tries=0
+  until call ReservationService/HoldCart order_id "$order" currency BRL lines "$lines" codes "$1" customer "c-$number" address 203.0.113.7; do
+    busy || return 1
+    ((++tries < max_tries)) || fail
+
+    echo "Many people are checking out. Please try again in a few seconds."
+    sleep $((($(field retry_after_ms || echo 0) + 999) / 1000))
+  done
 
   # The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
   response=${response%%\"hold\":*}

@@ -7,6 +7,7 @@ the end. Exit code 1 means that they differ.
 from __future__ import annotations
 
 import sys
+import time
 import uuid
 from collections import Counter
 
@@ -18,10 +19,21 @@ count = int(sys.argv[2]) if len(sys.argv) > 2 else 50
 coffer = Client(url, deadline=20)  # seconds per call, with its retries
 orders = coffer.orders
 
+MAX_TRIES = 10  # how often a shopper tries a busy shop
+
 
 def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str]) -> HoldCartResponse:
-    """Returns the priced cart."""
-    cart = orders.hold_cart(order_id=order, currency="BRL", lines=lines, codes=codes, customer=customer, address="203.0.113.7")
+    """Returns the priced cart. During a flood, the shopper keeps the codes, and is asked to try again."""
+    for tries in range(1, MAX_TRIES + 1):
+        try:
+            cart = orders.hold_cart(order_id=order, currency="BRL", lines=lines, codes=codes, customer=customer, address="203.0.113.7")
+            break
+        except CofferError as error:
+            if error.reason != "OVERLOADED" or tries == MAX_TRIES:
+                raise
+
+            print("Many people are checking out. Please try again in a few seconds.")
+            time.sleep(error.retry_after_ms / 1000)
 
     # The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
     del cart["hold"]
@@ -53,7 +65,7 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     try:
         cart = hold_cart(order, f"c-{number}", lines, [code])
     except CofferError as error:
-        if not error.unanswered:
+        if error.reason == "OVERLOADED" or not error.unanswered:
             raise
         cart = hold_cart(order, f"c-{number}", lines, [])  # sold at the full price
 

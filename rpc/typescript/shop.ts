@@ -5,6 +5,7 @@
  *     npm run shop [URL] [ORDERS]
  */
 import { randomUUID } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
 
 import { Coffer, CofferError, type HeldCart, type HoldCartInput } from "@coffer-ledger/client";
 
@@ -12,21 +13,44 @@ const [url = "http://127.0.0.1:7420", count = "50"] = process.argv.slice(2);
 // No shopper waits for this program. A page needs a deadline of a few seconds.
 const { budgets, coupons, orders } = new Coffer({ baseUrl: url, deadlineMs: 60_000 });
 const currency = "BRL";
+/** How often a shopper tries a busy shop. */
+const maxTries = 10;
 
 /** The shop's record of a budget, whose name is also its coupon code. */
 type Account = { budget: string; reserved: number; committed: number; refunded: number };
 
+/** Holds a cart. During a flood, the shopper keeps the codes, and is asked to try again. */
+async function holdOrWait(request: HoldCartInput): Promise<HeldCart> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return await orders.holdCart(request);
+    } catch (error) {
+      if (!isBusy(error) || tries === maxTries) {
+        throw error;
+      }
+
+      console.log("Many people are checking out. Please try again in a few seconds.");
+      await sleep(error.detail.retryAfterMs);
+    }
+  }
+}
+
+function isBusy(error: unknown): error is CofferError {
+  return error instanceof CofferError && error.reason === "OVERLOADED";
+}
+
 /** Returns the priced cart. If no response arrives, it sells at the full price. */
 async function holdCart(request: HoldCartInput): Promise<Omit<HeldCart, "hold">> {
   const atFullPrice = (error: unknown): Promise<HeldCart> => {
-    if (!(error instanceof CofferError && error.unanswered)) {
+    const isOutage = error instanceof CofferError && error.unanswered && !isBusy(error);
+    if (!isOutage) {
       throw error;
     }
-    return orders.holdCart({ ...request, codes: [] });
+    return holdOrWait({ ...request, codes: [] });
   };
 
   // The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
-  const { hold, ...cart } = await orders.holdCart(request).catch(atFullPrice);
+  const { hold, ...cart } = await holdOrWait(request).catch(atFullPrice);
   return cart;
 }
 

@@ -20,6 +20,9 @@ import (
 const (
 	currency = "BRL"
 	deadline = 20 * time.Second // of each call, with its retries
+	maxTries = 10               // how often a shopper tries a busy shop
+
+	overloaded = "OVERLOADED"
 )
 
 // account is the shop's record of a budget, in cents. The budget's name is also its coupon code.
@@ -92,16 +95,32 @@ func sell(ctx context.Context, orders client.Orders, n int, order string, acct *
 
 // holdCart returns the priced cart. If no response arrives, it sells at the full price.
 func holdCart(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
-	cart, err := call(ctx, orders.HoldCart, req)
-	if errors.Is(err, client.ErrOutcomeUnknown) {
+	cart, err := holdOrWait(ctx, orders, req)
+	if errors.Is(err, client.ErrOutcomeUnknown) && client.ReasonOf(err) != overloaded {
 		req.Codes = nil
-		cart, err = call(ctx, orders.HoldCart, req)
+		cart, err = holdOrWait(ctx, orders, req)
 	}
 	check(err)
 
 	// The hold has the codes' text. A shop with a database stores it apart, to resend it after a restore.
 	cart.Hold = nil
 	return cart
+}
+
+// holdOrWait holds a cart. During a flood, the shopper keeps the codes, and is asked to try again.
+func holdOrWait(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	for tries := 1; ; tries++ {
+		cart, err := call(ctx, orders.HoldCart, req)
+
+		var refusal *client.Error
+		isBusy := errors.As(err, &refusal) && refusal.Reason() == overloaded
+		if !isBusy || tries == maxTries {
+			return cart, err
+		}
+
+		fmt.Println("Many people are checking out. Please try again in a few seconds.")
+		time.Sleep(time.Duration(refusal.Detail.GetRetryAfterMs()) * time.Millisecond)
+	}
 }
 
 // returnSocks returns one line, and says what is owed. If no response arrives, the order shows whether the return took

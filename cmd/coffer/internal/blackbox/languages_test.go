@@ -3,6 +3,8 @@ package blackbox
 import (
 	"bytes"
 	"context"
+	"encoding/base64"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -14,9 +16,14 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/coffer-ledger/coffer/ledger/long"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // programs maps each language to the executable that it requires.
@@ -48,14 +55,14 @@ func foreign(t *testing.T, language string, command ...string) string {
 }
 
 // The same example shop in four languages agrees with the ledger despite injected faults, a hold that never
-// arrives, and a return whose responses are always lost.
+// arrives, a cart that is refused in a flood, and a return whose responses are always lost.
 func TestShops(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "tokens.yaml")
 	marketing := newToken(t, file, "promotions", "default", "marketing")
 	checkout := newToken(t, file, "web", "default", "checkout")
-	through := lossy(t, dev(t, io.Discard, "--temp", "--faults", "7", "--tokens", file).url, marketing, checkout)
+	server := dev(t, io.Discard, "--temp", "--faults", "7", "--tokens", file).url
 	var all sync.WaitGroup
 	for language, command := range map[string][]string{
 		"Go":         {"go", "run", "./client/shop"},
@@ -65,7 +72,12 @@ func TestShops(t *testing.T) {
 	} {
 		all.Go(func() { // the shops mostly wait, so run them concurrently regardless of -parallel
 			t.Run(language, func(t *testing.T) {
-				out := foreign(t, language, append(command, through, "12")...)
+				out := foreign(t, language, append(command, lossy(t, server, marketing, checkout), "12")...)
+
+				const busy = "Many people are checking out. Please try again in a few seconds.\n"
+				contains(t, out, busy)
+				out = strings.ReplaceAll(out, busy, "")
+
 				want := "SPRING: reserved 700, committed 1200, refunded 0\nWELCOME: reserved 0, committed 2500, refunded 200\n"
 				if got := regexp.MustCompile(`-.*?:`).ReplaceAllString(out, ":"); got != want {
 					t.Errorf("the shop says\n%s, want\n%s", out, want)
@@ -76,9 +88,10 @@ func TestShops(t *testing.T) {
 	all.Wait()
 }
 
-// lossy returns the URL of a proxy that drops each shop's fourth cart while it has a code, and all responses to returns.
-// Only a sale at the full price and GetOrder can recover from these. It adds the marketing token to the calls that set up
-// and read a campaign, and the checkout token to all others.
+// lossy returns the URL of a proxy that drops a shop's fourth cart while it has a code, and all responses to returns.
+// Only a sale at the full price and GetOrder can recover from these. It refuses all attempts of the first call for the
+// sixth cart as overloaded. It adds the marketing token to the calls that set up and read a campaign, and the checkout
+// token to all others.
 func lossy(t *testing.T, server, marketing, checkout string) string {
 	to, err := url.Parse(server)
 	if err != nil {
@@ -87,6 +100,8 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 	on := httputil.NewSingleHostReverseProxy(to)
 	on.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
 	fourth, refund := regexp.MustCompile(`-4\W`), []byte("r-1")
+	sixth := regexp.MustCompile(`-6\W`)
+	var sixthAttempts atomic.Int64
 	way := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set("Authorization", "Bearer "+checkout)
 		if strings.Contains(r.URL.Path, "BudgetService") || strings.HasSuffix(r.URL.Path, "CreateCode") {
@@ -97,6 +112,9 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 		switch {
 		case err != nil || fourth.Match(body) && bytes.Contains(body, []byte("SPRING")):
 			panic(http.ErrAbortHandler)
+		case sixth.Match(body) && sixthAttempts.Add(1) <= client.DefaultMaxAttempts:
+			refuseAsOverloaded(t, w)
+			return
 		case bytes.Contains(body, refund):
 			on.ServeHTTP(httptest.NewRecorder(), r)
 			panic(http.ErrAbortHandler)
@@ -105,6 +123,20 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 	}))
 	t.Cleanup(way.Close)
 	return way.URL
+}
+
+// refuseAsOverloaded responds as a flooded node does, but with a short retry delay.
+func refuseAsOverloaded(t *testing.T, w http.ResponseWriter) {
+	detail, err := proto.Marshal(&cofferv1.ErrorDetail{Reason: "OVERLOADED", RetryAfterMs: 10})
+	if err != nil {
+		t.Error(err)
+	}
+
+	const body = `{"code":"unavailable","message":"busy","reason":"OVERLOADED","retry_after_ms":10,` +
+		`"details":[{"type":"coffer.v1.ErrorDetail","value":%q}]}`
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_, _ = fmt.Fprintf(w, body, base64.RawStdEncoding.EncodeToString(detail))
 }
 
 // A client built from the OpenAPI document by a third-party generator can reserve.
