@@ -2,7 +2,10 @@
 
 package main
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestJudgeFlood(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -10,10 +13,14 @@ func TestJudgeFlood(t *testing.T) {
 		want string
 	}{
 		"full rate":     {seen: floodResult{capacity: 200, sold: 210, offeredAfter: 1000, paidAfter: 1000}},
-		"at the limits": {seen: floodResult{capacity: 200, sold: 140, offeredAfter: 1000, paidAfter: 950}},
+		"at the limits": {seen: floodResult{capacity: 200, sold: 140, holdTime: 1500 * time.Millisecond, offeredAfter: 1000, paidAfter: 950}},
 		"sales fall": {
 			floodResult{capacity: 200, sold: 138, offeredAfter: 1000, paidAfter: 1000},
 			"sales in the flood were 0.69 of the capacity (required: 0.7)",
+		},
+		"the queue stands": {
+			floodResult{capacity: 200, sold: 200, holdTime: 1501 * time.Millisecond, offeredAfter: 1000, paidAfter: 1000},
+			"the median hold in the flood took 1.501s (allowed: 1.5s)",
 		},
 		"a commit fails": {
 			floodResult{capacity: 200, sold: 200, offeredAfter: 1000, paidAfter: 1000, failedCommits: 1},
@@ -41,6 +48,20 @@ func TestJudgeFlood(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: the judgement is %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+func TestMedianHoldTime(t *testing.T) {
+	w := &wave{}
+	if got := w.medianHoldTime(); got != 0 {
+		t.Errorf("the median of no holds is %s, want 0", got)
+	}
+
+	for _, seconds := range []int{2, 9, 1, 4, 3} {
+		w.addHoldTime(time.Duration(seconds) * time.Second)
+	}
+	if got := w.medianHoldTime(); got != 3*time.Second {
+		t.Errorf("the median is %s, want 3s", got)
 	}
 }
 
