@@ -133,6 +133,10 @@ func (c *StoreCost) rows() []tableRow {
 		{"FoundationDB commits per order", fmt.Sprintf("%.3f, and %.3f read versions", o.Commits, o.ReadVersions)},
 		{"FoundationDB idle, per second", fmt.Sprintf("%.0f reads, %.0f writes, %.0f read versions", idle.Reads, idle.Writes, idle.ReadVersions)},
 	}
+	if idle.CPUSeconds > 0 || o.CPUSeconds > 0 {
+		cpu := fmt.Sprintf("%.0f µs, beyond %.3f cores when idle", 1e6*o.CPUSeconds, idle.CPUSeconds)
+		rows = append(rows, tableRow{"CPU time of FoundationDB per order", cpu})
+	}
 	if c.NodeMicros > 0 {
 		rows = append(rows, tableRow{"CPU time of the nodes per order", fmt.Sprintf("%.0f µs", c.NodeMicros)})
 	}

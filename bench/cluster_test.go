@@ -22,6 +22,7 @@ import (
 )
 
 // fakeCluster records how it is controlled. Its counters are the work added by a test, plus 7 reads per second.
+// Each read takes 2 ms of CPU time.
 type fakeCluster struct {
 	mu    sync.Mutex
 	start time.Time
@@ -41,6 +42,7 @@ func (c *fakeCluster) Usage(context.Context) (fdbserver.Usage, error) {
 	defer c.mu.Unlock()
 	u := c.work
 	u.Reads += 7 * time.Since(c.start).Seconds()
+	u.CPUSeconds = u.Reads / 500
 	return u, nil
 }
 
@@ -78,6 +80,9 @@ func TestStoreCost(t *testing.T) {
 		}
 		if !near(r.Store.NodeMicros, 3000) {
 			t.Errorf("the nodes took %v µs per order, want 3000", r.Store.NodeMicros)
+		}
+		if cpu := "6000 µs, beyond 0.014 cores when idle"; !strings.Contains(fmt.Sprint(r.Summary()), cpu) {
+			t.Errorf("FoundationDB's CPU time of %s is missing from:\n%s", cpu, r.Summary())
 		}
 		var report bytes.Buffer
 		r.Audit = &Audit{OK: true}

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/bench/internal/cputime"
 )
 
 // Conditions describes the environment of a measurement.
@@ -114,17 +116,4 @@ func residentBytes() uint64 {
 }
 
 // cpuTimeUsed returns this process's CPU time, or 0 if unknown.
-func cpuTimeUsed() time.Duration {
-	b, err := os.ReadFile("/proc/self/stat")
-	if err != nil {
-		return 0
-	}
-	_, rest, _ := strings.Cut(string(b), ") ") // skip the command name
-	fields := strings.Fields(rest)
-	if len(fields) < 13 {
-		return 0
-	}
-	user, _ := strconv.ParseInt(fields[11], 10, 64)
-	system, _ := strconv.ParseInt(fields[12], 10, 64)
-	return time.Duration(user+system) * (time.Second / 100) // Linux always reports in units of 10 ms
-}
+func cpuTimeUsed() time.Duration { return cputime.Of(os.Getpid()) }

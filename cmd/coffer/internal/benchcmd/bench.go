@@ -54,6 +54,7 @@ type benchLoad struct {
 	Unary      bool          `help:"Send each command in its own call instead of batching concurrent commands."`
 	RealClient bool          `help:"Call as a shop does: over TLS to nodes in separate processes, with the Go client's retries and throttle. At a fixed rate, each call ends after 5s."`
 	Store      string        `help:"Storage engine of in-process targets: embedded, fdb or postgres for a private server, fdb:FILE, or a PostgreSQL URL. On the last two, every target except node deletes its data afterwards." default:"embedded" placeholder:"STORE"`
+	Copies     int           `help:"Copies of the data with --store fdb: 1 in one fdbserver process, or 2 in three processes." default:"1" placeholder:"N"`
 	Distance   time.Duration `help:"Add this time to each round trip to the store, such as 10ms. Implies --store fdb."`
 	Nodes      int           `help:"Run this many nodes as separate processes, and call them in turn. Requires --store fdb." placeholder:"N"`
 	Cores      float64       `help:"Cap the CPU time of each node process at this many cores during the load, such as 0.25. Requires Linux cgroups." placeholder:"N"`
@@ -125,13 +126,14 @@ With --real-client, the Go client decides what to retry, and --cores can cap a s
 minute longer, and prints its results even if a check fails.
 
 --store fdb and --distance start a private FoundationDB cluster from the installed fdbserver,
-behind a delaying proxy. The results then include FoundationDB's reads, writes and bytes per
-order, and with --nodes the nodes' CPU time. To include background work in them, the run takes
-about half a minute longer.
+behind a delaying proxy. The results then include FoundationDB's reads, writes, bytes and CPU
+time per order, and with --nodes the nodes' CPU time. To include background work in them, the
+run takes about half a minute longer.
 
 Examples:
   coffer bench --workload storefront --budgets 20000
   coffer bench --workload storefront --rate 100 --pause 12s --duration 1m
+  coffer bench --workload storefront --rate 40 --pause 12s --store fdb --copies 2 --nodes 3
   coffer bench --workload checkout
   coffer bench --workload checkout --store fdb --nodes 3
   coffer bench --workload stacked --target http --store fdb --nodes 3 --cores 0.5

@@ -81,6 +81,12 @@ func (l *benchLoad) checkUnused(given map[string]bool, sides ...string) error {
 	if l.Store != privateCluster && slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return cfg.Nodes > 0 }) {
 		return cli.Usagef("a number of nodes requires --store fdb, a private cluster that they share")
 	}
+	if l.Copies != 1 && l.Copies != 2 {
+		return cli.Usagef("--copies is %d (allowed: 1, 2)", l.Copies)
+	}
+	if l.Copies == 2 && (l.Store != privateCluster || slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return cfg.Distance > 0 })) {
+		return cli.Usagef("two copies require --store fdb, a private cluster, and no distance")
+	}
 	for _, f := range conditionalFlags {
 		if given[f.flag] && !slices.ContainsFunc(cfgs, func(cfg bench.Config) bool { return f.used(&cfg) }) {
 			return cli.UnusedFlagError(f.flag, f.where)

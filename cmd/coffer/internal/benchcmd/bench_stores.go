@@ -37,7 +37,7 @@ func openStores(c *cli.Context, l *benchLoad, addsLatency bool) (*stores, error)
 
 	switch {
 	case addsLatency || l.Store == privateCluster:
-		return startCluster(c, l.Dir, addsLatency)
+		return startCluster(c, l, addsLatency)
 	case l.Store == privatePostgres:
 		return startPostgres(c, l.Dir)
 	case l.Store == "embedded":
@@ -59,7 +59,7 @@ func openStores(c *cli.Context, l *benchLoad, addsLatency bool) (*stores, error)
 	return s, nil
 }
 
-func startCluster(c *cli.Context, parent string, addsLatency bool) (*stores, error) {
+func startCluster(c *cli.Context, l *benchLoad, addsLatency bool) (*stores, error) {
 	// Fail before starting a server if this binary was built without FoundationDB.
 	_, err := storage.Location{Kind: "fdb"}.Open(c.Ctx, true)
 	if storage.Problem(err) == "NOT_BUILT" {
@@ -67,11 +67,14 @@ func startCluster(c *cli.Context, parent string, addsLatency bool) (*stores, err
 	}
 
 	start, name := fdbserver.StartDirect, "FoundationDB (one private process)"
-	if addsLatency {
+	switch {
+	case addsLatency:
 		start, name = fdbserver.Start, "FoundationDB (one private process behind a proxy)"
+	case l.Copies == 2:
+		start, name = fdbserver.StartDouble, "FoundationDB (three private processes with two copies)"
 	}
 
-	server, err := start(c.Ctx, parent)
+	server, err := start(c.Ctx, l.Dir)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ package blackbox
 
 import (
 	"os"
+	"runtime"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench"
@@ -22,6 +23,26 @@ func TestBenchAtADistance(t *testing.T) {
 	// Each order reads and writes at least its reservation, but the idle rate is an estimate.
 	if c := r.Store; c == nil || c.Orders != 1000 || c.PerOrder.Reads < 0.5 || c.PerOrder.Writes < 0.5 || c.PerOrder.BytesWritten < 50 || c.Idle.Reads == 0 {
 		t.Errorf("cost %+v", c)
+	}
+	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+		t.Errorf("files left behind: %v, %v", left, err)
+	}
+}
+
+func TestBenchWithTwoCopies(t *testing.T) {
+	long.Test(t)
+	needFoundationDB(t)
+	dir := t.TempDir()
+
+	r := decode[bench.Result](t, must(t, "bench", "--workload", "storefront", "--store", "fdb", "--copies", "2", "--dir", dir,
+		"--tasks", "100", "--callers", "4", "--duration", "1m", "--json"))
+
+	contains(t, r.Conditions.Engine, "two copies")
+	if r.Store == nil || r.Store.Orders != 100 {
+		t.Fatalf("the cost is %+v, want that of 100 carts", r.Store)
+	}
+	if runtime.GOOS == "linux" && r.Store.Idle.CPUSeconds == 0 {
+		t.Error("FoundationDB has no CPU time")
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("files left behind: %v, %v", left, err)

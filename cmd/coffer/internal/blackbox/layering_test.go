@@ -15,10 +15,11 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/internal/cpucap bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
 bench/drill: bench/internal/cpucap bench/internal/selfsigned proto/gen rpc/client
-bench/fdbserver:
+bench/fdbserver: bench/internal/cputime bench/internal/loopback
 bench/internal/cpucap:
+bench/internal/cputime:
 bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
 bench/internal/selfsigned:
