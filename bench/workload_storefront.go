@@ -136,7 +136,7 @@ func (w storefront) check(ctx context.Context, t Target, tally *tally) ([]Check,
 	}
 
 	paidInFull := checkf("paid carts get their benefits", tally.short == 0, "%d commits spent less than their revision", tally.short)
-	return []Check{balances, paidInFull, w.checkSecondCart(ctx, t.(cartTarget))}, nil
+	return []Check{balances, paidInFull, w.checkSecondCart(ctx, t)}, nil
 }
 
 // awaitBalances compares what is spent and held with the responses, once the abandoned carts have expired.
@@ -156,8 +156,13 @@ func (w storefront) awaitBalances(ctx context.Context, t Target, tally *tally) (
 }
 
 // checkSecondCart verifies that the target enforces the code's limit, which the load itself never reaches.
-func (w storefront) checkSecondCart(ctx context.Context, t cartTarget) Check {
+func (w storefront) checkSecondCart(ctx context.Context, target Target) Check {
 	const name = "the code is once per customer"
+
+	t, ok := target.(cartTarget)
+	if !ok {
+		return checkf(name, false, "the target does not serve HoldCart")
+	}
 
 	// The customer has no wallet, so only the code can lower the price.
 	show := func(order string) *cartCall {
