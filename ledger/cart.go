@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -66,6 +67,9 @@ type Cart struct {
 
 	// The remaining fields are internal, and are not part of the request.
 
+	// RenewsLazily lets a HoldOrder keep the end of a hold that it would move by less than a minute. It is not stored, so a
+	// change that spans several transactions may renew its holds after all.
+	RenewsLazily bool
 	// Resume makes the command do nothing but complete the order's pending change.
 	Resume bool
 	// Done is set when the command is sent again after its pending steps have run; it then equals PendingSteps.Fence.
@@ -92,6 +96,9 @@ type CartBenefit struct {
 	CodeType               CodeType
 	// Scope names the priced lines that the benefit pays for. It is nil for all.
 	Scope *LineScope
+	// Terms is internal. If it is set, the benefit was priced by these terms of its code, and the code was not checked. The
+	// store then checks both before the order runs, and may answer with [UnconfirmedTerms].
+	Terms string
 }
 
 // Reserve returns the Reserve command for this benefit. c is the HoldOrder command that contains the benefit.
@@ -322,6 +329,20 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 	}
 	return &r
 }
+
+// UnconfirmedTerms returns the rejection of a HoldOrder whose [CartBenefit.Terms] the store cannot confirm. The command has
+// left no trace, and its sender must check the code. No caller of the API gets this rejection.
+func UnconfirmedTerms() *Rejection {
+	return &Rejection{Code: BudgetChanged, Field: termsField, Message: "of the code were not confirmed"}
+}
+
+// IsUnconfirmed reports whether err is the result of [UnconfirmedTerms].
+func IsUnconfirmed(err error) bool {
+	r, rejected := errors.AsType[*Rejection](err)
+	return rejected && r.Code == BudgetChanged && r.Field == termsField
+}
+
+const termsField = "terms"
 
 // OrderIsPending returns the rejection for a command that must wait for an order's pending change.
 func OrderIsPending(order string) *Rejection {

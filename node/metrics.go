@@ -70,6 +70,8 @@ func (m *meteredExecutor) count(op ledger.Op, r *ledger.Reply) {
 // outcome returns the metric label for a reply. The set of labels is fixed: the rejection codes and a few constants.
 func outcome(r *ledger.Reply) string {
 	switch {
+	case ledger.IsUnconfirmed(r.Err): // HoldCart checks the code, and sends the command again
+		return "pending"
 	case r.Err != nil:
 		return rejectionLabel(r.Err)
 	case r.Result.Order != nil && r.Result.Order.Pending != nil:

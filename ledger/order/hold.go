@@ -22,6 +22,8 @@ func beginHold(c call) (_ *Change, err error) {
 		return nil, r
 	}
 
+	c.found = snapshotOf(c.Order)
+
 	next := newCart(c)
 	next.Recorded = true
 	next.Targets = c.settlement().Pins()

@@ -69,6 +69,13 @@ func (withHistory) quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attem
 func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 	c := pendingCart(o)
 	o.Accepted = c.rules().recordRevision(c)
+
+	// No step of this change has left the transaction, so the fence can go back. The store then finds nothing to write.
+	if c.isReload() {
+		o.Fence = o.found.fence
+		return passed
+	}
+
 	o.useUp(c.Revision, c.Digest, nil)
 	return passed
 }

@@ -37,6 +37,8 @@ type Order struct {
 	folded bool
 	// fitted caches the results of [cart.fitToLines] during one command.
 	fitted map[string]int64
+	// found is the order as the HoldOrder of the current Run has found it. It is zero if another Run began the change.
+	found snapshot
 	// onTrial is set once Trial has made up a cart, which has no prices.
 	onTrial bool
 	// overfull is set once Benefits lacks reservations; see MaxReservations.

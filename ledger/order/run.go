@@ -24,6 +24,7 @@ type call struct {
 func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.folded = false
 	o.fitted = nil
+	o.found = snapshot{}
 	o.leaveOutExcess()
 
 	res, err := call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()

@@ -56,6 +56,10 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		return err
 	}
 
+	if err := b.confirmTerms(c, o); err != nil {
+		return err
+	}
+
 	firstStep := len(b.codeSteps)
 	unusableBefore := b.unusableRefunds(o)
 

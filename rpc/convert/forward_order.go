@@ -13,14 +13,19 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 		m.Progress = &cofferv1.OrderProgress{
 			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
 			CodeIds: map[string]string{}, Outdated: c.RepairsOrder() && cart.Repair.Outdated,
+			RenewsLazily: cart.RenewsLazily, Terms: map[string]string{},
 		}
 		for _, id := range cart.Buckets {
 			bucket := &cofferv1.OrderBucket{Budget: id.Budget.String(), Index: uint32(id.Index)}
 			m.Progress.Buckets = append(m.Progress.Buckets, bucket)
 		}
 		for i := range cart.Benefits {
-			if b := &cart.Benefits[i]; b.CodeID != "" {
+			b := &cart.Benefits[i]
+			if b.CodeID != "" {
 				m.Progress.CodeIds[b.Key] = b.CodeID
+			}
+			if b.Terms != "" {
+				m.Progress.Terms[b.Key] = b.Terms
 			}
 		}
 	}
@@ -48,6 +53,7 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	if p := m.GetProgress(); p != nil && c.Cart != nil {
 		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
 		c.Cart.Resume, c.Cart.Done, c.Cart.Refusals, c.Cart.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
+		c.Cart.RenewsLazily = p.GetRenewsLazily()
 		if c.RepairsOrder() {
 			c.Cart.Repair.Outdated = p.GetOutdated()
 		}
@@ -56,7 +62,8 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 			c.Cart.Buckets = append(c.Cart.Buckets, id)
 		}
 		for i := range c.Cart.Benefits {
-			c.Cart.Benefits[i].CodeID = p.GetCodeIds()[c.Cart.Benefits[i].Key]
+			b := &c.Cart.Benefits[i]
+			b.CodeID, b.Terms = p.GetCodeIds()[b.Key], p.GetTerms()[b.Key]
 		}
 	}
 	s := m.GetStep()

@@ -96,7 +96,9 @@ type recordingExecutor struct {
 func (n recordingExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	replies := n.next.DoAll(ctx, cmds)
 	for i := range replies {
-		if replies[i].Err != nil || replies[i].Result.Replayed {
+		// A hold with unconfirmed terms is sent again after a check of its code, which records any refusal.
+		isRejected := replies[i].Err != nil && !ledger.IsUnconfirmed(replies[i].Err)
+		if isRejected || replies[i].Result.Replayed {
 			n.recorder.record(&cmds[i], replies[i].Err)
 			n.recorder.observe(&cmds[i], &replies[i])
 		}

@@ -135,6 +135,8 @@ var usedBy = map[string][]ledger.Op{
 	"Cart.Benefits.CodeID":        ops("HOLD_ORDER"),
 	"Cart.Benefits.CodeType":      ops("HOLD_ORDER"),
 	"Cart.Benefits.BudgetGuessed": ops("HOLD_ORDER"),
+	"Cart.Benefits.Terms":         ops("HOLD_ORDER"),
+	"Cart.RenewsLazily":           ops("HOLD_ORDER"),
 }
 
 // omission explains why a copy leaves out some fields.
@@ -145,7 +147,7 @@ type omission struct {
 }
 
 const (
-	progress = "Cart.Resume Cart.Done Cart.Refusals Cart.Via Cart.Buckets"
+	progress = "Cart.Resume Cart.Done Cart.Refusals Cart.Via Cart.Buckets Cart.RenewsLazily Cart.Benefits.Terms"
 	guesses  = "BudgetGuessed Cart.Benefits.BudgetGuessed"
 	codes    = "Code Cart.Benefits.Code"
 )

@@ -998,7 +998,10 @@ components:
           maxLength: 128
           type: string
         ttl:
-          description: How long the holds last from now. Defaults to 15 minutes.
+          description: |-
+            How long the holds last from now. A call never shortens a hold.
+
+            Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads of a cart write nothing.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string

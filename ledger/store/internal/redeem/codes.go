@@ -109,6 +109,17 @@ func (r *codeRow) counters(attributes []ledger.Attribute) []ledger.Use {
 // Check sets v.Code to the state of the command's code. If the code is rejected, it records a failed guess.
 func (s *Codes) Check(c *ledger.Command, v *ledger.View) error {
 	s.Evaluated = true
+	if err := s.Evaluate(c, v); err != nil || v.Code.Refusal == nil {
+		return err
+	}
+
+	s.Refused = append(s.Refused, c.CodeID)
+	s.addGuess(c, c.CodeID)
+	return nil
+}
+
+// Evaluate is like Check, but records no guess. The command's sender must therefore not learn of a refusal.
+func (s *Codes) Evaluate(c *ledger.Command, v *ledger.View) error {
 	if err := s.checkGuesses(c); err != nil {
 		return err
 	}
@@ -136,12 +147,8 @@ func (s *Codes) Check(c *ledger.Command, v *ledger.View) error {
 		}
 		return nil
 	}
-	if v.Code.Refusal, err = s.refusal(c, reason); err != nil {
-		return err
-	}
-	s.Refused = append(s.Refused, c.CodeID)
-	s.addGuess(c, c.CodeID)
-	return nil
+	v.Code.Refusal, err = s.refusal(c, reason)
+	return err
 }
 
 func (s *Codes) cardHasEnded(v *ledger.View) bool {

@@ -176,7 +176,10 @@ type HoldCartRequest struct {
 	Discounts []*CartDiscount `protobuf:"bytes,8,rep,name=discounts,proto3" json:"discounts,omitempty"`
 	// The least that your payment provider can charge. Gift cards and store credit pay everything, or leave this much.
 	MinimumChargeMinor int64 `protobuf:"varint,9,opt,name=minimum_charge_minor,json=minimumChargeMinor,proto3" json:"minimum_charge_minor,omitempty"`
-	// How long the holds last from now. Defaults to 15 minutes.
+	// How long the holds last from now. A call never shortens a hold.
+	//
+	// Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads of a cart
+	// write nothing.
 	Ttl *durationpb.Duration `protobuf:"bytes,10,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
 	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`

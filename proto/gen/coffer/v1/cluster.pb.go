@@ -284,6 +284,10 @@ type OrderProgress struct {
 	CodeIds map[string]string `protobuf:"bytes,6,rep,name=code_ids,json=codeIds,proto3" json:"code_ids,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// True for a repair that no open case calls for.
 	Outdated bool `protobuf:"varint,7,opt,name=outdated,proto3" json:"outdated,omitempty"`
+	// True if a hold may keep an end that the command would move by less than a minute.
+	RenewsLazily bool `protobuf:"varint,8,opt,name=renews_lazily,json=renewsLazily,proto3" json:"renews_lazily,omitempty"`
+	// The terms by which the sender has priced a code without checking it, by benefit key.
+	Terms map[string]string `protobuf:"bytes,9,rep,name=terms,proto3" json:"terms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The buckets of the order's benefits, if the sender has looked them up. The command runs on the first.
 	Buckets       []*OrderBucket `protobuf:"bytes,15,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -367,6 +371,20 @@ func (x *OrderProgress) GetOutdated() bool {
 		return x.Outdated
 	}
 	return false
+}
+
+func (x *OrderProgress) GetRenewsLazily() bool {
+	if x != nil {
+		return x.RenewsLazily
+	}
+	return false
+}
+
+func (x *OrderProgress) GetTerms() map[string]string {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
 }
 
 func (x *OrderProgress) GetBuckets() []*OrderBucket {
@@ -954,7 +972,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"needs_live\x18\f \x01(\bR\tneedsLive\x12\x16\n" +
 	"\x06resent\x18\r \x01(\bR\x06resentB\t\n" +
-	"\acommand\"\xe2\x02\n" +
+	"\acommand\"\xfc\x03\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12/\n" +
@@ -962,9 +980,15 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x06budget\x18\x04 \x01(\tR\x06budget\x12\x10\n" +
 	"\x03via\x18\x05 \x01(\tR\x03via\x12@\n" +
 	"\bcode_ids\x18\x06 \x03(\v2%.coffer.v1.OrderProgress.CodeIdsEntryR\acodeIds\x12\x1a\n" +
-	"\boutdated\x18\a \x01(\bR\boutdated\x120\n" +
+	"\boutdated\x18\a \x01(\bR\boutdated\x12#\n" +
+	"\rrenews_lazily\x18\b \x01(\bR\frenewsLazily\x129\n" +
+	"\x05terms\x18\t \x03(\v2#.coffer.v1.OrderProgress.TermsEntryR\x05terms\x120\n" +
 	"\abuckets\x18\x0f \x03(\v2\x16.coffer.v1.OrderBucketR\abuckets\x1a:\n" +
 	"\fCodeIdsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a8\n" +
+	"\n" +
+	"TermsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\";\n" +
 	"\vOrderBucket\x12\x16\n" +
@@ -1029,7 +1053,7 @@ func file_coffer_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_cluster_proto_rawDescData
 }
 
-var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardCommandsRequest)(nil),  // 0: coffer.v1.ForwardCommandsRequest
 	(*ForwardedCommand)(nil),        // 1: coffer.v1.ForwardedCommand
@@ -1042,38 +1066,40 @@ var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardRequest)(nil),          // 8: coffer.v1.ForwardRequest
 	(*ForwardResponse)(nil),         // 9: coffer.v1.ForwardResponse
 	nil,                             // 10: coffer.v1.OrderProgress.CodeIdsEntry
-	(*Command)(nil),                 // 11: coffer.v1.Command
-	(*ReleaseRequest)(nil),          // 12: coffer.v1.ReleaseRequest
-	(*GrantRequest)(nil),            // 13: coffer.v1.GrantRequest
-	(*BenefitError)(nil),            // 14: coffer.v1.BenefitError
-	(*timestamppb.Timestamp)(nil),   // 15: google.protobuf.Timestamp
-	(*CommandResult)(nil),           // 16: coffer.v1.CommandResult
+	nil,                             // 11: coffer.v1.OrderProgress.TermsEntry
+	(*Command)(nil),                 // 12: coffer.v1.Command
+	(*ReleaseRequest)(nil),          // 13: coffer.v1.ReleaseRequest
+	(*GrantRequest)(nil),            // 14: coffer.v1.GrantRequest
+	(*BenefitError)(nil),            // 15: coffer.v1.BenefitError
+	(*timestamppb.Timestamp)(nil),   // 16: google.protobuf.Timestamp
+	(*CommandResult)(nil),           // 17: coffer.v1.CommandResult
 }
 var file_coffer_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
-	11, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
-	12, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
+	12, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
+	13, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
 	2,  // 3: coffer.v1.ForwardedCommand.progress:type_name -> coffer.v1.OrderProgress
 	4,  // 4: coffer.v1.ForwardedCommand.step:type_name -> coffer.v1.OrderStep
-	13, // 5: coffer.v1.ForwardedCommand.grant:type_name -> coffer.v1.GrantRequest
-	14, // 6: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
+	14, // 5: coffer.v1.ForwardedCommand.grant:type_name -> coffer.v1.GrantRequest
+	15, // 6: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
 	10, // 7: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
-	3,  // 8: coffer.v1.OrderProgress.buckets:type_name -> coffer.v1.OrderBucket
-	15, // 9: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
-	5,  // 10: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
-	15, // 11: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
-	1,  // 12: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
-	16, // 13: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
-	6,  // 14: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
-	0,  // 15: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
-	8,  // 16: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
-	7,  // 17: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
-	9,  // 18: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
-	17, // [17:19] is the sub-list for method output_type
-	15, // [15:17] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	11, // 8: coffer.v1.OrderProgress.terms:type_name -> coffer.v1.OrderProgress.TermsEntry
+	3,  // 9: coffer.v1.OrderProgress.buckets:type_name -> coffer.v1.OrderBucket
+	16, // 10: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
+	5,  // 11: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
+	16, // 12: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
+	1,  // 13: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
+	17, // 14: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
+	6,  // 15: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
+	0,  // 16: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
+	8,  // 17: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
+	7,  // 18: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
+	9,  // 19: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
+	18, // [18:20] is the sub-list for method output_type
+	16, // [16:18] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cluster_proto_init() }
@@ -1094,7 +1120,7 @@ func file_coffer_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cluster_proto_rawDesc), len(file_coffer_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1894,7 +1894,10 @@ class ReservationService(Service):
         minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
         everything, or leave this much.
 
-        ttl: How long the holds last from now. Defaults to 15 minutes.
+        ttl: How long the holds last from now. A call never shortens a hold.
+
+        Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads
+        of a cart write nothing.
 
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
