@@ -2,12 +2,14 @@ package rpc
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
+	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 	"github.com/coffer-ledger/coffer/rpc/internal/pricing"
@@ -21,25 +23,31 @@ type cartService struct {
 	// ungated is executorChain.ungated. HoldCart enters its gate itself, and must not wait there again for each hold.
 	ungated Executor
 
-	reads   Reader
-	orders  orderReader // may be nil
+	orders  orderReader   // may be nil
+	store   databaseOwner // may be nil
 	checks  codeChecks
 	wallets walletFinder
 	regions locator
+	terms   termsMemory
 
 	recordRefusal func(store.CodeQuery, *ledger.Rejection) // may be nil
 	requireLive   func(context.Context) error              // may be nil
 }
+
+// databaseOwner is a CodeChecker that knows the store's format.
+type databaseOwner interface{ DB() *db.DB }
+
+var _ databaseOwner = (*store.Store)(nil)
 
 func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService {
 	return &cartService{
 		gates:   gates,
 		ungated: ungated,
 
-		reads:   deps.Reader,
 		orders:  optional[orderReader](deps.Reader),
+		store:   optional[databaseOwner](deps.CodeChecker),
 		checks:  newCodeChecks(deps.CodeChecker),
-		wallets: walletFinder{privacy: deps.Privacy},
+		wallets: newWalletFinder(deps),
 		regions: locator{deps.Locator},
 
 		recordRefusal: deps.RefusedCheck,
@@ -72,28 +80,78 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 		}
 	}
 
-	// Pricing reads nothing itself, so it first learns the terms of the codes and the balance of the wallet. The codes are
-	// checked in a transaction of their own, which concurrent checks share and which records wrong guesses; see
-	// store.Store.CheckCodes.
-	if err := s.identifyCodes(ctx, m.GetOrderId(), cart); err != nil {
-		return nil, err
+	// Pricing reads nothing itself, so it must first learn the balance of the wallet and the terms of the codes.
+	wallet := sync.OnceValues(func() (*views.Budget, error) { return s.findWallet(ctx, m) })
+
+	// A cart with one shared code that this node remembers needs no check. Its hold confirms the terms.
+	if remembered := s.priceFromMemory(ctx, m, cart); remembered != nil {
+		res, err := s.holdWhatFits(ctx, m, remembered, wallet)
+		if !ledger.IsUnconfirmed(err) {
+			return res, err
+		}
+		s.terms.forget(tenantOf(ctx), cart)
 	}
-	if err := s.addWallet(ctx, m, cart); err != nil {
+
+	// The codes are checked in a transaction of their own, which concurrent checks share and which records wrong guesses;
+	// see store.Store.CheckCodes. The wallet is read meanwhile.
+	if len(cart.Codes) > 0 && usesWallet(m) {
+		var reading sync.WaitGroup
+		reading.Go(func() { _, _ = wallet() }) // holdWhatFits takes the result
+		defer reading.Wait()
+	}
+	checks, err := s.identifyCodes(ctx, m.GetOrderId(), cart)
+	if err != nil {
 		return nil, err
 	}
 
-	return s.holdWhatFits(ctx, cart)
+	res, err := s.holdWhatFits(ctx, m, cart, wallet)
+	if err == nil {
+		s.terms.remember(tenantOf(ctx), cart, checks)
+	}
+	return res, err
+}
+
+// priceFromMemory returns a copy of a new cart whose code has its remembered terms, or nil if the code needs a check.
+func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) *pricing.Cart {
+	terms, remembered := s.terms.of(tenantOf(ctx), cart)
+	if !remembered || !s.peersAreCurrent() {
+		return nil
+	}
+
+	copied, _ := pricing.New(m) // it has accepted m before
+	if applies := copied.Assume(terms.code, terms.currency); !applies {
+		return nil
+	}
+	return copied
+}
+
+// peersAreCurrent reports whether all nodes know the internal fields that make a cart cheaper. An older node would refuse
+// them, together with the other commands that are forwarded in the same request.
+func (s *cartService) peersAreCurrent() bool {
+	return s.store != nil && s.store.DB().KnownFormat() >= schema.Format9
 }
 
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, or one
 // of its keys.
-func (s *cartService) holdWhatFits(ctx context.Context, cart *pricing.Cart) (*cofferv1.HoldCartResponse, error) {
+func (s *cartService) holdWhatFits(
+	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, findWallet func() (*views.Budget, error),
+) (*cofferv1.HoldCartResponse, error) {
+	wallet, err := findWallet()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.addWallet(ctx, m, cart, wallet); err != nil {
+		return nil, err
+	}
+
 	for {
 		priced := cart.Price()
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
 		if r != nil {
 			return nil, r
 		}
+		hold.Cart.RenewsLazily = m.GetTtl() == nil && s.peersAreCurrent()
+		priced.StateTerms(&hold)
 
 		result, err := execute(ctx, s.ungated, hold)
 		if err == nil {
@@ -123,98 +181,25 @@ func respondToCart(priced *pricing.Priced, o *cofferv1.Order) (*cofferv1.HoldCar
 	return priced.Response(o), nil
 }
 
-// identifyCodes tells the cart what each of its codes is, or why it is refused.
-func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pricing.Cart) error {
-	checks, err := s.checkCodes(ctx, order, cart)
-	if err != nil {
-		return err
+// findWallet returns the budget that has the customer's store credit, or nil if there is none or the request uses none.
+func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartRequest) (wallet *views.Budget, err error) {
+	if !usesWallet(m) {
+		return nil, nil
 	}
 
-	for i, b := range cart.Codes {
-		switch check := &checks[i]; {
-		case check.Refusal == nil:
-			cart.Identify(b, check.Code, check.Currency, check.Available)
-		case check.Refusal.Code == ledger.WrongRegion:
-			if err := s.checkStaysHere(ctx, order, check.Refusal, checks); err != nil {
-				return err
-			}
-			b.Refuse(ledger.RefuseCode(ledger.CodeUnknown))
-		case check.NeedsLogin:
-			b.RequireLogin()
-		default:
-			if leftOut := b.Refuse(check.Refusal); !leftOut {
-				return check.Refusal
-			}
-		}
-	}
-	return nil
-}
-
-// checkCodes returns a check for each code of the cart, and records the refusals for support staff.
-func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricing.Cart) ([]store.CodeCheck, error) {
-	if len(cart.Codes) > 0 && s.checks.checker == nil {
-		return nil, ledger.Invalid("codes", "set", "none", "are not supported by this server")
-	}
-
-	var queries []store.CodeQuery
-	attributes := convert.AttributesOf(cart.Attributes)
-	for _, b := range cart.Codes {
-		queries = append(queries, store.CodeQuery{
-			Tenant:     tenantOf(ctx),
-			Code:       b.Code,
-			Attributes: attributes,
-			Order:      order,
-			Count:      store.CountNever,
-		})
-	}
-
-	checks, errs := s.checks.run(ctx, queries)
-	if err := errors.Join(errs...); err != nil {
+	wallet, err = s.wallets.findBudget(ctx, m.GetCustomer())
+	if isFailure(err) {
 		return nil, err
 	}
-
-	s.regions.redirectChecks(ctx, queries, checks)
-	for i := range checks {
-		if r := checks[i].Refusal; r != nil && s.recordRefusal != nil {
-			s.recordRefusal(queries[i], r)
-		}
-	}
-	return checks, nil
+	return wallet, nil
 }
 
-// checkStaysHere returns the redirect of one code if the whole cart must follow it. An order that has begun here stays,
-// because the other region would number its revisions from 1 again. So does a cart that would lose another code there.
-func (s *cartService) checkStaysHere(ctx context.Context, order string, redirect *ledger.Rejection, checks []store.CodeCheck) error {
-	namesOtherHome := redirect.Field == "attributes."+ledger.HomeAttribute
-	if namesOtherHome {
-		return redirect
-	}
+func usesWallet(m *cofferv1.HoldCartRequest) bool { return m.GetUseWallet() && m.GetCustomer() != "" }
 
-	isValid := func(c store.CodeCheck) bool { return c.Refusal == nil }
-	if s.orders == nil || slices.ContainsFunc(checks, isValid) {
+// addWallet adds the result of findWallet to the cart.
+func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, wallet *views.Budget) error {
+	if !usesWallet(m) {
 		return nil
-	}
-
-	_, err := s.orders.OrderSummary(ctx, tenantOf(ctx), order)
-	switch {
-	case err == nil: // the order has begun here
-		return nil
-	case isFailure(err):
-		return err
-	default:
-		return redirect
-	}
-}
-
-// addWallet adds the customer's store credit, if the request asks for it and there is any.
-func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) error {
-	if !m.GetUseWallet() || m.GetCustomer() == "" {
-		return nil
-	}
-
-	wallet, err := s.wallets.find(ctx, m.GetCustomer(), s.reads.Budget)
-	if isFailure(err) {
-		return err
 	}
 
 	// The cart goes on without store credit, unless it names another region as its home, which may have the wallet.

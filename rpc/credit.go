@@ -2,13 +2,11 @@ package rpc
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -34,7 +32,7 @@ func newCreditService(deps *Deps, exec Executor, m *metrics) *creditService {
 	return &creditService{
 		exec:    exec,
 		reads:   deps.Reader,
-		wallets: walletFinder{privacy: deps.Privacy},
+		wallets: newWalletFinder(deps),
 		cards:   deps.Imports,
 		metrics: m,
 		regions: locator{deps.Locator},
@@ -108,7 +106,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	v, err := s.wallets.find(ctx, m.GetWallet(), s.reads.Wallet)
+	v, err := s.wallets.findWallet(ctx, m.GetWallet())
 	if err != nil {
 		return nil, err
 	}
@@ -122,28 +120,6 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 		return nil, err
 	}
 	return res, nil
-}
-
-// budgetRead is [Reader.Wallet] or [Reader.Budget], which does not read all of a wallet's grants.
-type budgetRead func(context.Context, ledger.BudgetID) (*views.Budget, error)
-
-// walletFinder finds wallets for CreditService and for HoldCart.
-type walletFinder struct {
-	privacy *privacy.Store // may be nil
-}
-
-// find reads a wallet by its name, or by the ID of its customer.
-func (f walletFinder) find(ctx context.Context, name string, read budgetRead) (*views.Budget, error) {
-	id := ledger.ParseBudget(tenantOf(ctx), name)
-	if r := checkBudget(id); r != nil {
-		return nil, r
-	}
-
-	v, err := read(ctx, id)
-	if errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-		return f.goodwillWallet(ctx, name, read, err)
-	}
-	return v, err
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {

@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
@@ -9,7 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -97,20 +95,6 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 		m.State = cofferv1.ErasureState_ERASURE_STATE_WAITING
 	}
 	return m
-}
-
-// goodwillWallet reads the wallet that the console has created for a customer, or returns notFound.
-func (f walletFinder) goodwillWallet(ctx context.Context, customer string, read budgetRead, notFound error) (*views.Budget, error) {
-	// A key's restriction was checked against the name in the request.
-	if f.privacy == nil || callerFrom(ctx).key.Restricted() {
-		return nil, notFound
-	}
-
-	name, err := f.privacy.AssignedWallet(ctx, tenantOf(ctx), customer)
-	if err != nil || name == "" {
-		return nil, cmp.Or(err, notFound)
-	}
-	return read(ctx, ledger.ParseBudget(tenantOf(ctx), name))
 }
 
 // Privacy returns [Deps.Privacy], in which the console keeps what must stay out of the ledger. It checks no permissions.

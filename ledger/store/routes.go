@@ -52,9 +52,19 @@ func (s *Store) RecentDefinitions(ctx context.Context, ids []ledger.BudgetID) ([
 // it returns one of the order's buckets, and replaces the command's Cart with a copy that lists them all.
 func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.BucketID, error) {
 	routes := s.rememberedRoutes(cmds)
-	missing := func() bool { return slices.Contains(routes, ledger.BucketID{}) }
-	if !missing() {
+	if !slices.Contains(routes, ledger.BucketID{}) {
 		return routes, nil
+	}
+
+	// Most carts have never had a benefit, so a hold without one expects no bucket.
+	missing := func() bool {
+		for i, c := range cmds {
+			isEmptyCart := c.Op == ledger.OpHoldOrder && !c.Cart.Resume
+			if routes[i] == (ledger.BucketID{}) && !isEmptyCart {
+				return true
+			}
+		}
+		return false
 	}
 
 	read := func(r kv.Reader) (err error) {

@@ -53,6 +53,8 @@ type Benefit struct {
 	amount  int64
 	lineIDs []string
 	terms   coupon.Discount
+	// assumed is the payload that terms came from, if no check has confirmed it.
+	assumed string
 }
 
 // New checks what the HoldOrder of a request would not.
@@ -156,6 +158,19 @@ func (c *Cart) Identify(b *Benefit, code *coupon.Code, currency string, availabl
 		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS
 	}
 }
+
+// Assume is like Identify for the cart's only code, with the terms that it had in an earlier cart. It reports whether the
+// code then lowers the price. If not, the hold would leave the code out, and so could not confirm the terms.
+func (c *Cart) Assume(code *coupon.Code, currency string) (applies bool) {
+	b := c.Codes[0]
+	c.Identify(b, code, currency, 0)
+	b.assumed = code.Payload
+
+	return slices.Contains(c.Price().applied, b)
+}
+
+// IsRefused reports whether the check or the hold of b has been rejected, or its code is of no use in any cart of the currency.
+func (b *Benefit) IsRefused() bool { return b.refusal != 0 }
 
 func containsCode(name, code string) bool {
 	canonicalName, tooLong := coupon.Canonical("", name)

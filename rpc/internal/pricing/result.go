@@ -49,6 +49,21 @@ func (b *Benefit) Refuse(r *ledger.Rejection) bool {
 	return b.refusal != 0
 }
 
+// StateTerms adds the assumed terms of a code to the command that was made from Hold. It routes the command to the code's
+// bucket, because only a transaction that has the bucket can tell whether the code is used up.
+func (p *Priced) StateTerms(hold *ledger.Command) {
+	for _, b := range p.applied {
+		if b.assumed == "" {
+			continue
+		}
+
+		i := slices.IndexFunc(hold.Cart.Benefits, func(held ledger.CartBenefit) bool { return held.Key == b.currentKey() })
+		held := &hold.Cart.Benefits[i]
+		held.Terms = b.assumed
+		hold.Budget, hold.Cart.Via = held.Budget, held.Key
+	}
+}
+
 // Reject tells the cart why its hold was rejected, and reports whether to price it again.
 //
 // Only the first rejected benefit is left out, because that changes the amounts of the later ones, and so may free a limit.

@@ -26,7 +26,7 @@ type orderCart struct {
 	Customer            string             `help:"The customer (default: a guest)." placeholder:"ID"`
 	UseWallet           bool               `help:"Pay with the customer's store credit, after the gift cards."`
 	MinimumCharge       string             `help:"The least that gift cards and store credit leave due, unless they pay everything." default:"0"`
-	TTL                 time.Duration      `help:"How long the holds last." default:"15m" name:"ttl" range:"1ms to 9600h"`
+	TTL                 *time.Duration     `help:"How long the holds last (default: 14 to 15 minutes)." name:"ttl" range:"1ms to 9600h"`
 	attributeFlag       `embed:""`
 	cli.CorrelationFlag `embed:""`
 }
@@ -73,10 +73,15 @@ func (o *orderCart) request() (*cofferv1.HoldCartRequest, error) {
 		return nil, cli.Usage(err)
 	}
 
+	var ttl *durationpb.Duration
+	if o.TTL != nil {
+		ttl = durationpb.New(*o.TTL)
+	}
+
 	return &cofferv1.HoldCartRequest{
 		OrderId: o.Order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts,
 		Customer: o.Customer, UseWallet: o.UseWallet, MinimumChargeMinor: minimum,
-		Ttl: durationpb.New(o.TTL), Attributes: o.Attribute, CorrelationId: o.Correlation,
+		Ttl: ttl, Attributes: o.Attribute, CorrelationId: o.Correlation,
 	}, nil
 }
 
