@@ -33,7 +33,7 @@
 //   - HoldCart (cart.go) enters its tenant's gate, checks the cart's codes in a transaction that concurrent checks share
 //     (ledger/store/check_queue.go), reads its wallet, and has package pricing turn the cart into a HoldOrder. That command
 //     skips gatedExecutor, because the call is already inside the gate. If the order rejects a benefit, the handler prices
-//     and holds the cart again without it.
+//     and holds the cart again without it. A shared code whose terms the node remembers needs no check (cart_terms.go).
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
 //

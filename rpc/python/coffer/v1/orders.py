@@ -69,8 +69,8 @@ class Orders(Service):
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
         rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that
-        arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+        Each call renews the holds, as ttl describes. If the result has not changed, the cart keeps its revision.
+        The call that arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
 
         A payment for an earlier revision, or after the holds have ended, still spends what that revision has
         promised, as far as the funds allow.
@@ -485,8 +485,8 @@ class AsyncOrders(AsyncService):
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
         rejected with ORDER_PAID.
 
-        Each call renews the holds. If the result has not changed, the cart keeps its revision. The call that
-        arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
+        Each call renews the holds, as ttl describes. If the result has not changed, the cart keeps its revision.
+        The call that arrives last sets the cart, so stop retrying a cart once you have sent a newer cart.
 
         A payment for an earlier revision, or after the holds have ended, still spends what that revision has
         promised, as far as the funds allow.

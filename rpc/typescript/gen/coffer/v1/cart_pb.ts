@@ -84,7 +84,10 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   minimumChargeMinor: bigint;
 
   /**
-   * How long the holds last from now. Defaults to 15 minutes.
+   * How long the holds last from now. A call never shortens a hold.
+   *
+   * Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads of a cart
+   * write nothing.
    *
    * @generated from field: google.protobuf.Duration ttl = 10;
    */
