@@ -35,7 +35,7 @@
 //   - cart-prices: HoldCart applies discounts, one coupon, tax, and then gift cards. (package pricing, leaveMinimumCharge)
 //   - cart-refusals: HoldCart leaves out what is refused, but fails on what will pass. (package pricing)
 //   - cart-revisions: An unchanged cart keeps its revision, which is safe to pay. (keepsRevision, checkUnpaid, checkCartCommit)
-//   - cart-reloads: An unchanged cart writes nothing, unless it renews its holds. (isReload, renewedEnd)
+//   - cart-reloads: An unchanged cart writes nothing, unless it renews its holds. (isReload, RenewedEnd)
 //   - cart-terms: A change of a code applies at once, although nodes remember its terms. The store sees to that.
 //   - order-customer: An order without a benefit keeps its attributes in its row. (keepAttributes, CurrentAttributes)
 //   - order-history: Each refund and undo keeps its time, actor and reason. (attribute, attributeUndo)

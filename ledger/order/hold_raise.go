@@ -110,7 +110,7 @@ func (c cart) adjust(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 	// A revision renews the holds that it lists, but not those that only a pin keeps.
 	if c.requested(res.Key.Benefit) != nil {
 		step.TTL = c.Command.TTL
-		step.Step.Expires = c.renewedEnd(a)
+		step.Step.Expires = RenewedEnd(&c.Command, c.Started, a.Expires)
 	}
 	return step
 }

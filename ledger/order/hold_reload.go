@@ -13,14 +13,14 @@ import (
 // minRenewal is the least time for which a reload writes.
 const minRenewal = time.Minute
 
-// renewedEnd returns when the hold a is to end under the cart's revision.
-func (c cart) renewedEnd(a *ledger.Attempt) time.Time {
-	end := c.Started.Add(c.Command.TTL)
+// RenewedEnd returns the end that a HoldOrder at the time now asks for a hold whose end is current.
+func RenewedEnd(hold *ledger.Command, now, current time.Time) time.Time {
+	end := now.Add(hold.TTL)
 
 	// A cart is held at 12:00:00 for 15 minutes. A reload at 12:00:59 leaves its end at 12:15, and one at 12:01 moves it.
-	gainsLittle := end.Sub(a.Expires) < minRenewal
-	if c.Command.Cart.RenewsLazily && gainsLittle {
-		return a.Expires
+	gainsLittle := end.Sub(current) < minRenewal
+	if hold.Cart.RenewsLazily && gainsLittle {
+		return current
 	}
 	return end
 }

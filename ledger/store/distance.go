@@ -142,6 +142,12 @@ func (s *Store) transact(ctx context.Context, w *workload, fn func(kv.Tx, kv.Att
 		run = s.db.Run
 	}
 
+	// A batch that writes nothing takes two round trips either way. With a fresh version it needs no commit, which would
+	// wait for the engine's log.
+	if s.hints.remote() && s.hints.carts.areReloads(w.cmds, s.db.Now()) {
+		run = s.db.Run
+	}
+
 	return run(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		starving := a.Number%interruptEvery == 0 && !a.MayHaveCommitted && !w.isShared()
 		if starving && len(w.at) > 0 && s.hints.remote() {

@@ -62,6 +62,7 @@
 //   - A batch reads at the version of the process's last commit. Its commit validates every read, even if the batch
 //     only answers duplicates or rejects commands, so results are strictly serializable (see kv.Options.Recent). After
 //     a conflict, the budget's batches use fresh versions for one second.
+//   - A batch of carts that seem unchanged takes a fresh version instead, and has no commit unless one has changed.
 //   - Limit counters are read in the first round trip, under keys computed from the cached limit definitions. The
 //     current definitions are read at the same time, and decisions use only those.
 //   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a

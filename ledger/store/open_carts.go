@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 )
 
@@ -27,7 +28,9 @@ type openCart struct {
 	buckets []ledger.BucketID
 	codes   []redemption
 	// expires is the end of the first hold.
-	expires   time.Time
+	expires time.Time
+	// total is the price of the current revision, if HoldCart has made it.
+	total     int64
 	placement rows.Placement
 }
 
@@ -45,6 +48,18 @@ func redemptionOf(benefit, codeID string, attributes []ledger.Attribute) redempt
 // holds reports whether the cart already has the code that a reserve presents.
 func (c openCart) holds(reserve *ledger.Command) bool {
 	return len(c.codes) > 0 && slices.Contains(c.codes, redemptionOf(reserve.Key.Benefit, reserve.CodeID, reserve.Attributes))
+}
+
+// looksReloadedBy reports whether hold is a HoldCart that will probably change nothing.
+func (c openCart) looksReloadedBy(hold *ledger.Command, now time.Time) bool {
+	request := hold.Cart
+	if hold.Op != ledger.OpHoldOrder || !request.FromCart || len(c.buckets) == 0 {
+		return false
+	}
+
+	sameCart := *request.Total == c.total && len(request.Benefits) == len(c.buckets)
+	renews := order.RenewedEnd(hold, now, c.expires).After(c.expires)
+	return sameCart && !renews
 }
 
 // describeCart returns the zero value unless the order is a plain cart: it has holds, and nothing else that a commit or
@@ -65,6 +80,9 @@ func describeCart(o *rows.Order) (cart openCart) {
 		}
 	}
 
+	if current := o.History.Current(); current != nil && current.FromCart {
+		cart.total = current.Price.Total
+	}
 	cart.placement = o.Placement()
 	return cart
 }
@@ -93,6 +111,16 @@ func (s *openCarts) of(k ledger.OrderKey, now time.Time) openCart {
 		return cart
 	}
 	return openCart{}
+}
+
+// areReloads reports whether all commands will probably change nothing.
+func (s *openCarts) areReloads(cmds []*ledger.Command, now time.Time) bool {
+	for _, c := range cmds {
+		if !c.Op.OnOrder() || !s.of(c.Key, now).looksReloadedBy(c, now) {
+			return false
+		}
+	}
+	return true
 }
 
 // remember records the orders of a batch that has committed.

@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -29,6 +30,7 @@ type farShop struct {
 	*testing.T
 	store  *storetest.Store
 	disk   embedded.Faults
+	far    *distant.Store
 	engine *keyCounter
 
 	carts   cofferv1connect.ReservationServiceClient
@@ -42,7 +44,8 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 
 	synctest.Test(t, func(t *testing.T) {
 		s := &farShop{T: t}
-		s.engine = &keyCounter{Store: testengine.Distant(t, testengine.Embedded(t, vfs.NewMem(), &s.disk), cartTrip)}
+		s.far = testengine.Distant(t, testengine.Embedded(t, vfs.NewMem(), &s.disk), cartTrip)
+		s.engine = &keyCounter{Store: s.far}
 		st := storetest.Open(t, s.engine, store.Options{})
 		s.store = st
 
@@ -93,7 +96,7 @@ func (s *farShop) pause(d time.Duration) {
 }
 
 // cartCost is what one call takes. A range counts as one read.
-type cartCost struct{ trips, reads, writes int }
+type cartCost struct{ trips, reads, writes, commits int }
 
 // show holds a customer's cart with the code and any store credit, and checks what is due.
 func (s *farShop) show(customer string, price, due int64) cartCost {
@@ -110,7 +113,7 @@ func (s *farShop) hold(due int64, m *cofferv1.HoldCartRequest) cartCost {
 
 	s.engine.reads.Store(0)
 	s.engine.writes.Store(0)
-	began := time.Now()
+	began, before := time.Now(), s.far.Counts()
 
 	cart, err := s.carts.HoldCart(s.Context(), m)
 	s.must(nil, err)
@@ -119,8 +122,10 @@ func (s *farShop) hold(due int64, m *cofferv1.HoldCartRequest) cartCost {
 	}
 
 	return cartCost{
-		trips: int(time.Since(began) / cartTrip),
-		reads: int(s.engine.reads.Load()), writes: int(s.engine.writes.Load()),
+		trips:   int(time.Since(began) / cartTrip),
+		reads:   int(s.engine.reads.Load()),
+		writes:  int(s.engine.writes.Load()),
+		commits: s.far.Counts().Sub(before).Commits,
 	}
 }
 
@@ -135,15 +140,15 @@ func TestCostOfCartWithStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.giveCredit("ann")
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 17, writes: 13})
-		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11, writes: 0})
-		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 6})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 17, writes: 13, commits: 1})
+		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11})
+		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 6, commits: 1})
 
 		s.pause(59 * time.Second)
-		s.wantCost("a reload within a minute", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 0})
+		s.wantCost("a reload within a minute", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11})
 
 		s.pause(time.Second)
-		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 11})
+		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 11, commits: 1})
 	})
 }
 
@@ -154,24 +159,24 @@ func TestReloadWaitsForNoSync(t *testing.T) {
 
 		release := s.disk.HoldSync()
 		defer release()
-		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11, writes: 0})
+		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11})
 	})
 }
 
 func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
-		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 15, writes: 8})
-		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 9, writes: 0})
+		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 15, writes: 8, commits: 1})
+		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 9})
 
 		withoutWallet := &cofferv1.HoldCartRequest{
 			OrderId: "ben", Customer: "ben", Currency: "BRL", Codes: []string{"SAVE10"},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
 		}
-		s.wantCost("a call that uses no wallet", s.hold(900, withoutWallet), cartCost{trips: 2, reads: 12, writes: 8})
+		s.wantCost("a call that uses no wallet", s.hold(900, withoutWallet), cartCost{trips: 2, reads: 12, writes: 8, commits: 1})
 
 		plain := &cofferv1.HoldCartRequest{OrderId: "cy", Customer: "cy", Currency: "BRL", Lines: withoutWallet.GetLines()}
-		s.wantCost("a call without a benefit", s.hold(1000, plain), cartCost{trips: 4, reads: 5, writes: 4})
-		s.wantCost("its reload", s.hold(1000, plain), cartCost{trips: 3, reads: 5, writes: 0})
+		s.wantCost("a call without a benefit", s.hold(1000, plain), cartCost{trips: 4, reads: 5, writes: 4, commits: 1})
+		s.wantCost("its reload", s.hold(1000, plain), cartCost{trips: 3, reads: 5})
 	})
 }
 
@@ -181,7 +186,7 @@ func TestCostOfCartWithGoodwill(t *testing.T) {
 		s.must(nil, err)
 		s.giveCredit(wallet)
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 19, writes: 13})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 19, writes: 13, commits: 1})
 	})
 }
 
@@ -196,8 +201,8 @@ func TestCostOfCartWithUniqueCode(t *testing.T) {
 			OrderId: "ann", Customer: "ann", UseWallet: true, Currency: "BRL", Codes: []string{secretCode},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
 		}
-		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 27, writes: 12})
-		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 20, writes: 0})
+		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 27, writes: 12, commits: 2})
+		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 20})
 	})
 }
 
@@ -206,8 +211,8 @@ func TestCostOfCartOnceItsCampaignIsEmpty(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.show("rest", 9000, 8100)
 
-		s.wantCost("the first cart", s.show("ann", 1000, 1000), cartCost{trips: 11, reads: 31, writes: 4})
-		s.wantCost("the next cart", s.show("ben", 1000, 1000), cartCost{trips: 7, reads: 19, writes: 4})
+		s.wantCost("the first cart", s.show("ann", 1000, 1000), cartCost{trips: 11, reads: 31, writes: 4, commits: 3})
+		s.wantCost("the next cart", s.show("ben", 1000, 1000), cartCost{trips: 7, reads: 19, writes: 4, commits: 2})
 	})
 }
 
