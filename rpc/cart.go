@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -188,7 +189,8 @@ func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartReques
 	}
 
 	wallet, err = s.wallets.findBudget(ctx, m.GetCustomer())
-	if isFailure(err) {
+	namesCampaign := errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
+	if isFailure(err) && !namesCampaign {
 		return nil, err
 	}
 	return wallet, nil

@@ -21,7 +21,7 @@ type walletFinder struct {
 
 // customerReader is a Reader that looks for a budget and a goodwill wallet at once.
 type customerReader interface {
-	CustomerBudget(ctx context.Context, tenant, customer string) (*views.Budget, error)
+	CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error)
 }
 
 var _ customerReader = (*audit.Auditor)(nil)
@@ -39,7 +39,7 @@ func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budge
 func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budget, error) {
 	isWellFormed := checkBudget(ledger.ParseBudget(tenantOf(ctx), name)) == nil
 	if f.customers != nil && isWellFormed && f.findsGoodwill(ctx) {
-		return f.customers.CustomerBudget(ctx, tenantOf(ctx), name)
+		return f.customers.CustomerWallet(ctx, tenantOf(ctx), name)
 	}
 	return f.find(ctx, name, f.reads.Budget)
 }

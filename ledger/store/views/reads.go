@@ -20,48 +20,21 @@ func (s *Views) Budget(ctx context.Context, id ledger.BudgetID) (*Budget, error)
 	return s.budget(ctx, id, nextGrants)
 }
 
-func (s *Views) budget(ctx context.Context, id ledger.BudgetID, detail grantDetail) (view *Budget, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		view, err = s.readBudget(r, id, detail)
+func (s *Views) budget(ctx context.Context, id ledger.BudgetID, detail grantDetail) (*Budget, error) {
+	var view *Budget
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		budgetRow := r.Get(s.keys.Budget(id))
+		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
+		b, err := AwaitBudget(budgetRow, id)
+		if err == nil {
+			view, err = s.View(b, rows)
+		}
+		if err == nil {
+			err = s.makeCurrent(r, view, detail)
+		}
 		return err
 	})
 	return view, err
-}
-
-// CustomerBudget is like Budget for the name of a customer. If no budget has that name, it returns the customer's goodwill
-// wallet. Most customers have neither, which one round of reads shows.
-func (s *Views) CustomerBudget(ctx context.Context, tenant, customer string) (view *Budget, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		goodwill := r.Get(s.keys.GoodwillWallet(tenant, customer))
-
-		view, err = s.readBudget(r, ledger.ParseBudget(tenant, customer), nextGrants)
-		if !errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-			return err
-		}
-
-		name, assigned, readErr := goodwill.Wait()
-		if readErr != nil || !assigned {
-			return cmp.Or(readErr, err)
-		}
-		view, err = s.readBudget(r, ledger.ParseBudget(tenant, string(name)), nextGrants)
-		return err
-	})
-	return view, err
-}
-
-func (s *Views) readBudget(r kv.Reader, id ledger.BudgetID, detail grantDetail) (*Budget, error) {
-	budgetRow := r.Get(s.keys.Budget(id))
-	rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-
-	b, err := AwaitBudget(budgetRow, id)
-	if err != nil {
-		return nil, err
-	}
-	view, err := s.View(b, rows)
-	if err != nil {
-		return nil, err
-	}
-	return view, s.makeCurrent(r, view, detail)
 }
 
 // AwaitBudget waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.

@@ -168,6 +168,8 @@ func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 15, writes: 8, commits: 1})
 		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 9})
 
+		s.show("TEN", 1000, 900) // the customer has the name of a campaign
+
 		withoutWallet := &cofferv1.HoldCartRequest{
 			OrderId: "ben", Customer: "ben", Currency: "BRL", Codes: []string{"SAVE10"},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
