@@ -21,13 +21,18 @@ func TestTabsRaceWithTheirPayment(t *testing.T) {
 	long.Test(t)
 	first, last := seeds(t)
 	for seed := first; seed <= last; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { withBackup(t, seed, nil, raceTabs) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			withBackup(t, seed, nil, func(a *agent) { raceTabs(a, (*tabShopper).getBenefits) })
+		})
+		t.Run(fmt.Sprint(seed, " with a remembered coupon"), func(t *testing.T) {
+			withBackup(t, seed, nil, func(a *agent) { raceTabs(a, (*tabShopper).getRememberedCoupon) })
+		})
 	}
 }
 
-func raceTabs(a *agent) {
+func raceTabs(a *agent, prepare func(*tabShopper)) {
 	s := newTabShopper(a)
-	s.getBenefits()
+	prepare(s)
 	a.separate(s.payers[ofDiscount], s.payers[ofCoupon])
 	a.features["duplicates"] = false
 	a.faulty.Store(true)

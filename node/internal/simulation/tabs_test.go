@@ -40,8 +40,8 @@ func startTabShoppers(a *agent) {
 		return
 	}
 
-	for i := range 4 {
-		hasBenefits, pays := i < 2, i%2 == 0
+	for i := range 6 {
+		hasBenefits, hasOnlyCoupon, pays := i < 2, i >= 4, i%2 == 0
 		a.spawn(fmt.Sprint("o-tabs-", i), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod/2)
 			a.awaitFormat(schema.Format8)
@@ -49,6 +49,9 @@ func startTabShoppers(a *agent) {
 			s := newTabShopper(a)
 			if hasBenefits {
 				s.getBenefits()
+			}
+			if hasOnlyCoupon {
+				s.getRememberedCoupon()
 			}
 
 			pages := s.openTabs(1000, pick[int64](a, 1000, 2000), pick[int64](a, 1000, 3000))
@@ -88,6 +91,28 @@ func (s *tabShopper) getBenefits() {
 	s.cart.Discounts = []*cofferv1.CartDiscount{{Campaign: s.payers[ofDiscount], AmountMinor: tabDiscount}}
 }
 
+// getRememberedCoupon is like getBenefits without the gift card. Nodes remember the coupon, some with outdated terms.
+func (s *tabShopper) getRememberedCoupon() {
+	s.getBenefits()
+	s.cart.Codes = s.cart.GetCodes()[:1]
+
+	s.setPayload(`{"percent":20}`)
+	for range 3 {
+		must(s.agent, (*api).HoldCart, s.cartOf(1000))
+	}
+
+	s.setPayload(`{"percent":10}`)
+	s.openTabs(1000)
+}
+
+func (s *tabShopper) setPayload(payload string) {
+	update := &cofferv1.UpdateCodeRequest{Code: s.cart.GetCodes()[0], Payload: &payload}
+	s.until("an update", func() bool {
+		_, refused := sendOnce(s.operator, (*api).UpdateCode, update, ledger.ApprovalRequired)
+		return refused == ""
+	})
+}
+
 func (s *tabShopper) cartOf(price int64) *cofferv1.HoldCartRequest {
 	cart := proto.CloneOf(s.cart)
 	cart.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: price}}
@@ -98,7 +123,12 @@ func (s *tabShopper) dueOf(price int64) int64 {
 	if s.payers == nil {
 		return price
 	}
-	return (price-tabDiscount)*9/10 - tabCard - tabCredit
+
+	due := (price-tabDiscount)*9/10 - tabCredit
+	if hasCard := len(s.cart.GetCodes()) > 1; hasCard {
+		due -= tabCard
+	}
+	return due
 }
 
 // openTabs holds a cart for each price, all at once.

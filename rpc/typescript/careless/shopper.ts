@@ -42,7 +42,7 @@ type Standing = { given: number; paidState: string };
 const totals = [4000, 6270, 10_000, 12_000];
 const whims = [
   "reload", "new tab", "switch tab", "change cart", "wrong code", "pause", "spend card", "pay", "webhook",
-  "race", "delay", "lose response", "drain campaign", "spend card later",
+  "race", "delay", "lose response", "drain campaign", "spend card later", "edit coupon",
 ] as const;
 
 export const incidents = [
@@ -164,7 +164,9 @@ export class Shopper {
 
   private async *browse(): AsyncGenerator<void> {
     let tab = this.store.newTab();
-    let form = { total: this.pick(totals), codes: [this.coupon, this.card] };
+    // Coffer prices a cart from its memory of the coupon only if that is the only code.
+    const cards = this.pick([[this.card], [this.card], []]);
+    let form = { total: this.pick(totals), codes: [this.coupon, ...cards] };
     const tabs = [tab];
     const steps = Array.from({ length: this.pick([2, 4, 6, 8]) }, () => this.pick(whims));
 
@@ -205,6 +207,10 @@ export class Shopper {
           await this.spendElsewhere("campaign", 1250);
           await this.show(tab, form);
           break;
+        case "edit coupon":
+          await this.editCoupon();
+          await this.show(tab, form);
+          break;
         case "race":
           tabs.push(...(await this.race(form)));
           tab = this.pick(tabs.slice(-2));
@@ -232,6 +238,12 @@ export class Shopper {
     if (refused.some(({ reason, label }) => reason === "REFUSAL_REASON_UNAVAILABLE" && label.startsWith("SAVE"))) {
       this.met.add("the campaign runs out");
     }
+  }
+
+  /** Outdates what Coffer remembers of the coupon, with a minimum that every cart reaches. */
+  private async editCoupon(): Promise<void> {
+    const payload = JSON.stringify({ amount_minor: 1250, minimum_minor: this.story.length });
+    await this.dev.coffer.coupons.updateCode({ code: this.coupon, payload });
   }
 
   private another(form: Form): Form {

@@ -149,6 +149,10 @@ func (p *product) holdCart(v visit) {
 		p.print("# The command line lacks no_discount and line_ids. The request is", request)
 	}
 
+	if v.outdated {
+		p.teachOtherTerms()
+	}
+
 	res := call(p, p.orders.HoldCart, request, "order cart o --currency", currency, flags)
 	if p.at.got.refusal != "" {
 		return
@@ -157,6 +161,25 @@ func (p *product) holdCart(v visit) {
 	p.at.page, p.at.traces = pageOf(res, v.wares), p.readTraces(res)
 	if !v.unanswered {
 		p.at.resend = func() { call(p, p.orders.HoldOrder, res.GetHold(), "# The hold of revision", res.GetRevision()) }
+	}
+}
+
+// teachOtherTerms makes the node remember terms that the coupon does not have, and leaves the store as it was.
+func (p *product) teachOtherTerms() {
+	p.print("# The node remembers that the coupon takes off 7.")
+	ctx, rows := p.t.Context(), p.engine.Save()
+	defer p.restore(rows)
+
+	_, err := p.budgets.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: budgets[coupon], Currency: currency, AmountMinor: 7, IdempotencyKey: "other"})
+	p.must(err)
+	_, err = p.coupons.UpdateCode(ctx, &cofferv1.UpdateCodeRequest{Code: codes[coupon], Payload: new(`{"amount_minor":7}`)})
+	p.must(err)
+
+	lines, _ := boots.lines()
+	cart, err := p.orders.HoldCart(ctx, &cofferv1.HoldCartRequest{OrderId: "other", Currency: currency, Lines: lines, Codes: codes[coupon : coupon+1]})
+	p.must(err)
+	if cart.GetDiscountMinor() != 7 {
+		p.t.Fatalf("the other cart has a discount of %d, want 7", cart.GetDiscountMinor())
 	}
 }
 
@@ -245,9 +268,13 @@ func compareTraces(at *position, p page) *fault {
 	v, wasSold := at.last.visit, at.cart.sold > 0
 	got, want := at.traces, v.traces(p)
 
+	// Without a stated ttl, a hold is renewed only if that gains a minute.
+	lacks := want.lasts - got.lasts
+	awaitsRenewal := !v.brief && got.lasts > 0 && lacks > 0 && lacks < time.Minute
+
 	// A guest's visit leaves the earlier attributes, and a reversed purchase still shows its own lines.
 	switch {
-	case got.lasts != want.lasts:
+	case lacks != 0 && !awaitsRenewal:
 		return at.fault("the lifetime of the holds", "it is %v, and the model has %v", got.lasts, want.lasts)
 	case got.correlation != want.correlation:
 		return at.fault("the correlation ID", "it is %q, and the model has %q", got.correlation, want.correlation)

@@ -71,6 +71,8 @@ type visit struct {
 	minimumCharge int
 	// brief is set if the holds last less than a pause.
 	brief bool
+	// outdated is set if the node remembers other terms of the coupon. Otherwise it remembers those of an earlier visit.
+	outdated bool
 
 	// unanswered is set if the shop does not get the response: it is lost, or the call is a delayed retry.
 	unanswered bool
@@ -102,6 +104,7 @@ func discounted(e event, named wares) event {
 func known(e event) event                 { e.visit.known = true; return e }
 func withWallet(e event) event            { e.visit.useWallet = true; return e }
 func charging(e event, minimum int) event { e.visit.minimumCharge = minimum; return e }
+func outdated(e event) event              { e.visit.outdated = true; return e }
 func brief(e event) event                 { e.visit.brief = true; return e }
 
 var (
@@ -128,6 +131,15 @@ var cartScenarios = []scenario{
 		name: "reloads", depth: 4, world: world{strict: true},
 		start:    []event{smallTab},
 		alphabet: []event{smallTab, tab(boots), idle, release, payPage(1)},
+	},
+	{
+		// Only a cart with one code is priced from the node's memory.
+		name: "remembered terms", depth: 3, world: world{strict: true},
+		start: []event{tab(boots, coupon)},
+		alphabet: []event{
+			tab(boots, coupon), tab(boots|laces, coupon), outdated(tab(boots, coupon)), outdated(known(withWallet(tab(boots|laces, coupon)))),
+			unanswered(tab(clogs, coupon)), drain(coupon), expire, payPage(0), payPage(1), loseEvents(2),
+		},
 	},
 	{
 		name: "careless commits", depth: 2,
