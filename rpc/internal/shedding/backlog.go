@@ -12,14 +12,15 @@ const (
 	// be read. A longer time would do harm: until a flood is refused, its arrivals take most of the processor.
 	lastsAfter = 2 * time.Second
 	minGrowths = 3
-	// maxBurst is the backlog that a node works off rather than refusing it. Most callers wait for four seconds.
-	maxBurst = 3 * time.Second
+	// maxBurst is the backlog that a node works off rather than refusing it: three seconds, and a little for the error of
+	// the estimate. Most callers wait for four seconds.
+	maxBurst = 3050 * time.Millisecond
 )
 
 // backlog tells a burst from a lasting excess. It covers the time since the gate's queues were last empty.
 //
-// Its size is the items that wait, and those that were refused and may not return yet. An excess lasts if that size keeps
-// passing its earlier peak, and is beyond maxBurst. On a node that starts 500 items a second:
+// Its size is the items that wait or run, and those that were refused and may not return yet. An excess lasts if that size
+// keeps passing its earlier peak, and is beyond maxBurst. On a node that starts 500 items a second:
 //
 //   - 1,500 items arrive at once. The size peaks at the first review.
 //   - 3,000 callers each wait for their answer. Some are refused and return, but the size never passes 3,000.
@@ -67,23 +68,31 @@ func (b *backlog) forgetReturned() {
 
 // start notes that items have left the queues to run, and that others still wait. It reports whether it has found a
 // lasting excess.
-func (b *backlog) start(items, waiting int, window float64) (isLasting bool) {
+func (b *backlog) start(items, unfinished int, window float64) (isLasting bool) {
 	b.started += items
-	if time.Since(b.reviewed) < reviewEvery {
+	if time.Since(b.reviewed) >= reviewEvery {
+		b.review(b.size(unfinished), window)
+	}
+
+	keepsGrowing := b.growths >= minGrowths && b.reviewed.Sub(b.growingSince) >= lastsAfter
+	if !keepsGrowing {
 		return false
 	}
 
+	// This does not wait for the next review, until which each call would wait longer than the one before.
+	perSecond := float64(b.started) / time.Since(b.began).Seconds()
+	return float64(b.size(unfinished)) > perSecond*maxBurst.Seconds()
+}
+
+// size adds the items that may not return yet to those that wait or run.
+func (b *backlog) size(unfinished int) int {
 	b.forgetReturned()
-	size := waiting
+
+	size := unfinished
 	for _, n := range b.away {
 		size += n
 	}
-	b.review(size, window)
-
-	perSecond := float64(b.started) / time.Since(b.began).Seconds()
-	exceedsBurst := float64(size) > perSecond*maxBurst.Seconds()
-	keepsGrowing := b.growths >= minGrowths && time.Since(b.growingSince) >= lastsAfter
-	return keepsGrowing && exceedsBurst
+	return size
 }
 
 func (b *backlog) review(size int, window float64) {

@@ -140,3 +140,15 @@ func TestLongStallIsNoFlood(t *testing.T) {
 		within(t, "refusals of a flood", c.refusedInFlood, 0, 0)
 	})
 }
+
+// The narrowest window holds half a second of a slow node's work, which the callers wait for too.
+func TestFloodOnASlowNodeDelaysFewHolds(t *testing.T) {
+	withCrowd(t, func(t *testing.T, c *crowd) {
+		c.cost = 8 * time.Millisecond
+		c.arrive(60*190, time.Minute, maxWait)
+		c.callers.Wait()
+
+		within(t, "served holds", c.served, 7500, 7700)
+		within(t, "holds that took over two seconds", c.servedLate, 0, 75)
+	})
+}

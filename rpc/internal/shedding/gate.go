@@ -238,7 +238,7 @@ func (g *Gate) leave(items int, began time.Time) {
 	}
 
 	queueStands := started > 0 && g.allWaiting() > 0
-	if queueStands && g.backlog.start(started, g.allWaiting(), g.window.size) {
+	if queueStands && g.backlog.start(started, g.allWaiting()+g.window.running, g.window.size) {
 		g.beginFlood()
 	}
 }
