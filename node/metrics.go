@@ -32,7 +32,7 @@ func newMeteredExecutor(next rpc.Executor) *meteredExecutor {
 		next: next,
 		commands: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "coffer_commands_total",
-			Help: "Completed commands by operation and outcome: applied, replayed, skipped, void, pending (a phase of a command on a whole order), or the rejection code.",
+			Help: "Completed commands by operation and outcome: applied, replayed, skipped, void, pending (a command on a whole order that is sent again), or the rejection code.",
 		}, []string{"op", "outcome"}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "coffer_execute_seconds",

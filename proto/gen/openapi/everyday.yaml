@@ -967,7 +967,7 @@ components:
             type: string
           type: array
         correlation_id:
-          description: An id for tracing. It does not affect the result.
+          description: An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
           maxLength: 128
           type: string
         currency:

@@ -1718,7 +1718,8 @@ class ReservationService(AsyncService):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        correlation_id: An id for tracing. It does not affect the result.
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
         """
         return await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,

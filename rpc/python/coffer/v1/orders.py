@@ -104,7 +104,8 @@ class Orders(Service):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        correlation_id: An id for tracing. It does not affect the result.
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
         """
         response = self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
@@ -520,7 +521,8 @@ class AsyncOrders(AsyncService):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        correlation_id: An id for tracing. It does not affect the result.
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
         """
         response = await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,

@@ -1902,7 +1902,8 @@ class ReservationService(Service):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        correlation_id: An id for tracing. It does not affect the result.
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
         """
         return self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,

@@ -101,7 +101,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   attributes: { [key: string]: string };
 
   /**
-   * An id for tracing. It does not affect the result.
+   * An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
    *
    * @generated from field: string correlation_id = 15;
    */
