@@ -147,7 +147,8 @@ type omission struct {
 }
 
 const (
-	progress = "Cart.Resume Cart.Done Cart.Refusals Cart.Via Cart.Buckets Cart.RenewsLazily Cart.Benefits.Terms"
+	progress = "Cart.Resume Cart.Done Cart.Refusals Cart.Via Cart.Buckets"
+	ofCarts  = "Cart.RenewsLazily Cart.Benefits.Terms" // only HoldCart sets them, and it never waits for approval
 	guesses  = "BudgetGuessed Cart.Benefits.BudgetGuessed"
 	codes    = "Code Cart.Benefits.Code"
 )
@@ -183,7 +184,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("BREAKAGE"), "the command has no receipt"},
 			{"Correlation By Term CallerKey NeedsLive", nil, "a retry may come from another sender"},
 			{guesses, nil, "they describe a routing hint"},
-			{"Step " + progress, nil, "they are internal, and not part of the request"},
+			{"Step " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
 			{"Cart.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
@@ -216,7 +217,7 @@ var commandCopies = map[string]commandCopy{
 		applies: ledger.Op.OnOrder,
 		keeps:   roundTrip(pending),
 		omits: []omission{
-			{"Budget Term NeedsLive " + progress, nil, "they belong to one sending of the command, not to the change"},
+			{"Budget Term NeedsLive " + progress + " " + ofCarts, nil, "they belong to one sending of the command, not to the change"},
 			{"Cart.Benefits.BudgetGuessed", nil, "the guess was verified"},
 			{"Cart.Benefits.CodeType", nil, "it was checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
@@ -232,7 +233,7 @@ var commandCopies = map[string]commandCopy{
 		keeps: roundTrip(sagaStep),
 		omits: []omission{
 			{"ID Correlation", nil, "the saga's ID and the step's name determine them"},
-			{"Term NeedsLive Step CodeID Cart.Benefits.CodeID " + progress, nil, "they are internal, and not part of the request"},
+			{"Term NeedsLive Step CodeID Cart.Benefits.CodeID " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
