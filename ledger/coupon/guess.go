@@ -3,6 +3,7 @@ package coupon
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -48,7 +49,7 @@ type Subject struct {
 }
 
 // Subjects returns a subject for each of the command's attributes that the policy names. If the command has none of
-// those attributes, its order ID is the only subject.
+// those attributes, its order ID is the only subject. An IP address counts without its port, and IPv6 by its /64 network.
 func (p GuessPolicy) Subjects(c *ledger.Command) []Subject {
 	return p.subjectsIn(make([]Subject, 0, 2), c) // once inlined, the buffer can stay on the caller's stack
 }
@@ -57,13 +58,42 @@ func (p GuessPolicy) Subjects(c *ledger.Command) []Subject {
 func (p GuessPolicy) subjectsIn(subjects []Subject, c *ledger.Command) []Subject {
 	for name := range strings.SplitSeq(p.Attributes, ",") {
 		if value := ledger.AttributeValue(c.Attributes, name); value != "" {
-			subjects = append(subjects, Subject{name, ledger.Hash64(0, c.Key.Tenant, name, value)})
+			subjects = append(subjects, Subject{name, ledger.Hash64(0, c.Key.Tenant, name, guesserOf(name, value))})
 		}
 	}
 	if len(subjects) == 0 && c.Key.Order != "" {
 		return append(subjects, Subject{"order", ledger.Hash64(1, c.Key.Tenant, c.Key.Order)})
 	}
 	return subjects
+}
+
+// ipv6NetworkBits is the prefix that one subscriber gets, and within which a device chooses its own addresses.
+const ipv6NetworkBits = 64
+
+// guesserOf returns the part of an attribute's value that a shopper cannot change at will. An IP address loses its port, and
+// an IPv6 address becomes its network. Other values, and customer IDs, stay as they are.
+func guesserOf(name, value string) string {
+	if name == ledger.CustomerAttribute {
+		return value
+	}
+
+	address, err := netip.ParseAddr(strings.Trim(value, "[]"))
+	if err != nil {
+		withPort, err := netip.ParseAddrPort(value)
+		if err != nil {
+			return value
+		}
+		address = withPort.Addr()
+	}
+
+	// All IPv4-mapped addresses, such as ::ffff:203.0.113.7, are in one IPv6 network.
+	address = address.Unmap()
+	if address.Is4() {
+		return address.String()
+	}
+
+	network, _ := address.Prefix(ipv6NetworkBits) // valid for every IPv6 address
+	return network.String()
 }
 
 // Guess records that a subject presented a code that was refused. Subject and Code are hashes.
