@@ -139,7 +139,14 @@ func (r *apiRecorder) post(path, request string) (int, string) {
 	}
 	r.checkSchema(item.Post.RequestBody.Value.Content, request)
 
-	res, err := http.Post(r.url+path, "application/json", strings.NewReader(request))
+	req, err := http.NewRequestWithContext(r.t.Context(), http.MethodPost, r.url+path, strings.NewReader(request))
+	r.check(err)
+	req.Header.Set("Content-Type", "application/json")
+	for _, header := range item.Post.Parameters { // the only one marks a resent call
+		req.Header.Set(header.Value.Name, "true")
+	}
+
+	res, err := http.DefaultClient.Do(req)
 	r.check(err)
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)

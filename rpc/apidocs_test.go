@@ -5,12 +5,15 @@ import (
 	"encoding/base64"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // get fetches a URL and checks its content type.
@@ -130,8 +133,25 @@ func TestEverydayDescriptionSuitsGenerators(t *testing.T) {
 	if got := hold.Tags[0] + "." + hold.OperationID; got != "Checkout.holdCart" {
 		t.Errorf("HoldCart is named %s, want Checkout.holdCart", got)
 	}
-	if found := regexp.MustCompile(`(allOf|oneOf|anyOf|parameters):`).FindString(text); found != "" {
+	if found := regexp.MustCompile(`(allOf|oneOf|anyOf):`).FindString(text); found != "" {
 		t.Errorf("the description uses %s", found)
+	}
+
+	// A parameter is an argument of the generated method, so a new one would break the method's callers.
+	var parameters []string
+	for _, item := range doc.Paths.Map() {
+		for _, p := range item.Post.Parameters {
+			parameters = append(parameters, item.Post.OperationID+" "+p.Value.In+" "+p.Value.Name)
+		}
+	}
+	if want := []string{"holdOrder header " + client.ResentHeader}; !slices.Equal(parameters, want) {
+		t.Errorf("the parameters are %q, want %q", parameters, want)
+	}
+
+	stored := hold.Responses.Status(http.StatusOK).Value.Content.Get("application/json").Schema.Value.Properties["hold"]
+	resent := doc.Paths.Value("/coffer.v1.ReservationService/HoldOrder").Post.RequestBody.Value.Content.Get("application/json").Schema
+	if stored.Ref != resent.Ref {
+		t.Errorf("a cart's hold is a %s, but HoldOrder takes a %s", stored.Ref, resent.Ref)
 	}
 
 	for name, schema := range doc.Components.Schemas {
@@ -143,5 +163,47 @@ func TestEverydayDescriptionSuitsGenerators(t *testing.T) {
 				t.Errorf("the enum of %s.%s has no name", name, field)
 			}
 		}
+	}
+}
+
+// A generated client must accept the responses of later releases.
+func TestEverydayDescriptionAllowsNewResponseFields(t *testing.T) {
+	doc, err := openapi3.NewLoader().LoadFromData(get(t, newEnv(t).url+"/everyday.yaml", "application/yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	reached := map[*openapi3.Schema]string{}
+	for _, item := range doc.Paths.Map() {
+		for _, response := range item.Post.Responses.Map() {
+			collectSchemas(response.Value.Content.Get("application/json").Schema, reached)
+		}
+	}
+	if reached[doc.Components.Schemas["QuoteLine"].Value] == "" {
+		t.Error("no response leads to QuoteLine")
+	}
+
+	for schema, name := range reached {
+		isOpen := schema.AdditionalProperties.Has != nil && *schema.AdditionalProperties.Has
+		if len(schema.Properties) > 0 && !isOpen {
+			t.Errorf("%s does not allow new fields", name)
+		}
+	}
+}
+
+// collectSchemas adds a schema and those within it to found, each with its reference.
+func collectSchemas(s *openapi3.SchemaRef, found map[*openapi3.Schema]string) {
+	if s == nil {
+		return
+	}
+	if _, known := found[s.Value]; known {
+		return
+	}
+
+	found[s.Value] = s.Ref
+	collectSchemas(s.Value.Items, found)
+	collectSchemas(s.Value.AdditionalProperties.Schema, found)
+	for _, property := range s.Value.Properties {
+		collectSchemas(property, found)
 	}
 }

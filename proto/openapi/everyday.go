@@ -53,6 +53,7 @@ func everydayDocument(p *protogen.Plugin, groups []group) *openapi3.T {
 	doc.Servers = openapi3.Servers{{URL: "http://127.0.0.1:7420", Description: "coffer dev"}}
 	doc.Security = openapi3.SecurityRequirements{{"token": {}}}
 	doc.Components.Parameters = nil
+	doc.Components.Schemas["ErrorResponse"].Value.WithAnyAdditionalProperties()
 	for _, g := range groups {
 		doc.Tags = append(doc.Tags, &openapi3.Tag{Name: g.Tag, Description: g.Title})
 	}
@@ -70,8 +71,45 @@ func everydayDocument(p *protogen.Plugin, groups []group) *openapi3.T {
 			o := schemas.operation(g.Tag, m)
 			o.OperationID = strings.ToLower(m.GoName[:1]) + m.GoName[1:]
 			o.Parameters = nil // an API key implies its tenant, whose header would be an argument of every method
+			if m.GoName == "HoldOrder" {
+				o.Parameters = openapi3.Parameters{{Value: resentHeader()}}
+			}
+
+			schemas.allowNewFields(m.Output)
 			doc.Paths.Set(pathOf(m), &openapi3.PathItem{Post: o})
 		}
 	}
 	return doc
+}
+
+// resentHeader describes the mark of a resent call. Only HoldOrder declares it, because it becomes an argument of the
+// generated method, and would change the signatures of the others.
+func resentHeader() *openapi3.Parameter {
+	const text = "Set it to true when you resend the hold of a HoldCart response after a restore. The other resent calls " +
+		"need this header too, so make it a default header of the client that resends them."
+	return openapi3.NewHeaderParameter("Coffer-Resent").WithSchema(openapi3.NewBoolSchema()).WithDescription(text)
+}
+
+// allowNewFields states that a response, and each message in it, may gain fields in a later release. OpenAPI allows that
+// by default, but some generated clients reject an unknown field unless the schema says so. The full document
+// does not say so, because other generators then turn the message into a plain map.
+func (s schemas) allowNewFields(m *protogen.Message) {
+	if m.Desc.IsMapEntry() {
+		m = m.Fields[1].Message
+	}
+	if m == nil || m.Desc.ParentFile().Package() == "google.protobuf" {
+		return
+	}
+
+	schema := s.byName[string(m.Desc.Name())].Value
+	if schema.AdditionalProperties.Has != nil { // a message may contain itself
+		return
+	}
+
+	schema.WithAnyAdditionalProperties()
+	for _, f := range m.Fields {
+		if f.Message != nil {
+			s.allowNewFields(f.Message)
+		}
+	}
 }

@@ -599,6 +599,91 @@
               "limit": "REVERSAL_WALLETS_RETURN or REVERSAL_WALLETS_KEEP",
               "retry_after_ms": 0
             }
+    - path: /coffer.v1.ReservationService/HoldOrder
+      given:
+        - path: /coffer.v1.ReservationService/HoldOrder
+          request: '{"order_id": "o-4", "revision": "2", "currency": "USD", "ttl": "900s", "lines": [{"line_id": "socks", "price_minor": "4000"}], "from_cart": true}'
+      examples:
+        - text: A restore has lost the cart of o-3. Send the stored hold of its HoldCart response unchanged, with the header Coffer-Resent set to true.
+          request: |-
+            {
+              "order_id": "o-3",
+              "revision": "1",
+              "benefits": [
+                {
+                  "benefit_key": "coupon:SUMMER",
+                  "budget": "SUMMER",
+                  "amount_minor": "600",
+                  "quote": {
+                    "lines": [
+                      {
+                        "line_id": "shoes",
+                        "quantity": "1",
+                        "amount_minor": "600"
+                      }
+                    ]
+                  },
+                  "code": "SAVE10"
+                }
+              ],
+              "ttl": "900s",
+              "currency": "USD",
+              "attributes": {"customer": "c-19"},
+              "total_minor": "6000",
+              "lines": [{"line_id": "shoes", "price_minor": "6000"}],
+              "from_cart": true
+            }
+          status: 200
+          response: |-
+            {
+              "order": {
+                "order_id": "o-3",
+                "revision": "1",
+                "benefits": [
+                  {
+                    "benefit_key": "coupon:SUMMER",
+                    "budget": "SUMMER",
+                    "state": "RESERVATION_STATE_RESERVED",
+                    "currency": "USD",
+                    "amount_minor": "600",
+                    "held_minor": "600",
+                    "committed_minor": "0",
+                    "reversed_minor": "0",
+                    "expire_time": "2030-01-01T12:15:00Z",
+                    "attempt": 1
+                  }
+                ],
+                "total_minor": "6000",
+                "currency": "USD",
+                "due_minor": "5400",
+                "verdict": "ORDER_VERDICT_UNPAID",
+                "verdict_revision": "0",
+                "difference_minor": "0",
+                "owed_minor": "0"
+              }
+            }
+        - text: The backup has a later revision of o-4, so ignore this error.
+          request: |-
+            {
+              "order_id": "o-4",
+              "revision": "1",
+              "ttl": "900s",
+              "currency": "USD",
+              "lines": [{"line_id": "shoes", "price_minor": "6000"}],
+              "from_cart": true
+            }
+          status: 400
+          response: |-
+            {
+              "code": "failed_precondition",
+              "message": "STALE_REVISION: revision 1 is older than the order's current revision (allowed: above 2); ignore it if a newer cart was sent since; otherwise send a higher revision",
+              "reason": "STALE_REVISION",
+              "next": "ignore it if a newer cart was sent since; otherwise send a higher revision",
+              "field": "revision",
+              "value": "1",
+              "limit": "above 2",
+              "retry_after_ms": 0
+            }
 - tag: Campaigns
   title: Campaigns and gift cards
   text: A campaign is the money for one promotion, and the API calls it a budget. Create the campaign, fund it, and give it a code. A gift card is a wallet with a code.

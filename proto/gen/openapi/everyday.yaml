@@ -9,6 +9,7 @@ components:
       description: An error. Handle it by its reason.
   schemas:
     AppliedBenefit:
+      additionalProperties: true
       description: AppliedBenefit is a discount, gift card or store credit that a cart holds.
       properties:
         amount_minor:
@@ -29,6 +30,7 @@ components:
           type: string
       type: object
     Balances:
+      additionalProperties: true
       description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
       properties:
         available_minor:
@@ -61,6 +63,7 @@ components:
         - BENEFIT_KIND_WALLET
       type: string
     BenefitState:
+      additionalProperties: true
       description: BenefitState is the state of one benefit of an order.
       properties:
         amount_minor:
@@ -98,6 +101,7 @@ components:
           $ref: '#/components/schemas/ReservationState'
       type: object
     Budget:
+      additionalProperties: true
       properties:
         alerts:
           $ref: '#/components/schemas/BudgetAlerts'
@@ -145,6 +149,7 @@ components:
           type: string
       type: object
     BudgetAlerts:
+      additionalProperties: true
       description: BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded total. A shared budget has them for this region's share, and for all regions together.
       properties:
         dry_within:
@@ -164,6 +169,7 @@ components:
         - BUDGET_KIND_WALLET
       type: string
     BudgetPolicy:
+      additionalProperties: true
       properties:
         exhaustion:
           $ref: '#/components/schemas/Exhaustion'
@@ -203,6 +209,7 @@ components:
         - BUDGET_STATE_CLOSED
       type: string
     CartBenefit:
+      additionalProperties: true
       description: CartBenefit is one benefit that an order should hold.
       properties:
         amount_minor:
@@ -303,6 +310,7 @@ components:
         - line_id
       type: object
     CartLinePrice:
+      additionalProperties: true
       description: 'CartLinePrice says what a line costs: its price, less discount_minor, plus tax_minor.'
       properties:
         discount_minor:
@@ -335,6 +343,7 @@ components:
         - CODE_STATE_PAUSED
       type: string
     CodeTerms:
+      additionalProperties: true
       description: CodeTerms are the conditions of a code.
       properties:
         claims_per_customer:
@@ -458,11 +467,13 @@ components:
         - order_id
       type: object
     CommitOrderResponse:
+      additionalProperties: true
       properties:
         order:
           $ref: '#/components/schemas/Order'
       type: object
     Coupon:
+      additionalProperties: true
       description: Coupon is a code with its terms and state.
       properties:
         all_regions:
@@ -576,6 +587,7 @@ components:
         - currency
       type: object
     CreateBudgetResponse:
+      additionalProperties: true
       properties:
         budget:
           $ref: '#/components/schemas/Budget'
@@ -616,6 +628,7 @@ components:
         - budget
       type: object
     CreateCodeResponse:
+      additionalProperties: true
       properties:
         coupon:
           $ref: '#/components/schemas/Coupon'
@@ -650,6 +663,7 @@ components:
         - currency
       type: object
     CreateWalletResponse:
+      additionalProperties: true
       properties:
         replayed:
           description: True if the request had already taken effect.
@@ -658,6 +672,7 @@ components:
           $ref: '#/components/schemas/Wallet'
       type: object
     Eligibility:
+      additionalProperties: true
       description: Eligibility is the caller's record of why a customer may claim a code. Coffer stores it and does not interpret it.
       properties:
         inputs:
@@ -669,6 +684,7 @@ components:
           type: string
       type: object
     ErrorResponse:
+      additionalProperties: true
       description: An error. Handle it by its reason, not by its code or HTTP status, which several reasons share.
       properties:
         address:
@@ -776,6 +792,7 @@ components:
         - idempotency_key
       type: object
     FundBudgetResponse:
+      additionalProperties: true
       properties:
         budget:
           $ref: '#/components/schemas/Budget'
@@ -793,6 +810,7 @@ components:
         - order_id
       type: object
     GetOrderResponse:
+      additionalProperties: true
       properties:
         archived:
           description: True if benefits were read from the archive. Once all are archived, revisions, payments and refunds are omitted.
@@ -858,6 +876,7 @@ components:
         - wallet
       type: object
     GetWalletResponse:
+      additionalProperties: true
       properties:
         lifetime:
           $ref: '#/components/schemas/WalletLifetime'
@@ -940,6 +959,7 @@ components:
         - idempotency_key
       type: object
     GrantResponse:
+      additionalProperties: true
       properties:
         replayed:
           description: True if the request had already taken effect.
@@ -1013,6 +1033,7 @@ components:
         - currency
       type: object
     HoldCartResponse:
+      additionalProperties: true
       properties:
         applied:
           description: The discounts, gift cards and store credit that the cart uses.
@@ -1070,6 +1091,7 @@ components:
           type: string
       type: object
     HoldOrderRequest:
+      additionalProperties: true
       properties:
         attributes:
           additionalProperties:
@@ -1147,6 +1169,12 @@ components:
       required:
         - order_id
       type: object
+    HoldOrderResponse:
+      additionalProperties: true
+      properties:
+        order:
+          $ref: '#/components/schemas/Order'
+      type: object
     HoldRequest:
       properties:
         amount_minor:
@@ -1191,6 +1219,7 @@ components:
         - ttl
       type: object
     HoldResponse:
+      additionalProperties: true
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
@@ -1207,6 +1236,7 @@ components:
         - LATE_COMMIT_CASE
       type: string
     LimitException:
+      additionalProperties: true
       description: LimitException overrides the maximum for one subject.
       properties:
         attributes:
@@ -1236,6 +1266,7 @@ components:
         - ON_UNAVAILABLE_SKIP_BENEFIT
       type: string
     Order:
+      additionalProperties: true
       description: Order is the state of an order after a command on the whole order.
       properties:
         benefits:
@@ -1295,6 +1326,7 @@ components:
           type: string
       type: object
     OrderPayment:
+      additionalProperties: true
       description: OrderPayment is a successful payment of an order.
       properties:
         amount_minor:
@@ -1326,6 +1358,7 @@ components:
           type: string
       type: object
     OrderRefund:
+      additionalProperties: true
       description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
       properties:
         note:
@@ -1375,6 +1408,7 @@ components:
         - ORDER_REFUND_STATE_UNDONE
       type: string
     OrderReturn:
+      additionalProperties: true
       description: OrderReturn says what a return or goodwill is worth.
       properties:
         fee_minor:
@@ -1423,6 +1457,7 @@ components:
         - ORDER_VERDICT_REVIEW
       type: string
     Outcome:
+      additionalProperties: true
       description: Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that command.
       properties:
         amount_minor:
@@ -1490,6 +1525,7 @@ components:
           type: string
       type: object
     OverCommit:
+      additionalProperties: true
       description: OverCommit limits how far a commit may exceed the reserved amount. The larger of the two allowances applies. If both are zero, any excess is rejected.
       properties:
         amount_minor:
@@ -1508,6 +1544,7 @@ components:
         - PLAN_PERIOD_YEAR
       type: string
     PricedLine:
+      additionalProperties: true
       description: PricedLine is a priced line of a cart.
       properties:
         line_id:
@@ -1530,6 +1567,7 @@ components:
         - line_id
       type: object
     PricedLineShares:
+      additionalProperties: true
       description: PricedLineShares says who has paid for a line, and so gets what if all its units come back.
       properties:
         line:
@@ -1548,6 +1586,7 @@ components:
           type: object
       type: object
     Quote:
+      additionalProperties: true
       description: Quote allocates a benefit to the lines of an order and to its funders.
       properties:
         funders:
@@ -1568,6 +1607,7 @@ components:
           $ref: '#/components/schemas/Rounding'
       type: object
     QuoteFunder:
+      additionalProperties: true
       properties:
         funder_id:
           maxLength: 128
@@ -1582,6 +1622,7 @@ components:
         - weight
       type: object
     QuoteLine:
+      additionalProperties: true
       properties:
         amount_minor:
           description: The total benefit for all units of the line.
@@ -1601,6 +1642,7 @@ components:
         - quantity
       type: object
     RefundLine:
+      additionalProperties: true
       properties:
         line_id:
           maxLength: 128
@@ -1720,6 +1762,7 @@ components:
         - refund_id
       type: object
     RefundOrderResponse:
+      additionalProperties: true
       properties:
         order:
           $ref: '#/components/schemas/Order'
@@ -1754,11 +1797,13 @@ components:
         - job_id
       type: object
     RefundResponse:
+      additionalProperties: true
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
       type: object
     RefundShare:
+      additionalProperties: true
       description: RefundShare is one benefit's part of a refund.
       properties:
         amount_minor:
@@ -1786,6 +1831,7 @@ components:
         - REFUSAL_REASON_UNKNOWN_TERMS
       type: string
     RefusedBenefit:
+      additionalProperties: true
       description: RefusedBenefit is a code, a discount or store credit that a cart has left out.
       properties:
         code_index:
@@ -1805,6 +1851,7 @@ components:
           $ref: '#/components/schemas/RefusalReason'
       type: object
     RegionConfirmations:
+      additionalProperties: true
       description: RegionConfirmations lists which other regions have applied a change to a shared budget, its limits or codes.
       properties:
         confirmed:
@@ -1841,6 +1888,7 @@ components:
         - job_id
       type: object
     ReleaseHoldResponse:
+      additionalProperties: true
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
@@ -1867,6 +1915,7 @@ components:
         - order_id
       type: object
     ReleaseOrderResponse:
+      additionalProperties: true
       properties:
         order:
           $ref: '#/components/schemas/Order'
@@ -1936,6 +1985,7 @@ components:
         - reversal_id
       type: object
     ReversePaymentResponse:
+      additionalProperties: true
       properties:
         order:
           $ref: '#/components/schemas/Order'
@@ -1957,6 +2007,7 @@ components:
         - ROUNDING_UP
       type: string
     ScheduledGrant:
+      additionalProperties: true
       properties:
         amount_minor:
           example: "1250"
@@ -2049,6 +2100,7 @@ components:
         - currency
       type: object
     SellGiftCardResponse:
+      additionalProperties: true
       properties:
         code:
           description: The card's code. Anyone who knows the code can spend the card, so do not log it.
@@ -2098,11 +2150,13 @@ components:
         - job_id
       type: object
     SettleResponse:
+      additionalProperties: true
       properties:
         outcome:
           $ref: '#/components/schemas/Outcome'
       type: object
     StoreCredit:
+      additionalProperties: true
       description: StoreCredit is a payout into a wallet.
       properties:
         amount_minor:
@@ -2120,6 +2174,7 @@ components:
           type: string
       type: object
     Wallet:
+      additionalProperties: true
       properties:
         balance_minor:
           description: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
@@ -2218,6 +2273,7 @@ components:
           type: string
       type: object
     WalletGrant:
+      additionalProperties: true
       properties:
         entry_seq:
           description: The sequence number of the entry that created the grant. The grant's other entries refer to it.
@@ -2248,6 +2304,7 @@ components:
           type: integer
       type: object
     WalletLifetime:
+      additionalProperties: true
       description: WalletLifetime sums all entries of a wallet. An idle wallet's renewal or expiry counts once it is booked, within 15 minutes.
       properties:
         expired_minor:
@@ -2287,6 +2344,7 @@ components:
           type: string
       type: object
     WalletPack:
+      additionalProperties: true
       description: WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
       properties:
         amount_minor:
@@ -2313,6 +2371,7 @@ components:
           type: string
       type: object
     WalletPlan:
+      additionalProperties: true
       description: WalletPlan is a recurring grant. SetPlanRequest describes its terms.
       properties:
         amount_minor:
@@ -2368,6 +2427,7 @@ components:
           type: string
       type: object
     WalletPolicy:
+      additionalProperties: true
       properties:
         alert_below_minor:
           description: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants, holds and spending each cause at most one event. 0 disables the alert.
@@ -2777,6 +2837,43 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: HoldCart
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/HoldOrder:
+    post:
+      description: |-
+        HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
+
+        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a delayed retry can replace a newer cart.
+
+        If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
+
+        Each revision renews the holds, and takes expired holds again. Lowering a benefit succeeds even if its budget is frozen or its code is revoked. The benefits that a payment in flight needs stay held. A revision that cannot be held beside those benefits is rejected with PAYMENT_IN_PROGRESS.
+
+        In a cluster, the cart changes in one transaction if one node serves all its budgets; wallets do not matter. That is always the case if each budget's number of buckets is a multiple of the number of nodes, as in busy budgets. Otherwise, or if another transaction is using one of the budgets, the cart changes in steps. Increases come first, and each step has its own entry and event. Meanwhile, other orders cannot use the money that is about to return. After a crash, the order's next command completes the change, or the leader does after five seconds.
+      operationId: holdOrder
+      parameters:
+        - description: Set it to true when you resend the hold of a HoldCart response after a restore. The other resent calls need this header too, so make it a default header of the client that resends them.
+          in: header
+          name: Coffer-Resent
+          schema:
+            type: boolean
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldOrderRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldOrderResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: HoldOrder
       tags:
         - Checkout
   /coffer.v1.ReservationService/RefundOrder:
