@@ -109,6 +109,15 @@ func (s *eventService) Subscribe(ctx context.Context, m *cofferv1.SubscribeReque
 	if r != nil {
 		return r
 	}
+
+	hasOnlyCursors := len(from.Cursors) > 0 && m.GetStart().GetAt() == nil
+	if hasOnlyCursors {
+		var err error
+		if from.Cursors, err = s.completeCursors(ctx, from.Cursors); err != nil {
+			return err
+		}
+	}
+
 	feed := s.feeds.join(f.Tenant)
 	defer feed.leave()
 	sub := subscription{service: s, feed: feed, filter: f, stream: stream}

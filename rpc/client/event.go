@@ -8,7 +8,8 @@ import (
 
 // Subscribe streams events and calls onEvent for each one, on the calling goroutine. It returns when ctx is done,
 // onEvent returns an error, or the stream breaks. If onHeartbeat is not nil, it is called for every heartbeat. To
-// resume, subscribe again with the cursors of the last heartbeat or the ID of the last event of each partition.
+// resume, subscribe again with the cursors of the last heartbeat, and replace those of the partitions that have
+// delivered an event since with its ID. Event IDs alone resume at the oldest one's commit, and do not rule out gaps.
 func (c *Client) Subscribe(ctx context.Context, req *cofferv1.SubscribeRequest, onEvent func(*cofferv1.Event) error, onHeartbeat func(*cofferv1.Heartbeat)) error {
 	stream, err := c.events.Subscribe(ctx, req)
 	if err != nil {

@@ -2920,7 +2920,7 @@ components:
           description: Start at the oldest retained event.
           type: boolean
         cursors:
-          description: Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other fields specify.
+          description: Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other fields specify. If no other field is set, Subscribe starts them at the commit of the oldest cursor, or at their oldest retained event, and a sink starts them with new events. Only the cursors of a heartbeat rule out gaps.
           items:
             type: string
           type: array

@@ -100,6 +100,10 @@ func (eventsTail) Help() string {
 command resumes after the last printed event. With --json, each event is one line, and its
 id can be passed to --after. --timeout does not apply.
 
+With only --after, the partitions that it does not name start at the commit of its oldest
+event. Partitions are read independently, so an earlier event of another partition may not
+have been printed yet. Only the cursors of a heartbeat, which Subscribe sends, rule out gaps.
+
 Examples:
   coffer events tail
   coffer events tail --beginning --type 'coffer.reservation.*' --budget SPRING

@@ -563,7 +563,8 @@ type EventStart struct {
 	//	*EventStart_Time
 	At isEventStart_At `protobuf_oneof:"at"`
 	// Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other
-	// fields specify.
+	// fields specify. If no other field is set, Subscribe starts them at the commit of the oldest cursor, or at their
+	// oldest retained event, and a sink starts them with new events. Only the cursors of a heartbeat rule out gaps.
 	Cursors       []string `protobuf:"bytes,3,rep,name=cursors,proto3" json:"cursors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -1351,7 +1351,9 @@ class EventStart(TypedDict, total=False):
     #: Start with the events written at or after this time, subject to clock skew between nodes.
     time: Timestamp
     #: Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the
-    #: other fields specify.
+    #: other fields specify. If no other field is set, Subscribe starts them at the commit of the oldest cursor, or
+    #: at their oldest retained event, and a sink starts them with new events. Only the cursors of a heartbeat rule
+    #: out gaps.
     cursors: List[str]
 
 

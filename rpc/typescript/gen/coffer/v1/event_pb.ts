@@ -328,7 +328,8 @@ export type EventStart = Message<"coffer.v1.EventStart"> & {
 
   /**
    * Start after these event ids or cursors, at most one per partition. Partitions without a cursor start as the other
-   * fields specify.
+   * fields specify. If no other field is set, Subscribe starts them at the commit of the oldest cursor, or at their
+   * oldest retained event, and a sink starts them with new events. Only the cursors of a heartbeat rule out gaps.
    *
    * @generated from field: repeated string cursors = 3;
    */
