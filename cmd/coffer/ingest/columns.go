@@ -110,7 +110,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 	}
 	r.purchaseTypes = classify[rowClass](l.purchases.Paid, l.purchases.Returned)
 	r.statusColumns = r.findStatusColumns()
-	unread := r.findUnreadColumns()
+	unread, unmapped := r.findUnreadColumns(), r.findUnmappedColumns()
 	err = eachRow(t, validating, func(row *table.Row) error {
 		if r.isOwnPurchase(row) {
 			r.skip(row, row.Get("type")+" (own purchase)")
@@ -130,6 +130,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 			return nil
 		}
 		unread.add(row, b.Returned)
+		unmapped.add(row, b, validating)
 		return emit(b)
 	})
 	switch {
@@ -142,6 +143,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
 	sum.Warnings = slices.Concat(t.Warnings(), r.judgeStatusColumns(), unread.warnings())
+	r.judgeUnmappedColumns(unmapped)
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}

@@ -48,8 +48,10 @@ type StatementSum struct {
 	Bookings, Ignored int
 	// Skipped counts the ignored rows by type, as well as title, comment and summary rows.
 	Skipped map[string]int
-	// Warnings describes unknown statuses, and the hidden rows and the rounded amounts of a workbook.
+	// Warnings describes unknown statuses, unmapped types, and the hidden rows and the rounded amounts of a workbook.
 	Warnings []string
+	// Doubt is nil unless the first check of the file has found rows that may not be payments.
+	Doubt *Doubt
 	// Came and WentBack are the total amounts received and returned, in minor units by currency.
 	Came, WentBack map[string]int64
 	// Unclear counts the entries that may belong to a payment but cannot be booked. Problems describes

@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -114,5 +115,69 @@ func TestDaysWithoutAStatement(t *testing.T) {
 	list := s.cli(t, "statement", "list", "acme")
 	if contains(t, list, recent("2026-03-07")); strings.Count(list, ".csv") != 3 {
 		t.Errorf("%s", list)
+	}
+}
+
+// sellFor45 has an order paid with 45.00.
+func sellFor45(t *testing.T, s *served, order, payment string) {
+	t.Helper()
+	s.cli(t, "order", "hold", order, "--revision", "1", "--item", "shoes=45.00", "--currency", "EUR")
+	s.cli(t, "order", "commit", order, "--revision", "1", "--paid", "--payment", payment, "--payment-amount", "45.00")
+}
+
+func TestStatementWithAnUnmappedColumn(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+
+	for i, c := range []struct {
+		heading, rows string
+		stops         bool
+	}{
+		{"Kind", "45.00,authorization;45.00,capture", true},
+		{"Type", "45.00,SALE;2.69,FEE", true},
+		{"Status", "45.00,authorized;45.00,captured", true},
+		{"Status", "45.00,captured;45.00,settled", true},
+		{"Record type", "45.00,T0006;2.69,T0100", true},
+		{"Kind", "45.00,authorization;45.00,capture;-10.00,refund", true},
+
+		// These files are right as they are.
+		{"Kind", "20.00,partial_capture;25.00,final_capture", false},
+		{"Card type", "20.00,visa;25.00,amex", false},
+		{"Kind", "45.00,sale;-45.00,chargeback;45.00,chargeback reversal", false},
+	} {
+		t.Run(c.rows, func(t *testing.T) {
+			order, payment := fmt.Sprint("o-", i), fmt.Sprint("p-", i)
+			sellFor45(t, s, order, payment)
+
+			start := "\n2026-03-01," + payment + ","
+			content := "day,id,amount," + c.heading + start + strings.ReplaceAll(c.rows, ";", start) + "\n"
+			file := filepath.Join(t.TempDir(), "march.csv")
+			if err := os.WriteFile(file, []byte(recent(content)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+
+			args := strings.Fields("statement import " + file + " --channel " + order + " --currency EUR --json --server " + s.url +
+				" --column payment=id --column amount=amount --column date=day")
+			flags := fmt.Sprintf("--column type=%q, and classify its values with --paid, --returned and --ignore", c.heading)
+
+			code, out, errs := coffer(t, args...)
+			contains(t, errs, flags)
+			if !c.stops {
+				if code != exitOK {
+					t.Errorf("exit code %d: %s%s", code, out, errs)
+				}
+				return
+			}
+			contains(t, errs, payment, "nothing was booked")
+
+			// With the flags, the first row is booked for the first time, and the second is not booked.
+			types := strings.FieldsFunc(c.rows, func(r rune) bool { return r == ',' || r == ';' })
+			_, out, _ = coffer(t, append(args, "--column", "type="+c.heading, "--paid", types[1], "--ignore", types[3], "--ignore", "refund")...)
+
+			type result struct{ Bookings, Agree, Takenbefore int }
+			if got, want := decode[result](t, out), (result{Bookings: 1, Agree: 1}); got != want {
+				t.Errorf("with the flags: %+v, want %+v", got, want)
+			}
+		})
 	}
 }

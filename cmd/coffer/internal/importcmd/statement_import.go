@@ -163,17 +163,23 @@ func (p *statementImport) Run(c *cli.Context) error {
 		return notBooked(err)
 	}
 	c.NoteColumns(fileSum.Columns, p.DryRun)
-	c.NoteWarnings(fileSum.Warnings)
+
 	s, err := c.Dial()
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+
+	if err := p.checkDoubt(c, s, file, fileSum.Doubt, perPayment); err != nil {
+		return notBooked(err)
+	}
+	c.NoteWarnings(fileSum.Warnings)
+
 	sum := &statementSummary{
 		Channel: p.Channel, Statement: fileSum.ID, Bookings: fileSum.Bookings, Unclear: fileSum.Unclear, Received: fileSum.Came, Returned: fileSum.WentBack, DryRun: p.DryRun,
 		Problems: fileSum.Problems, Skipped: fileSum.Skipped, Partial: fileSum.Partial, Layout: recognized, unknown: map[string]int64{},
 	}
-	if err := p.send(c, s, file, sum, perPayment); err != nil {
+	if err := p.send(c, s, file.Each, sum, perPayment); err != nil {
 		return fmt.Errorf("the import stopped early: %w; run it again to continue; imported bookings are not applied twice", err)
 	}
 	if !p.DryRun && sum.complete() && !sum.Partial {

@@ -19,10 +19,47 @@ const (
 	maxGrouped       = 100_000 // most bookings to buffer while waiting for the other bookings of their payments
 )
 
+// bookingSource calls visit for each booking to send.
+type bookingSource func(visit func(ingest.Booking) error) error
+
+// checkDoubt returns an error unless the ledger agrees with the doubtful rows. Captures of 20.00 and 25.00 fit a
+// payment of 45.00, whatever their types. An authorization and a capture of 45.00 each do not.
+func (p *statementImport) checkDoubt(c *cli.Context, s *cli.Server, file *ingest.Statement, doubt *ingest.Doubt, perPayment map[uint64]uint32) error {
+	if doubt == nil {
+		return nil
+	}
+
+	sum, doubtful := &statementSummary{unknown: map[string]int64{}}, map[uint64]uint32{}
+	for hash := range doubt.Payments {
+		doubtful[hash] = perPayment[hash]
+		sum.Bookings += int(perPayment[hash])
+	}
+
+	each := func(visit func(ingest.Booking) error) error {
+		return file.Each(func(b ingest.Booking) error {
+			if !doubt.Payments[ingest.PaymentHash(b.GetPaymentId())] {
+				return nil
+			}
+			return visit(b)
+		})
+	}
+
+	trial := statementImport{Channel: p.Channel, DryRun: true}
+	if err := trial.send(c, s, each, sum, doubtful); err != nil {
+		return err
+	}
+
+	confirmed := sum.Agree + sum.Settled + sum.AlreadyImported
+	if sum.Contradicting > 0 || confirmed == 0 {
+		return errors.New(doubt.Text)
+	}
+	return nil
+}
+
 // send sends the bookings in concurrent calls. It puts all bookings of a payment into one call, and the server applies
 // them together. Thus, if a statement contains both a charge and its reversal, no benefits are committed. perPayment
 // maps the hash of a payment ID to the number of bookings that the payment has in the file.
-func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.Statement, sum *statementSummary, perPayment map[uint64]uint32) error {
+func (p *statementImport) send(c *cli.Context, s *cli.Server, each bookingSource, sum *statementSummary, perPayment map[uint64]uint32) error {
 	bar := c.CountBar(sum.Bookings, "book")
 	defer bar.Finish() //nolint:errcheck // only a progress bar
 	g, ctx := errgroup.WithContext(c.Ctx)
@@ -52,7 +89,7 @@ func (p *statementImport) send(c *cli.Context, s *cli.Server, file *ingest.State
 		}
 	}
 	groups, buffered := map[uint64][]ingest.Booking{}, 0
-	err := file.Each(func(b ingest.Booking) error {
+	err := each(func(b ingest.Booking) error {
 		key := ingest.PaymentHash(b.GetPaymentId())
 		group := append(groups[key], b)
 		// Buffer the booking until the rest of its payment's group has been read. Once maxGrouped bookings are
