@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -283,5 +284,44 @@ func TestTailOfACutStream(t *testing.T) {
 	}
 	if new(eventcmd.Tail).ShouldReconnect(err) {
 		t.Error("a tail that saw nothing goes on")
+	}
+}
+
+// The events of 40 orders are spread over the partitions, and the ID of one earlier event leads to them all.
+func TestTailResumesInEveryPartition(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	tail := func(args ...string) (events []cliEvent) {
+		out := s.cli(t, append([]string{"events", "tail", "--json", "--type", "coffer.order.paid.v1"}, args...)...)
+		for line := range strings.Lines(out) {
+			events = append(events, decode[cliEvent](t, line))
+		}
+		return events
+	}
+
+	const earlier, later = 5, 40
+	for i := range earlier {
+		sellFor45(t, s, fmt.Sprint("old-", i), fmt.Sprint("p-old-", i))
+	}
+	sellFor45(t, s, "last", "p-last")
+	seen := tail("--beginning", "--rows", fmt.Sprint(earlier+1))
+	last := seen[slices.IndexFunc(seen, func(e cliEvent) bool { return strings.Contains(e.Key, "last") })]
+
+	for i := range later {
+		sellFor45(t, s, fmt.Sprint("new-", i), fmt.Sprint("p-new-", i))
+	}
+
+	keys, partitions := map[string]bool{}, map[string]bool{}
+	for _, e := range tail("--after", last.ID, "--rows", fmt.Sprint(later)) {
+		if !strings.Contains(e.Key, "new-") {
+			t.Errorf("the event of %s came again", e.Key)
+		}
+		keys[e.Key], partitions[strings.Split(e.ID, "-")[1]] = true, true
+	}
+	if len(keys) != later {
+		t.Errorf("the events of %d orders came, want %d", len(keys), later)
+	}
+	if len(partitions) < 2 {
+		t.Errorf("the events are in %d partitions, want several", len(partitions))
 	}
 }
