@@ -34,6 +34,7 @@
 //   - total: A total caps the up-to benefits, and cannot fall below the others and the payments. (findRoom)
 //   - cart-prices: HoldCart applies discounts, one coupon, tax, and then gift cards. (package pricing, leaveMinimumCharge)
 //   - cart-refusals: HoldCart leaves out what is refused, but fails on what will pass. (package pricing)
+//   - cart-imports: HoldCart prices the coupons that an import has translated. (package importer)
 //   - cart-revisions: An unchanged cart keeps its revision, which is safe to pay. (keepsRevision, checkUnpaid, checkCartCommit)
 //   - cart-reloads: An unchanged cart writes nothing, unless it renews its holds. (isReload, RenewedEnd)
 //   - cart-terms: A change of a code applies at once, although nodes remember its terms. The store sees to that.

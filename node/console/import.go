@@ -30,6 +30,7 @@ const (
 	errImportTooLarge = formError("The file is larger than 2 MiB. Split it, or import it with the command line.")
 	replaceChoice     = "Replace them"
 	noClaimsChoice    = "Are already handed out"
+	translateChoice   = "Convert them for carts"
 )
 
 // importData is the template data of the import page.
@@ -74,6 +75,7 @@ func importFields(codes bool) []field {
 	if codes {
 		first = []field{
 			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number, or unlimited (--uses)."},
+			{Name: "translate", Label: "Discounts from Shopify or WooCommerce (--translate)", Options: []string{"Keep them as text", translateChoice}},
 			{Name: "payload", Label: "Columns for the payload", Hint: "Headings, separated by commas (--payload-column)."},
 			{Name: "claims", Label: "Unused codes without a customer (--no-claims)", Options: []string{"Can be claimed", noClaimsChoice}},
 		}
@@ -163,6 +165,11 @@ func (v *visit) importOptions(budget string) (importer.Options, error) {
 	isComma := func(r rune) bool { return r == ',' }
 	if budget != "" {
 		opt.Kind, opt.Payload = importer.Codes, strings.FieldsFunc(v.arg("payload"), isComma)
+		opt.Translate = v.arg("translate") == translateChoice
+		opt.GetBudget = func(name string) (*cofferv1.Budget, error) {
+			res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: name})
+			return res.GetBudget(), err
+		}
 	}
 	for pair := range strings.FieldsFuncSeq(v.arg("columns"), isComma) {
 		key, heading, ok := strings.Cut(pair, "=")

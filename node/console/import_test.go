@@ -64,3 +64,18 @@ func TestImport(t *testing.T) {
 		t.Errorf("an auditor's import has status %d", p.status)
 	}
 }
+
+func TestImportTranslatesDiscounts(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, access.Operator)
+	b := newBrowser(t, serve(t, w.node(t)))
+	b.login(w.tokens["operator"], "")
+	w.Must(storetest.Create("B", 1, ledger.Policy{}))
+
+	const path = "import?id=B"
+	preview := b.upload(path, "post_title,discount_type,coupon_amount,product_ids\nSEVEN,fixed_cart,7,\nSOCKS,percent,50,17\n")
+	preview.has(t, "pass --translate")
+
+	preview = b.send(path, "form", preview.field("form"), "content", preview.field("content"), "translate", "Convert them for carts")
+	b.fill(preview, "reason", "move").has(t, "The file was imported", "2 new", "the codes on line 3, which cannot be translated")
+}

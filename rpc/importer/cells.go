@@ -30,6 +30,8 @@ type row struct {
 	capitals bool
 	// withdrawn is set if the row was skipped for the state that it gives.
 	withdrawn bool
+	// obstacle is why the row's discount was not translated.
+	obstacle error
 }
 
 func (r *row) failf(format string, args ...any) {

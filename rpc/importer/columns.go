@@ -135,6 +135,8 @@ func (f *File) checkFields() error {
 	}
 
 	switch {
+	case f.opt.Translate && f.translator() == nil:
+		return errors.New("--translate needs the discount columns of an export from Shopify or WooCommerce, and no column payload beside them")
 	case f.opt.Kind == Wallets && !f.has("code") && !f.has("wallet") && !f.has("customer"):
 		return errors.New("it has no column of whole codes or of wallets; specify it with --column code=NAME or --column wallet=NAME")
 	case f.opt.Kind == Wallets && !f.has("currency") && f.opt.Currency == "":
@@ -163,6 +165,10 @@ func (f *File) suspect(i int) {
 		}
 	}
 	words := wordsOfHeading(name)
+	if restrictionWords.MatchString(words) {
+		f.restrictions = append(f.restrictions, i)
+	}
+
 	changesValue := f.opt.NoHeader || valueWords.MatchString(words) && !harmlessWords.MatchString(words)
 	if table.NamesCodes(name) || changesValue && f.opt.Kind != Customers {
 		f.suspects = append(f.suspects, suspect{index: i, label: f.isLabelColumn(words)})

@@ -12,5 +12,6 @@
 //
 // NULL and \N are empty cells. Masked codes, IDs such as 17.0, lists of customers, and e-mail addresses as wallets need
 // --keep-ids. An end that a workbook shows as a month, such as 06/33, is the end of that month, unless the cell stores
-// another day than the first. The cart rules in a product's export become a JSON payload.
+// another day than the first. The cart rules in a product's export become a JSON payload of texts, unless
+// [Options.Translate] can make a discount of them.
 package importer

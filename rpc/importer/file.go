@@ -42,6 +42,10 @@ type Options struct {
 	NoHeader bool
 	// Payload lists further headings whose cells make up a code's payload.
 	Payload []string
+	// Translate turns the plain discounts of Shopify and WooCommerce into payloads that HoldCart can price.
+	Translate bool
+	// GetBudget reads a campaign, for its currency and its discount. Translate requires it.
+	GetBudget func(name string) (*cofferv1.Budget, error)
 
 	Encoding, Currency, DateOrder string
 	Numbers                       table.Numbers
@@ -75,6 +79,8 @@ type File struct {
 	payload, filters []int
 	suspects         []suspect
 	unread           []unreadColumn
+	// restrictions holds the positions of the columns that are not read, and that may narrow a discount.
+	restrictions []int
 	// sent is what the last Check has learned from the server. Compare finds the comparison, and warns of its doubts.
 	sent       sentRecords
 	doubts     []string
@@ -91,6 +97,11 @@ type File struct {
 	hasStates   bool
 	// unpriced is the warning about the first coupon that HoldCart would refuse, or empty.
 	unpriced string
+	// untranslated has the rows that Translate leaves as they are, and firstObstacle the reason for the first.
+	untranslated  Lines
+	firstObstacle error
+	// campaigns has the results of GetBudget.
+	campaigns map[string]campaignRead
 
 	// totals has the rows that look like totals, by line.
 	totals map[int]*candidate
@@ -103,7 +114,7 @@ type File struct {
 // Open maps the columns of a file and reads it once. It fails if the file as a whole cannot be read.
 func Open(ctx context.Context, opt Options) (f *File, err error) {
 	opt.Zone = cmp.Or(opt.Zone, time.UTC)
-	f = &File{opt: opt, seed: maphash.MakeSeed()}
+	f = &File{opt: opt, seed: maphash.MakeSeed(), campaigns: map[string]campaignRead{}}
 	if f.dates, err = table.NewDates(opt.DateOrder); err != nil {
 		return nil, err
 	}
@@ -137,6 +148,25 @@ func (f *File) Plain() bool {
 	return f.opt.Kind != Usage && !slices.ContainsFunc(f.Mapping, func(h table.Heading) bool {
 		return h.Key != "" && h.Key != "code" && h.Key != "customer"
 	})
+}
+
+type campaignRead struct {
+	budget *cofferv1.Budget
+	err    error
+}
+
+// campaign reads a budget once.
+func (f *File) campaign(name string) (*cofferv1.Budget, error) {
+	if f.opt.GetBudget == nil {
+		return nil, errors.ErrUnsupported
+	}
+
+	read, known := f.campaigns[name]
+	if !known {
+		read.budget, read.err = f.opt.GetBudget(name)
+		f.campaigns[name] = read
+	}
+	return read.budget, read.err
 }
 
 func (f *File) withTable(opt table.Options, read func(*table.Reader) error) error {
@@ -198,6 +228,7 @@ func (f *File) survey(ctx context.Context) (ambiguous bool, err error) {
 	for i, c := range f.unread {
 		f.unread[i] = unreadColumn{index: c.index, words: c.words}
 	}
+	f.untranslated = Lines{}
 
 	err = f.eachRow(ctx, nil, func(in *table.Row) error {
 		r := f.parse(in)
@@ -211,6 +242,7 @@ func (f *File) survey(ctx context.Context) (ambiguous bool, err error) {
 			s.matters = s.matters || !table.IsNull(cell) && cell != in.Get(s.rival)
 		}
 		r.surveyUnread()
+		r.noteUntranslated()
 		return nil
 	})
 	slices.Sort(hashes)
@@ -240,6 +272,8 @@ type item struct {
 	withdrawn bool
 	// problemIfNew says why the record can change a code, but cannot create one.
 	problemIfNew string
+	// translated is set if the record's payload replaces the stored one whole.
+	translated bool
 }
 
 func (it *item) adviceOnRepeat() string {

@@ -64,8 +64,16 @@ func (f *File) unstatedOfUsage() []string {
 	return []string{"uses", "state"}
 }
 
-// payloadKeys returns the members of the payload for which the file has columns.
-func (f *File) payloadKeys() (keys []string) {
+// payloadKeys returns the members of the payload that a row states, or nil if its payload replaces the stored one whole.
+func (f *File) payloadKeys(translated bool) (keys []string) {
+	if translated {
+		return nil
+	}
+
+	// A row that has gained a restriction loses its earlier translation.
+	if f.opt.Translate {
+		keys = slices.Clone(discountMembers)
+	}
 	for _, i := range f.payload {
 		keys = append(keys, payloadKey(f.Mapping[i].Name))
 	}

@@ -123,8 +123,11 @@ func (r *row) parseCode() {
 		c.Used = max(c.Used, 1)
 	}
 	r.setMaximum(c)
+
+	translated := r.opt.Translate && r.translate(c)
 	r.noteUnpriced(c)
 	it := r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
+	it.translated = translated
 
 	mayBeShared := c.Terms.Uses == nil && c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED && c.Used > 1
 	if mayBeShared && isRedeemable(c.State) && !r.has("max_uses") {
@@ -152,7 +155,9 @@ func (r *row) terms() *cofferv1.CodeTerms {
 		NoClaims:          defaults.GetNoClaims(),
 		Payload:           defaults.GetPayload(),
 	}
-	if r.text("payload") != "" {
+
+	// An export shows a campaign's discount as the payload of its codes. A stored copy would no longer follow the campaign.
+	if r.text("payload") != "" && !r.flag("payload_inherited") {
 		t.Payload = r.cell("payload").Unrounded()
 	}
 	if s := r.text("per_customer"); s == "" || !r.isUnlimited(s) {

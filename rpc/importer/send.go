@@ -42,12 +42,18 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 	var sentMu sync.Mutex
 	f.sent = newSentRecords()
 
-	var pending []*item
-	flush := func() {
-		items := pending
-		pending = nil
+	// Translated records have calls of their own, because a call says how all of its payloads are merged.
+	pending := map[bool][]*item{}
+	flush := func(translated bool) {
+		items := pending[translated]
+		if len(items) == 0 {
+			return
+		}
+
+		delete(pending, translated)
 		req := &cofferv1.ImportRecordsRequest{
-			Update: f.opt.Update, DryRun: dryRun, Keep: f.unstated(), PayloadKeys: f.payloadKeys(), SkipUnknownCodes: f.opt.Kind == Usage,
+			Update: f.opt.Update, DryRun: dryRun, Keep: f.unstated(), PayloadKeys: f.payloadKeys(translated),
+			SkipUnknownCodes: f.opt.Kind == Usage,
 		}
 		for _, it := range items {
 			req.Records = append(req.Records, it.ImportRecord)
@@ -64,14 +70,15 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 		})
 	}
 	readErr := f.eachItem(ctx, report, func(it *item) error {
-		pending = append(pending, it)
-		if len(pending) == recordsPerCall {
-			flush()
+		pending[it.translated] = append(pending[it.translated], it)
+		if len(pending[it.translated]) == recordsPerCall {
+			flush(it.translated)
 		}
 		return nil
 	})
-	if readErr == nil && len(pending) > 0 {
-		flush()
+	if readErr == nil {
+		flush(false)
+		flush(true)
 	}
 	if err := g.Wait(); err != nil {
 		return report, err

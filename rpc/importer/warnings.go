@@ -18,6 +18,8 @@ import (
 // maxStateLabels is the number of different labels that the warnings name.
 const maxStateLabels = 20
 
+const payloadAdvice = `import the columns code and payload, such as {"percent":10}, with --update`
+
 var (
 	codeWord = regexp.MustCompile(`codes?\b`)
 	// flagWord matches a folded status that switches a code on or off, without saying which.
@@ -51,14 +53,31 @@ func (f *File) ignoreLabelledStates() {
 func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 	payload := c.GetTerms().GetPayload()
 	keepsPayload := payload == "" && r.opt.Update && !r.has("payload")
-	if r.unpriced != "" || keepsPayload || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+	if r.unpriced != "" || keepsPayload || r.opt.Translate || c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
 		return
 	}
 
-	if _, err := coupon.ParseDiscount(cmp.Or(payload, "{}")); err != nil {
-		r.unpriced = fmt.Sprintf(`HoldCart refuses codes without a discount that it understands (first on line %d: %v); `+
-			`to set their terms, import the columns code and payload, such as {"percent":10}, with --update`, r.in.Line, err)
+	_, err := coupon.ParseDiscount(cmp.Or(payload, "{}"))
+	if err == nil {
+		return
 	}
+
+	advice := "to set their terms, " + payloadAdvice
+	if r.translator() != nil {
+		advice = "pass --translate to convert percentages and amounts off an order, and free shipping"
+	}
+	r.unpriced = fmt.Sprintf("HoldCart refuses codes without a discount that it understands (first on line %d: %v); %s", r.in.Line, err, advice)
+}
+
+func (r *row) noteUntranslated() {
+	if r.obstacle == nil || len(r.problems) > 0 {
+		return
+	}
+
+	if r.untranslated.Count == 0 {
+		r.firstObstacle = r.obstacle
+	}
+	r.untranslated.add(r.in.Line)
 }
 
 func (f *File) warnings() (warnings []string) {
@@ -77,6 +96,10 @@ func (f *File) warnings() (warnings []string) {
 	}
 	if f.unpriced != "" {
 		warnings = append(warnings, f.unpriced)
+	}
+	if lines := &f.untranslated; lines.Count > 0 {
+		warnings = append(warnings, fmt.Sprintf("HoldCart refuses the codes on %s, which cannot be translated (line %d: %v); to set their terms, %s",
+			lines, lines.First[0], f.firstObstacle, payloadAdvice))
 	}
 	return slices.Concat(warnings, f.judgeUnread(suspicious), f.totalWarnings(), f.cancellationWarnings())
 }

@@ -18,6 +18,7 @@ codes:
       ends, end, end time, end date, ends at, expires, expires at, expires on, expire time, expiry, expiry date,
       expiration, expiration date, date expires, valid until, valid to, to date]
     payload: [payload]
+    payload_inherited: [payload_inherited]
     valid_for_ms: [valid_for_ms]
     notice_ms: [notice_ms]
     claims_per_customer: [claims_per_customer]

@@ -33,6 +33,7 @@ type codeImport struct {
 	stockFlag       `embed:""`
 	cli.RecordFlags `embed:""`
 	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`
+	Translate       bool     `help:"Convert Shopify's and WooCommerce's percentages and amounts off an order, free shipping and minimums into payloads that carts can price."`
 }
 
 func (codeImport) Help() string {
@@ -46,7 +47,7 @@ interrupted upload, and has no effect after a complete one.
 
 Examples:
   coffer code import SPRING codes.csv --ends 2099-06-01T00:00:00Z
-  coffer code import SPRING discounts.csv --time-zone Europe/Berlin --dry-run`
+  coffer code import SPRING discounts.csv --translate --time-zone Europe/Berlin --dry-run`
 }
 
 func (l *codeImport) Run(c *cli.Context) error {
@@ -59,7 +60,14 @@ func (l *codeImport) Run(c *cli.Context) error {
 		return err
 	}
 	opt.Budget, opt.Batch, opt.Terms = l.Budget, l.ID, l.batchTerms(l.stockFlag)
-	opt.Payload = l.PayloadColumn
+	opt.Payload, opt.Translate = l.PayloadColumn, l.Translate
+	opt.GetBudget = func(name string) (*cofferv1.Budget, error) {
+		res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBudgetResponse, error) {
+			return s.GetBudget(ctx, name)
+		})
+		return res.GetBudget(), err
+	}
+
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: opt.Terms,

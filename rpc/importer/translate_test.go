@@ -1,0 +1,75 @@
+package importer
+
+import (
+	"errors"
+	"testing"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+func translating(currency string) Options {
+	return Options{Kind: Codes, Translate: true, GetBudget: func(string) (*cofferv1.Budget, error) {
+		return &cofferv1.Budget{Currency: currency}, nil
+	}}
+}
+
+func TestTranslation(t *testing.T) {
+	const (
+		woo = "post_title,discount_type,coupon_amount,free_shipping,minimum_amount,maximum_amount,product_ids,exclude_sale_items," +
+			"individual_use,product_brands¶A1,"
+		shopify = "Name,Times Used In Total,Value,Value Type,Type,Discount Class,Minimum Purchase Requirements,Combines with Order Discounts¶A1,0,"
+		left    = "warning: & cannot be translated & "
+	)
+
+	for _, c := range []struct{ currency, file, want string }{
+		{"EUR", woo + "percent,20,no,,,,no,yes,", "payload:{percent:20} & !warning"},
+		{"EUR", woo + `Percentage discount,"12,5",false,0.00,0.00,[],false,false,a:0:{}`, "payload:{percent:12.5}"},
+		{"EUR", woo + "fixed_cart,7,,50,,,,,", "payload:{amount_minor:700,minimum_minor:5000}"},
+		{"JPY", woo + "fixed_cart,700.00,,5000,,,,,", "payload:{amount_minor:700,minimum_minor:5000}"},
+		{"EUR", woo + "fixed_cart,0,yes,30,,,,,", "payload:{free_shipping:true,minimum_minor:3000}"},
+		{"EUR", woo + "percent,10,yes,,,,,,", left + "coupon_amount:10 & exactly one"},
+		{"EUR", woo + "percent,50,,,,7,,,", left + `product_ids:7 & "product_ids"`},
+		{"EUR", woo + "percent,50,,,100,,,,", left + `"maximum_amount"`},
+		{"EUR", woo + "percent,50,,,,,yes,,", left + `"exclude_sale_items"`},
+		{"EUR", woo + "percent,50,,,,,,,12", left + `"product_brands"`},
+		{"EUR", woo + "fixed_product,5,,,,,,,", left + "not a discount on the order"},
+		{"EUR", woo + "percent,120,,,,,,,", left + "from 0 to 100"},
+		{"EUR", woo + "fixed_cart,-5,,,,,,,", left + "negative"},
+		{"EUR", woo + "fixed_cart,1.000,,,,,,,", left + "thousands separator"},
+
+		{"EUR", shopify + "-15.0,percentage,Amount Off,order,40.0,1", "payload:{percent:15,minimum_minor:4000} & !translated"},
+		{"EUR", shopify + "-7.5,fixed_amount,Amount Off,order,,", "payload:{amount_minor:750}"},
+		{"EUR", shopify + "-100.0,percentage,Free Shipping,shipping,,", "payload:{free_shipping:true}"},
+		{"EUR", shopify + "-15.0,percentage,Amount Off,order,2,", left + "number of items"},
+		{"EUR", shopify + "-15.0,percentage,Amount Off,product,,", left + "discount_class:product"},
+		{"EUR", shopify + "-100.0,percentage,Buy X Get Y,product,,", left + "Discount Class"},
+		{"EUR", shopify + "-100.0,percentage,,,,", left + "Discount Class"},
+		{"EUR", shopify + ",,,,,", left + "payload:{}"},
+
+		{"EUR", "code,payload¶A1,x", "problem: --translate needs"},
+	} {
+		checkOutcome(t, c.file, outcome(t, translating(c.currency), c.file), c.want)
+	}
+}
+
+func TestTranslationNeedsTheCurrency(t *testing.T) {
+	const file = "post_title,discount_type,coupon_amount¶A1,fixed_cart,7"
+
+	opt := translating("")
+	opt.GetBudget = func(string) (*cofferv1.Budget, error) { return nil, errors.New("it does not exist") }
+	checkOutcome(t, file, outcome(t, opt, file), `problem: the currency of budget "B" & it does not exist & !warning`)
+}
+
+func TestWarningNamesTheFlag(t *testing.T) {
+	for file, want := range map[string]string{
+		"post_title,discount_type,coupon_amount¶A1,percent,20": "coupon_amount:20 & unpriced: & --translate",
+		"code,payload¶A1,x": "unpriced: & !--translate",
+	} {
+		checkOutcome(t, file, outcome(t, Options{Kind: Codes}, file), want)
+	}
+}
+
+func TestInheritedPayloadsAreNotStored(t *testing.T) {
+	const file = `code,payload,payload_inherited¶A1,"{""percent"":10}",true¶A2,"{""percent"":20}",false`
+	checkOutcome(t, file, outcome(t, Options{Kind: Codes}, file), "code:A1 & !percent:10 & percent:20")
+}
