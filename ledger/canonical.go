@@ -98,6 +98,8 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.region", omitTrailing: true},
 		{name: "policy.alert_below_minor", def: "0", omitTrailing: true},
 		{name: "policy.settle_into_debt", def: "false", omitTrailing: true},
+		{name: "discount", omitTrailing: true},
+		{name: "discount.automatic", def: "false", omitTrailing: true},
 	},
 	OpUpdate: {
 		{name: "policy.risk"},
@@ -108,6 +110,8 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.refund_grace_ms", omitTrailing: true},
 		{name: "policy.alert_below_minor", omitTrailing: true},
 		{name: "policy.settle_into_debt", omitTrailing: true},
+		{name: "discount", omitTrailing: true},
+		{name: "discount.automatic", omitTrailing: true},
 	},
 	OpFund: {
 		{name: "expires_in_ms", def: "0"},
@@ -180,6 +184,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		}
 		values = append(values, texts[createFieldsV1+1:walletFieldsFrom]...)
 		values = append(values, itoa(c.Policy.AlertBelow), strconv.FormatBool(c.Policy.SettleIntoDebt))
+		values = append(values, c.Policy.Discount, strconv.FormatBool(c.Policy.Automatic))
 	case OpUpdate:
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:

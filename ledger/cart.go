@@ -96,8 +96,8 @@ type CartBenefit struct {
 	CodeType               CodeType
 	// Scope names the priced lines that the benefit pays for. It is nil for all.
 	Scope *LineScope
-	// Terms is internal. If it is set, the benefit was priced by these terms of its code, and the code was not checked. The
-	// store then checks both before the order runs, and may answer with [UnconfirmedTerms].
+	// Terms is internal. If it is set, the benefit was priced by these [CodeTerms], and its code was not checked. The store
+	// then checks both before the order runs, and may answer with [UnconfirmedTerms].
 	Terms string
 }
 
@@ -328,6 +328,15 @@ func RefuseCart(refusals []Refusal, advice string) *Rejection {
 		r.Instead = advice
 	}
 	return &r
+}
+
+// CodeTerms returns a text that changes whenever the discount of a code does. Its arguments are the code's payload, and
+// [Policy.Discount] of its campaign.
+func CodeTerms(payload, campaign string) string {
+	if payload == "" {
+		return "campaign " + campaign
+	}
+	return "code " + payload
 }
 
 // UnconfirmedTerms returns the rejection of a HoldOrder whose [CartBenefit.Terms] the store cannot confirm. The command has

@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +47,18 @@ type Policy struct {
 	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
 	// late settlement may then exceed its hold too. It requires store format 5.
 	SettleIntoDebt bool
+	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret. If Automatic is
+	// set, the discount needs no code. Both require store format 9.
+	Discount  string
+	Automatic bool
 }
+
+// Bounds of discounts.
+const (
+	maxDiscountBytes = 4 << 10
+	// MaxAutomatic is the maximum number of a tenant's automatic campaigns that have not ended.
+	MaxAutomatic = 25
+)
 
 // Changes is the set of fields that an UPDATE changes, with one bit per element of budgetFields.
 type Changes uint32
@@ -73,8 +86,11 @@ const (
 	ChangeRefundGrace
 	ChangeAlertBelow
 	ChangeSettleIntoDebt
+	changeDiscountText
+	changeAutomatic
 
 	ChangeOverCommit = changeOverCommitPercent | changeOverCommitAmount
+	ChangeDiscount   = changeDiscountText | changeAutomatic
 )
 
 // budgetField describes an updatable field of a budget: its request name, how to format it for canonical requests and
@@ -114,6 +130,8 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.refund_grace_ms", func(b *Budget) *time.Duration { return &b.Policy.RefundGrace }, milliseconds),
 	fieldOf("policy.alert_below_minor", func(b *Budget) *int64 { return &b.Policy.AlertBelow }, itoa),
 	fieldOf("policy.settle_into_debt", func(b *Budget) *bool { return &b.Policy.SettleIntoDebt }, strconv.FormatBool),
+	fieldOf("discount", func(b *Budget) *string { return &b.Policy.Discount }, func(s string) string { return s }),
+	fieldOf("discount.automatic", func(b *Budget) *bool { return &b.Policy.Automatic }, strconv.FormatBool),
 }
 
 // The number of leading elements of budgetFields that version 1 of the canonical form includes, by command.
@@ -123,7 +141,7 @@ const (
 )
 
 // walletFieldsFrom is the index in budgetFields of the first field that applies only to wallets. The canonical form of
-// CREATE has those fields in different positions.
+// CREATE has the fields from there on in different positions.
 const walletFieldsFrom = 16
 
 func formatInt32(v int32) string { return itoa(int64(v)) }
@@ -192,7 +210,7 @@ func update(v *BudgetView, c *Command) BudgetDecision {
 			budgetFields[i].copy(&b, requested)
 		}
 	}
-	r := b.Policy.checkTimes()
+	r := cmp.Or(b.Policy.checkTimes(), b.Policy.checkDiscount(b.Kind))
 	if r == nil && c.Changes&ChangeRegion != 0 {
 		r = b.checkRegionChange(v.Budget.Policy.Region)
 	}
@@ -217,6 +235,24 @@ func (p *Policy) checkTimes() *Rejection {
 		return nil
 	}
 	return Invalid("end_time", formatTime(p.Ends), "after "+formatTime(p.Starts), "is not after the start")
+}
+
+// checkDiscount rejects a discount that a budget of the given kind cannot store.
+func (p *Policy) checkDiscount(kind BudgetKind) *Rejection {
+	switch {
+	case len(p.Discount) > maxDiscountBytes:
+		return Invalid("discount", fmt.Sprint(len(p.Discount), " bytes"), fmt.Sprint(maxDiscountBytes, " bytes"), "exceeds the maximum size")
+	case p.Discount == "" && p.Automatic:
+		return Invalid("discount.automatic", "true", "false", "requires a discount")
+	case p.Discount != "" && kind == KindWallet:
+		return Invalid("discount", "set", "none", "is for campaigns only")
+	}
+	return nil
+}
+
+// ChangesDiscount reports whether the command gives a campaign a discount, replaces it or removes it.
+func (c *Command) ChangesDiscount() bool {
+	return c.Op == OpCreate && c.Policy.Discount != "" || c.Op == OpUpdate && c.Changes&ChangeDiscount != 0
 }
 
 // checkSink rejects a reversal sink that cannot receive b's money. sink is nil if it does not exist.

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -298,7 +299,7 @@ func (c *Command) validatePolicy(supplied Changes) *Rejection {
 	if p.Retention != 0 && (p.Retention < MinRetention || p.Retention > MaxRetention) {
 		return Invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's default", "is out of range")
 	}
-	return p.checkTimes()
+	return cmp.Or(p.checkTimes(), p.checkDiscount(c.Kind))
 }
 
 // validateKind checks the settings that depend on whether the budget is a wallet.

@@ -30,6 +30,7 @@ type cartService struct {
 	wallets walletFinder
 	regions locator
 	terms   termsMemory
+	offers  offerMemory
 
 	recordRefusal func(store.CodeQuery, *ledger.Rejection) // may be nil
 	requireLive   func(context.Context) error              // may be nil
@@ -50,6 +51,7 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 		checks:  newCodeChecks(deps.CodeChecker),
 		wallets: newWalletFinder(deps),
 		regions: locator{deps.Locator},
+		offers:  offerMemory{source: optional[automaticReader](deps.CodeChecker)},
 
 		recordRefusal: deps.RefusedCheck,
 		requireLive:   deps.RequireLive,
@@ -81,11 +83,16 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 		}
 	}
 
-	// Pricing reads nothing itself, so it must first learn the balance of the wallet and the terms of the codes.
+	// Pricing reads nothing itself, so it must first learn the automatic campaigns, the balance of the wallet and the terms
+	// of the codes.
+	offers, err := s.findOffers(ctx, m, cart)
+	if err != nil {
+		return nil, err
+	}
 	wallet := sync.OnceValues(func() (*views.Budget, error) { return s.findWallet(ctx, m) })
 
 	// A cart with one shared code that this node remembers needs no check. Its hold confirms the terms.
-	if remembered := s.priceFromMemory(ctx, m, cart); remembered != nil {
+	if remembered := s.priceFromMemory(ctx, m, cart, offers); remembered != nil {
 		res, err := s.holdWhatFits(ctx, m, remembered, wallet)
 		if !ledger.IsUnconfirmed(err) {
 			return res, err
@@ -105,6 +112,7 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 		return nil, err
 	}
 
+	addOffers(cart, offers)
 	res, err := s.holdWhatFits(ctx, m, cart, wallet)
 	if err == nil {
 		s.terms.remember(tenantOf(ctx), cart, checks)
@@ -113,14 +121,15 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 }
 
 // priceFromMemory returns a copy of a new cart whose code has its remembered terms, or nil if the code needs a check.
-func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) *pricing.Cart {
+func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, offers []offer) *pricing.Cart {
 	terms, remembered := s.terms.of(tenantOf(ctx), cart)
 	if !remembered || !s.peersAreCurrent() {
 		return nil
 	}
 
 	copied, _ := pricing.New(m) // it has accepted m before
-	if applies := copied.Assume(terms.code, terms.currency); !applies {
+	addOffers(copied, offers)
+	if applies := copied.Assume(terms); !applies {
 		return nil
 	}
 	return copied
@@ -132,8 +141,8 @@ func (s *cartService) peersAreCurrent() bool {
 	return s.store != nil && s.store.DB().KnownFormat() >= schema.Format9
 }
 
-// holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, or one
-// of its keys.
+// holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
+// its keys, or one of the amounts that it can have.
 func (s *cartService) holdWhatFits(
 	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, findWallet func() (*views.Budget, error),
 ) (*cofferv1.HoldCartResponse, error) {
@@ -159,9 +168,14 @@ func (s *cartService) holdWhatFits(
 			return respondToCart(priced, convert.OrderOf(&result))
 		}
 
+		rejection := convert.RejectionOf(err)
+		if campaign, ceiling := priced.SoldOut(rejection); campaign != "" {
+			s.offers.suspend(tenantOf(ctx), campaign, ceiling)
+		}
+
 		// Goods of 100 have a coupon of 10, whose campaign has run out. The next round prices them without it, so that a
 		// gift card pays 100 and not 90. An error that will pass, such as an overload, fails the call instead.
-		pricesAgain := priced.Reject(convert.RejectionOf(err))
+		pricesAgain := priced.Reject(rejection)
 		if !pricesAgain {
 			return nil, err
 		}

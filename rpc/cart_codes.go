@@ -21,14 +21,14 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 	for i, b := range cart.Codes {
 		switch check := &checks[i]; {
 		case check.Refusal == nil:
-			cart.Identify(b, check.Code, check.Currency, check.Available)
+			cart.Identify(b, checkedOf(check))
 		case check.Refusal.Code == ledger.WrongRegion:
 			if err := s.checkStaysHere(ctx, order, check.Refusal, checks); err != nil {
 				return nil, err
 			}
 			b.Refuse(ledger.RefuseCode(ledger.CodeUnknown))
 		case check.NeedsLogin:
-			b.RequireLogin()
+			b.RequireLogin(check.Refusal)
 		default:
 			if leftOut := b.Refuse(check.Refusal); !leftOut {
 				return nil, check.Refusal
@@ -36,6 +36,10 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 		}
 	}
 	return checks, nil
+}
+
+func checkedOf(c *store.CodeCheck) pricing.Checked {
+	return pricing.Checked{Code: c.Code, Currency: c.Currency, Discount: c.CampaignDiscount, Available: c.Available}
 }
 
 // checkCodes returns a check for each code of the cart, and records the refusals for support staff.

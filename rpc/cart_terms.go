@@ -17,16 +17,11 @@ const maxRememberedCodes = 4096
 // confirms the terms. The zero value is empty, and is safe for concurrent use.
 type termsMemory struct {
 	mu    sync.RWMutex
-	terms capped.Map[codeText, codeTerms]
+	terms capped.Map[codeText, pricing.Checked]
 }
 
 // codeText is the canonical text of a tenant's code.
 type codeText struct{ tenant, text string }
-
-type codeTerms struct {
-	code     *coupon.Code
-	currency string
-}
 
 // onlyCode returns the code of a cart, or false unless the cart has exactly one.
 func onlyCode(tenant string, cart *pricing.Cart) (codeText, bool) {
@@ -39,7 +34,7 @@ func onlyCode(tenant string, cart *pricing.Cart) (codeText, bool) {
 }
 
 // of returns the terms of a cart's only code.
-func (s *termsMemory) of(tenant string, cart *pricing.Cart) (terms codeTerms, remembered bool) {
+func (s *termsMemory) of(tenant string, cart *pricing.Cart) (terms pricing.Checked, remembered bool) {
 	key, ok := onlyCode(tenant, cart)
 	if !ok {
 		return terms, false
@@ -61,7 +56,7 @@ func (s *termsMemory) remember(tenant string, cart *pricing.Cart, checks []store
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.terms.Put(key, codeTerms{checks[0].Code, checks[0].Currency}, maxRememberedCodes)
+	s.terms.Put(key, checkedOf(&checks[0]), maxRememberedCodes)
 }
 
 // forget drops the terms of a cart's only code.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -153,7 +154,11 @@ func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, chec
 			card.CardEnds = ledger.Later(card.CardEnds, part.Expires) // a permanent top-up must not hide this end
 		}
 		res.ExpireTime = convert.Timestamp(card.End())
+		return res
 	}
+
+	res.Discount = discount.OfCode(code.Payload, check.CampaignDiscount)
+	res.Payload, res.PayloadInherited = discount.ShownPayload(code.Payload, check.CampaignDiscount)
 	return res
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -192,16 +193,18 @@ type codeRow struct {
 	ClaimKey    string `parquet:"claim_key,optional"`
 	Events      string `parquet:"events,dict"`
 	Fold        string `parquet:"fold,dict"`
+	Inherited   string `parquet:"payload_inherited,dict"`
 }
 
 func (s *reportService) codeRows(ctx context.Context, q reports.Query, write func(*codeRow) error) error {
 	reveal, revealCards := exportsWholeCodes(ctx), hasRoleOrIsOperator(ctx, operatorOnly)
 	return s.reports.Codes(ctx, q, func(c *coupons.View) error {
+		payload, inherited := discount.ShownPayload(c.Payload, c.CampaignDiscount)
 		row := codeRow{
 			CreateTime: c.Created.UnixMilli(), CodeID: c.ID, Code: c.Masked(), Budget: c.Budget.String(), Kind: c.Kind.String(), State: c.State.String(),
 			Used: c.Used, MaxUses: c.Uses, PerCustomer: c.PerCustomer, Holder: c.Holder, BatchID: c.Batch,
 			AssignTime: schema.UnixMilli(c.Assigned), StartTime: schema.UnixMilli(c.Starts), EndTime: schema.UnixMilli(c.Expires()),
-			Payload: c.Payload, ValidForMs: c.ValidFor.Milliseconds(), NoticeMs: c.Notice.Milliseconds(),
+			Payload: payload, Inherited: strconv.FormatBool(inherited), ValidForMs: c.ValidFor.Milliseconds(), NoticeMs: c.Notice.Milliseconds(),
 			Claims: c.ClaimLimit, ClaimKey: c.Claim.Key, Events: strconv.FormatBool(c.Events), Fold: strconv.FormatBool(c.Fold),
 		}
 		if c.Successor != "" {

@@ -129,6 +129,9 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		if f.FullName() == "coffer.v1.GrantRequest.order_id" {
 			return keyDenied(k, "may not settle what an order owes")
 		}
+		if f.FullName() == "coffer.v1.Discount.automatic" {
+			return keyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
+		}
 		if f.Name() == "limits" || isUncheckedRequest(f.Message()) {
 			return keyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
 		}

@@ -125,7 +125,15 @@ func (r *Rule) check() *ledger.Rejection {
 // appliesTo reports whether the rule requires approval for the request.
 func (r *Rule) appliesTo(req *Request) bool {
 	return req.Policy != nil ||
-		(r.Op == req.Command.Op || r.Op == req.Command.ApprovedAs()) && (r.Currency == "" || r.Currency == req.Currency) && (req.Total > r.Above || !hasAmount(r.Op))
+		r.governs(&req.Command) && (r.Currency == "" || r.Currency == req.Currency) && (req.Total > r.Above || !hasAmount(r.Op))
+}
+
+// governs reports whether the rule is for the command's operation.
+func (r *Rule) governs(c *ledger.Command) bool {
+	// A rule for LIMIT guards a code's change from 10 % to 90 %, so it also guards that change of the code's campaign.
+	changesCodes := c.Op == ledger.OpUpdate && c.ChangesDiscount()
+
+	return r.Op == c.Op || r.Op == c.ApprovedAs() || r.Op == ledger.OpLimit && changesCodes
 }
 
 // ruleFor returns the combination of all rules that apply to the request, or nil if it needs no approval.

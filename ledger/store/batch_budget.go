@@ -148,6 +148,10 @@ func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, 
 			return nil, err
 		}
 
+		if err := b.checkAutomaticRoom(v.Budget, d.Budget); err != nil {
+			return nil, err
+		}
+
 		credited = b.creditedOrder(c, v)
 		d.Rejection = checkCredit(c, credited)
 	}

@@ -51,6 +51,9 @@ func (b *batch) checkBudgetFormat(c *ledger.Command) error {
 		}
 	}
 
+	if c.ChangesDiscount() {
+		return b.require(schema.Format9, "a campaign's discount")
+	}
 	if c.Terms != nil && c.Terms.Forfeit {
 		return b.require(schema.Format8, "forfeiting credits")
 	}

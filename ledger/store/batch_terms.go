@@ -48,9 +48,13 @@ func (b *batch) confirmsBenefit(c *ledger.Command, o *rows.Order, benefit *ledge
 	if err != nil || code == nil {
 		return false, err
 	}
-	sameTerms := code.Kind == coupon.Shared && code.Budget == benefit.Budget && code.Payload == benefit.Terms
-	if !sameTerms {
+	if code.Kind != coupon.Shared || code.Budget != benefit.Budget {
 		return false, nil
+	}
+
+	campaign, err := b.books.Budget(code.Budget)
+	if campaign == nil || ledger.CodeTerms(code.Payload, campaign.Policy.Discount) != benefit.Terms {
+		return false, err
 	}
 
 	// A check accepts a code that the order holds, even if it is paused or used up since. A new customer needs a new hold.

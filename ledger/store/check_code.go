@@ -55,6 +55,8 @@ type CodeCheck struct {
 	// Currency is the currency of the code's budget, and Available its available balance.
 	Currency  string
 	Available int64
+	// CampaignDiscount is the discount of the code's budget; see [ledger.Policy].
+	CampaignDiscount string
 	// Used is the number of the code's uses, or 0 if [CodeQuery.Count] excludes the code.
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
@@ -210,6 +212,7 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 		}
 	}
 	check.Currency, check.Available = c.Currency, before.Total.Available+own
+	check.CampaignDiscount = before.Policy.Discount
 	code := check.Code
 	if !code.StateAt(b.now).Live() || code.Suspended() || before.State != ledger.BudgetOpen {
 		check.Available = held // the order keeps its hold, but cannot raise it

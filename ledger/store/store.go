@@ -96,6 +96,7 @@ type Store struct {
 	codeResults codeResults
 	codeLookups atomic.Uint64
 	checks      checkQueues
+	automatic   automaticChanges
 	// liveIncarnation is the last incarnation that a batch has found to be live.
 	liveIncarnation atomic.Uint64
 	// backup caches the result of batch.backupEnd.

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -48,6 +49,7 @@ type policyRequest interface {
 	GetStartTime() *timestamppb.Timestamp
 	GetEndTime() *timestamppb.Timestamp
 	GetAlerts() *cofferv1.BudgetAlerts
+	GetDiscount() *cofferv1.Discount
 }
 
 // readPolicy copies a request's policy into c and returns the set of fields that the request specifies. That set never
@@ -64,6 +66,7 @@ func readPolicy(c *ledger.Command, m policyRequest) (changes ledger.Changes, r *
 		ledger.ChangeLateCommit: in.GetLateCommit() != 0, ledger.ChangeExhaustion: in.GetExhaustion() != 0, ledger.ChangeOnUnavailable: in.GetOnUnavailable() != 0,
 		ledger.ChangeOverCommit: in.GetOverCommit() != nil, ledger.ChangeReversalSink: in.GetReversalSink() != "", ledger.ChangeMaxLifetime: in.GetMaxLifetime() != nil, ledger.ChangeRisk: in.GetRisk() != 0, ledger.ChangeRetention: in.GetRetention() != nil, ledger.ChangeRegion: in.GetRegion() != "",
 		ledger.ChangeStarts: m.GetStartTime() != nil, ledger.ChangeEnds: m.GetEndTime() != nil, ledger.ChangeAlertSpent | ledger.ChangeAlertDry: m.GetAlerts() != nil,
+		ledger.ChangeDiscount: m.GetDiscount() != nil,
 	} {
 		if isSet {
 			changes |= part
@@ -91,7 +94,20 @@ func readPolicy(c *ledger.Command, m policyRequest) (changes ledger.Changes, r *
 			*f.to = time.Time{}
 		}
 	}
-	return changes, nil
+	return changes, readDiscount(out, m.GetDiscount())
+}
+
+// readDiscount copies a discount, which may be nil or empty, into a policy.
+func readDiscount(p *ledger.Policy, d *cofferv1.Discount) *ledger.Rejection {
+	if discount.IsEmpty(d) {
+		return nil
+	}
+	if r := discount.Check(d); r != nil {
+		return r
+	}
+
+	p.Discount, p.Automatic = discount.Text(d), d.GetAutomatic()
+	return nil
 }
 
 // moneyRequest is implemented by the requests that fund or defund a budget.

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
@@ -67,6 +68,9 @@ func CodeTermsOf(m *cofferv1.CodeTerms) (coupon.Terms, *ledger.Rejection) {
 		t.Uses = coupon.NoUses // distinguishes an explicit 0 from an unset field
 	}
 	t.Fold, t.NoClaims = m.GetFold(), m.GetNoClaims()
+	if m.GetPayloadInherited() { // the terms were copied from a response
+		t.Payload = ""
+	}
 	var r [4]*ledger.Rejection
 	t.Starts, r[0] = TimeOf("terms.start_time", m.GetStartTime())
 	t.Ends, r[1] = TimeOf("terms.end_time", m.GetEndTime())
@@ -122,6 +126,10 @@ func CouponMessage(v *coupons.View, reveal bool) *cofferv1.Coupon {
 		CreateTime: Timestamp(v.Created), Reason: v.Reason,
 		Paused: v.Paused, BatchPaused: v.BatchPaused, SuccessorId: v.Successor, AllRegions: v.AllRegions, Copied: v.Copied,
 		Exceptions: ExceptionMessages(v.CustomerLimit().Exceptions),
+	}
+	if v.Kind != coupon.GiftCard {
+		m.Discount = discount.OfCode(v.Payload, v.CampaignDiscount)
+		m.Terms.Payload, m.Terms.PayloadInherited = discount.ShownPayload(v.Payload, v.CampaignDiscount)
 	}
 	if !reveal {
 		m.Code, m.Masked = v.Masked(), v.Kind != coupon.Shared

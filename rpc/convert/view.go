@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
@@ -81,7 +82,7 @@ func BudgetOf(b *ledger.Budget, total ledger.Balances) *cofferv1.Budget {
 		Kind: kinds.To(b.Kind), Buckets: uint32(b.Epoch.Buckets), RoutingEpoch: b.Epoch.Number, CreateTime: Timestamp(b.Created), Balances: BalancesOf(total),
 		DisplayName: b.Policy.DisplayName, StartTime: Timestamp(b.Policy.Starts), EndTime: Timestamp(b.Policy.Ends), Version: b.Version,
 		Alerts: &cofferv1.BudgetAlerts{SpentPercent: uint32(b.Policy.AlertSpent), DryWithin: durationpb.New(b.Policy.AlertDry)},
-		Limits: b.Limits,
+		Limits: b.Limits, Discount: discount.OfCampaign(&b.Policy),
 	}
 }
 

@@ -24,7 +24,8 @@ type claimTx struct {
 	spare  int    // the number of codes to read in addition to one per claim
 
 	// The remaining fields are reset on each transaction attempt.
-	now time.Time
+	now      time.Time
+	discount string // of the budget
 	// stock holds the codes that can be assigned, in index order. more reports whether the index may have further
 	// codes.
 	stock []*coupon.Code
@@ -59,6 +60,7 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 	if err != nil {
 		return err
 	}
+	t.discount = budget.Policy.Discount
 	duplicates, err := t.loadClaims(claimReads)
 	if err != nil {
 		return err
@@ -74,7 +76,8 @@ func (t *claimTx) run(tx kv.Tx, a kv.Attempt) error {
 		if err != nil {
 			return err
 		}
-		v, err := t.s.view(r, t.now, c)
+		v, err := t.s.viewUses(r, t.now, c)
+		v.CampaignDiscount = t.discount
 		*duplicates[i] = *v
 		return err
 	})
@@ -224,7 +227,7 @@ func (t *claimTx) decide(tx kv.Tx, c *claim, rejectAll *ledger.Rejection, mayHav
 		c.Err = rej
 		return
 	}
-	c.View, c.assigned = &View{Code: *next}, next.ID
+	c.View, c.assigned = &View{Code: *next, CampaignDiscount: t.discount}, next.ID
 	t.held[c.Customer] = append(t.held[c.Customer], c.View)
 	t.stock, t.last = t.stock[1:], schema.CodeStock.Key(t.s.keys, code)
 	schema.Codes.Put(t.s.keys, tx, code, next)

@@ -60,6 +60,8 @@ type View struct {
 	Used int64
 	// CardEnds is when the credits of a gift card expire, or zero.
 	CardEnds time.Time
+	// CampaignDiscount is the discount of the code's campaign; see [ledger.Policy]. It may be empty if the code has a payload.
+	CampaignDiscount string
 }
 
 // Create creates a code. If the same request created it before, replayed is true.
@@ -105,7 +107,7 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 		if err := s.makeRoom(tx, budget, existing, c); err != nil {
 			return err
 		}
-		v, wrote = &View{Code: *c}, true
+		v, wrote = &View{Code: *c, CampaignDiscount: budget.Policy.Discount}, true
 		schema.Codes.Put(s.keys, tx, nil, c)
 		s.publish(tx, c.Note(now, coupon.NoteCreated))
 		if c.Kind != coupon.GiftCard {
@@ -216,7 +218,22 @@ func (s *Store) find(r kv.Reader, tenant, id string) (*coupon.Code, error) {
 	return c, err
 }
 
-func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err error) {
+func (s *Store) view(r kv.Reader, now time.Time, c *coupon.Code) (*View, error) {
+	if inherits(c) {
+		db.Prefetch(r, s.keys.Budget(c.Budget))
+	}
+
+	v, err := s.viewUses(r, now, c)
+	if err != nil || !inherits(c) {
+		return v, err
+	}
+
+	v.CampaignDiscount, err = s.discountOf(r, c.Budget)
+	return v, err
+}
+
+// viewUses is like view, but leaves out the discount of the campaign.
+func (s *Store) viewUses(r kv.Reader, now time.Time, c *coupon.Code) (v *View, err error) {
 	v = &View{Code: *c}
 	v.State = c.StateAt(now)
 	if c.Kind == coupon.GiftCard {

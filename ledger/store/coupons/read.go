@@ -51,18 +51,22 @@ func (s *Store) ListHeld(ctx context.Context, tenant, customer string, keep func
 func (s *Store) page(ctx context.Context, index schema.Key, keep func(*View) bool, p db.Page) ([]View, string, error) {
 	now := s.db.Now()
 	read := db.Rows(s.db, schema.Codes, func(c *coupon.Code) bool { return c.State != coupon.Pending })
-	return db.List[View]{
+	page, next, err := db.List[View]{
 		Name: "codes/" + string(s.keys.Relative(index)), Range: index.All(),
 		Read: func(r kv.Reader, entry kv.KeyValue) (View, bool, error) {
 			c, ok, err := read(r, entry)
 			if !ok {
 				return View{}, false, err
 			}
-			v, err := s.view(r, now, &c)
+			v, err := s.viewUses(r, now, &c)
 			return *v, keep(v), err
 		},
 		Weight: func(v *View) int { return len(v.Payload) + len(v.Claim.Inputs) },
 	}.Page(ctx, s.db, p)
+	if err != nil {
+		return nil, "", err
+	}
+	return page, next, s.addDiscounts(ctx, page)
 }
 
 // Stock counts a budget's codes by stored state. Claimed counts the codes that were ever claimed.

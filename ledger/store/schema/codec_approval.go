@@ -191,6 +191,7 @@ const (
 	approvalPrice                   // Command.Price (format 7)
 	approvalLine                    // the line that goodwill names (format 8)
 	approvalForfeit                 // Terms.Forfeit (format 8)
+	approvalDiscount                // Policy.Discount and Policy.Automatic (format 9)
 )
 
 // EncodeApproval encodes an approval request.
@@ -272,6 +273,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.goodwillLine(approvalLine, cart.Refund)
 	}
 	e.mark(approvalForfeit, terms != nil && terms.Forfeit)
+	e.discount(approvalDiscount, p)
 	return e
 }
 
@@ -339,6 +341,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	if terms := r.Command.Terms; terms != nil {
 		terms.Forfeit = d.mark(approvalForfeit)
 	}
+	d.discount(approvalDiscount, &r.Command.Policy)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

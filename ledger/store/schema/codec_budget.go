@@ -32,7 +32,8 @@ const (
 const (
 	budgetAlert tag = iota + 1
 	budgetSettleIntoDebt
-	budgetByOrder // Epoch.ByOrder (format 6)
+	budgetByOrder  // Epoch.ByOrder (format 6)
+	budgetDiscount // format 9
 )
 
 // budgetBecameCard is the tag of Budget.BecameCard (format 6).
@@ -44,6 +45,17 @@ func (e *enc) alert(t tag, p *ledger.Policy) {
 
 func (d *dec) alert(t tag, p *ledger.Policy) {
 	d.tagged(t, func() { p.AlertBelow = d.svarint() })
+}
+
+func (e *enc) discount(t tag, p *ledger.Policy) {
+	e.tagged(t, p.Discount != "", func() {
+		e.str(p.Discount)
+		e.flag(p.Automatic)
+	})
+}
+
+func (d *dec) discount(t tag, p *ledger.Policy) {
+	d.tagged(t, func() { p.Discount, p.Automatic = d.str(), d.flag() })
 }
 
 // EncodeBucket encodes a bucket's balances.
@@ -230,6 +242,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 	e.alert(budgetAlert, p)
 	e.mark(budgetSettleIntoDebt, p.SettleIntoDebt)
 	e.mark(budgetByOrder, b.Epoch.ByOrder)
+	e.discount(budgetDiscount, p)
 	e.tagged(budgetBecameCard, b.BecameCard != nil, func() {
 		e.time(b.BecameCard.Time)
 		e.uvarint(b.BecameCard.Seq)
@@ -292,6 +305,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	d.alert(budgetAlert, p)
 	p.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	b.Epoch.ByOrder = d.mark(budgetByOrder)
+	d.discount(budgetDiscount, p)
 	d.tagged(budgetBecameCard, func() {
 		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
 	})

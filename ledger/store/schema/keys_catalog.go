@@ -2,6 +2,7 @@ package schema
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 //	b, 2, limit, tenant, funder, key   a budget that lists a limit, unless it is closed
 //	b, 3                               the next budget to be cataloged; empty once all are
 //	b, 4, tenant                       the cutoff that is final in all of the tenant's budgets
+//	b, 5, tenant, end, budget          an automatic campaign, unless it is closed (format 9)
 const tableCatalog = "b"
 
 // Sub-tables of tableCatalog.
@@ -25,6 +27,7 @@ const (
 	catalogLimits
 	catalogBackfill
 	catalogCutoffs
+	catalogAutomatic
 )
 
 // Campaigns returns the key prefix of the index of budgets that are not wallets. A budget's ID follows it.
@@ -36,6 +39,29 @@ func (s *Keys) WatchedWallets() Key { return s.Table(tableCatalog).Uint(catalogW
 // BudgetsWithLimit is like [Keys.Campaigns] for the budgets that list a limit of the given name.
 func (s *Keys) BudgetsWithLimit(limit string) Key {
 	return s.Table(tableCatalog).Uint(catalogLimits).Str(limit)
+}
+
+// automatic returns the key prefix of a tenant's automatic campaigns that end at the given time, which is zero for never.
+func (s *Keys) automatic(tenant string, end time.Time) Key {
+	ms := uint64(math.MaxInt64)
+	if !end.IsZero() {
+		ms = uint64(end.UnixMilli())
+	}
+	return s.Table(tableCatalog).Uint(catalogAutomatic).Str(tenant).Uint(ms)
+}
+
+// AutomaticCampaigns returns the index entries of a tenant's automatic campaigns that have not ended at the time now.
+func (s *Keys) AutomaticCampaigns(tenant string, now time.Time) kv.Range {
+	return kv.Range{Begin: s.automatic(tenant, now.Add(time.Millisecond)), End: s.automatic(tenant, time.Time{}).All().End}
+}
+
+// ReadAutomatic returns the campaign of an entry of [Keys.AutomaticCampaigns].
+func (s *Keys) ReadAutomatic(entry []byte) (ledger.BudgetID, error) {
+	k := s.Read(entry, tableCatalog)
+	_, _, _ = k.Uint(), k.Str(), k.Uint()
+
+	id := k.Budget()
+	return id, CorruptIf("key of an automatic campaign", k.End())
 }
 
 // CatalogBackfill returns the key of the cursor that indexes the budgets of earlier store formats.
@@ -55,6 +81,9 @@ func (s *Keys) CatalogEntries(b *ledger.Budget) (entries []Key) {
 
 	if b.Kind == ledger.KindWallet && HasAlerts(b) {
 		entries = append(entries, s.WatchedWallets().Budget(b.ID))
+	}
+	if b.Policy.Automatic {
+		entries = append(entries, s.automatic(b.ID.Tenant, b.Policy.Ends).Budget(b.ID))
 	}
 	for _, limit := range b.Limits {
 		entries = append(entries, s.BudgetsWithLimit(limit).Budget(b.ID))

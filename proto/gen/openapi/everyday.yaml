@@ -26,7 +26,7 @@ components:
         kind:
           $ref: '#/components/schemas/BenefitKind'
         label:
-          description: 'A text to show: a shared code, the end of any other code, or the campaign of the shop''s own discount.'
+          description: 'A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.'
           type: string
       type: object
     Balances:
@@ -117,6 +117,8 @@ components:
           type: string
         currency:
           type: string
+        discount:
+          $ref: '#/components/schemas/Discount'
         display_name:
           description: A human-readable name.
           type: string
@@ -288,7 +290,7 @@ components:
           maxLength: 128
           type: string
         no_discount:
-          description: If true, the line gets no discount, and does not count towards a coupon's minimum.
+          description: If true, the line gets no discount, and does not count towards a minimum.
           type: boolean
         price_minor:
           description: The price of all units together, before any discount.
@@ -301,8 +303,13 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         shipping:
-          description: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+          description: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
           type: boolean
+        tags:
+          description: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes, and its case is ignored. They are not stored.
+          items:
+            type: string
+          type: array
         tax_percent:
           description: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
           type: number
@@ -371,11 +378,14 @@ components:
           type: string
         payload:
           description: |-
-            The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+            The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
 
             Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
           type: string
+        payload_inherited:
+          description: Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request that sets it stores no payload.
+          type: boolean
         start_time:
           description: The code is valid from start_time until end_time. An unset time means no bound.
           example: "2026-05-31T12:00:00Z"
@@ -511,6 +521,8 @@ components:
         customer:
           description: The only customer who may redeem the code, if any, and when they got it.
           type: string
+        discount:
+          $ref: '#/components/schemas/Discount'
         eligibility:
           $ref: '#/components/schemas/Eligibility'
         exceptions:
@@ -561,6 +573,8 @@ components:
           description: The campaign's currency, such as USD.
           maxLength: 12
           type: string
+        discount:
+          $ref: '#/components/schemas/Discount'
         display_name:
           description: A human-readable name.
           maxLength: 128
@@ -670,6 +684,61 @@ components:
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
+      type: object
+    Discount:
+      additionalProperties: true
+      description: |-
+        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping, and free shipping can accompany each of the others.
+
+        A tag has up to 64 bytes, and its case is ignored.
+      properties:
+        amount_minor:
+          description: The amount off the selected goods.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        automatic:
+          description: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such campaigns that have not ended.
+          type: boolean
+        buy:
+          description: 'A bundle: for every buy + get selected units, the cheapest get units are free. Three for two is buy 2, get 1.'
+          type: integer
+        cap_minor:
+          description: The most that is taken off the goods, or off the shipping if the discount is only for shipping. 0 means no cap.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        combines:
+          description: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+          type: boolean
+        except:
+          description: Excludes the lines that have any of these tags, including shipping.
+          items:
+            type: string
+          type: array
+        free_shipping:
+          description: Pays for the shipping lines.
+          type: boolean
+        get:
+          type: integer
+        minimum_minor:
+          description: The least that the selected goods must cost, after the shop's own discounts and before all others.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        only:
+          description: Selects the goods that have any of these tags. By default, all goods are selected.
+          items:
+            type: string
+          type: array
+        percent:
+          description: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the units that would otherwise be free.
+          type: number
+        requires:
+          description: The tags that the cart itself must have, such as first-order.
+          items:
+            type: string
+          type: array
       type: object
     Eligibility:
       additionalProperties: true
@@ -981,8 +1050,11 @@ components:
             type: string
           description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
+        automatic:
+          description: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+          type: boolean
         codes:
-          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits applies, and gift cards pay in the order listed.
+          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order listed.
           items:
             type: string
           type: array
@@ -999,7 +1071,7 @@ components:
           maxLength: 128
           type: string
         discounts:
-          description: The shop's own discounts, which need no code. They apply before the coupon.
+          description: The shop's own discounts, which need no code. They apply before all others.
           items:
             $ref: '#/components/schemas/CartDiscount'
           type: array
@@ -1017,6 +1089,11 @@ components:
           description: Your own id for the order. Keep it while the cart changes.
           maxLength: 128
           type: string
+        tags:
+          description: What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not stored.
+          items:
+            type: string
+          type: array
         ttl:
           description: |-
             How long the holds last from now. A call never shortens a hold.
@@ -1832,7 +1909,7 @@ components:
       type: string
     RefusedBenefit:
       additionalProperties: true
-      description: RefusedBenefit is a code, a discount or store credit that a cart has left out.
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
       properties:
         code_index:
           description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
@@ -2529,7 +2606,7 @@ paths:
   /coffer.v1.CouponService/CreateCode:
     post:
       description: |-
-        CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the campaign that pays for it.
+        CreateCode creates a code that shoppers can type, such as SAVE10. It gives the discount of its campaign, unless terms.payload states another.
 
         Repeating the call with the same values returns the same code.
 

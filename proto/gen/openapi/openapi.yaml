@@ -207,7 +207,7 @@ components:
             - BENEFIT_KIND_WALLET
           type: string
         label:
-          description: 'A text to show: a shared code, the end of any other code, or the campaign of the shop''s own discount.'
+          description: 'A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.'
           type: string
       type: object
     Approval:
@@ -810,6 +810,10 @@ components:
           type: string
         currency:
           type: string
+        discount:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: The campaign's discount, if it has one.
         display_name:
           description: A human-readable name.
           type: string
@@ -1085,7 +1089,7 @@ components:
           maxLength: 128
           type: string
         no_discount:
-          description: If true, the line gets no discount, and does not count towards a coupon's minimum.
+          description: If true, the line gets no discount, and does not count towards a minimum.
           type: boolean
         price_minor:
           description: The price of all units together, before any discount.
@@ -1098,8 +1102,13 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         shipping:
-          description: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+          description: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
           type: boolean
+        tags:
+          description: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes, and its case is ignored. They are not stored.
+          items:
+            type: string
+          type: array
         tax_percent:
           description: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
           type: number
@@ -1358,6 +1367,10 @@ components:
         decimals:
           description: The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
           type: integer
+        discount:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: What HoldCart takes off for the code. Unset if HoldCart finds no discount.
         expire_time:
           description: When the code ends. If only some credits of a gift card expire, it is when the last of those do.
           example: "2026-05-31T12:00:00Z"
@@ -1376,8 +1389,11 @@ components:
             - CODE_KIND_GIFT_CARD
           type: string
         payload:
-          description: The code's data for the pricing engine.
+          description: The code's data for the pricing engine. For a code without a payload, it is the discount of the campaign, if a payload can express that.
           type: string
+        payload_inherited:
+          description: Set if payload comes from the campaign.
+          type: boolean
         rejection:
           allOf:
             - $ref: '#/components/schemas/ErrorDetail'
@@ -1762,11 +1778,14 @@ components:
           type: string
         payload:
           description: |-
-            The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+            The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
 
             Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
           type: string
+        payload_inherited:
+          description: Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request that sets it stores no payload.
+          type: boolean
         start_time:
           description: The code is valid from start_time until end_time. An unset time means no bound.
           example: "2026-05-31T12:00:00Z"
@@ -2056,6 +2075,10 @@ components:
         customer:
           description: The only customer who may redeem the code, if any, and when they got it.
           type: string
+        discount:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: What HoldCart takes off for the code, from its payload or its campaign. Unset if HoldCart finds no discount.
         eligibility:
           $ref: '#/components/schemas/Eligibility'
         exceptions:
@@ -2121,6 +2144,10 @@ components:
           description: The campaign's currency, such as USD.
           maxLength: 12
           type: string
+        discount:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: What the campaign takes off a cart, with any of its codes that has no payload, or automatically.
         display_name:
           description: A human-readable name.
           maxLength: 128
@@ -2451,6 +2478,60 @@ components:
           $ref: '#/components/schemas/QueueJob'
         replayed:
           type: boolean
+      type: object
+    Discount:
+      description: |-
+        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping, and free shipping can accompany each of the others.
+
+        A tag has up to 64 bytes, and its case is ignored.
+      properties:
+        amount_minor:
+          description: The amount off the selected goods.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        automatic:
+          description: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such campaigns that have not ended.
+          type: boolean
+        buy:
+          description: 'A bundle: for every buy + get selected units, the cheapest get units are free. Three for two is buy 2, get 1.'
+          type: integer
+        cap_minor:
+          description: The most that is taken off the goods, or off the shipping if the discount is only for shipping. 0 means no cap.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        combines:
+          description: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+          type: boolean
+        except:
+          description: Excludes the lines that have any of these tags, including shipping.
+          items:
+            type: string
+          type: array
+        free_shipping:
+          description: Pays for the shipping lines.
+          type: boolean
+        get:
+          type: integer
+        minimum_minor:
+          description: The least that the selected goods must cost, after the shop's own discounts and before all others.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        only:
+          description: Selects the goods that have any of these tags. By default, all goods are selected.
+          items:
+            type: string
+          type: array
+        percent:
+          description: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the units that would otherwise be free.
+          type: number
+        requires:
+          description: The tags that the cart itself must have, such as first-order.
+          items:
+            type: string
+          type: array
       type: object
     DrainNodeRequest:
       properties:
@@ -4379,8 +4460,11 @@ components:
             type: string
           description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
+        automatic:
+          description: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+          type: boolean
         codes:
-          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits applies, and gift cards pay in the order listed.
+          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order listed.
           items:
             type: string
           type: array
@@ -4397,7 +4481,7 @@ components:
           maxLength: 128
           type: string
         discounts:
-          description: The shop's own discounts, which need no code. They apply before the coupon.
+          description: The shop's own discounts, which need no code. They apply before all others.
           items:
             $ref: '#/components/schemas/CartDiscount'
           type: array
@@ -4415,6 +4499,11 @@ components:
           description: Your own id for the order. Keep it while the cart changes.
           maxLength: 128
           type: string
+        tags:
+          description: What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not stored.
+          items:
+            type: string
+          type: array
         ttl:
           description: |-
             How long the holds last from now. A call never shortens a hold.
@@ -7754,7 +7843,7 @@ components:
           type: boolean
       type: object
     RefusedBenefit:
-      description: RefusedBenefit is a code, a discount or store credit that a cart has left out.
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
       properties:
         code_index:
           description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
@@ -10353,6 +10442,10 @@ components:
         budget:
           maxLength: 257
           type: string
+        discount:
+          allOf:
+            - $ref: '#/components/schemas/Discount'
+          description: If set, replaces the whole discount in this region. An empty one removes it. A code with its own payload keeps that payload. Approval rules for LIMIT also apply.
         display_name:
           maxLength: 128
           type: string
@@ -10435,6 +10528,7 @@ components:
         paused:
           type: boolean
         payload:
+          description: An empty payload gives the code the discount of its campaign.
           maxLength: 1024
           type: string
         start_time:
@@ -11634,7 +11728,7 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/UpdateBudget:
     post:
-      description: UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
+      description: UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
       operationId: BudgetUpdateBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -11884,7 +11978,7 @@ paths:
   /coffer.v1.CouponService/CreateCode:
     post:
       description: |-
-        CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the campaign that pays for it.
+        CreateCode creates a code that shoppers can type, such as SAVE10. It gives the discount of its campaign, unless terms.payload states another.
 
         Repeating the call with the same values returns the same code.
 

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -31,11 +32,11 @@ type Cart struct {
 	Codes []*Benefit
 
 	request *cofferv1.HoldCartRequest
-	// benefits has the shop's own discounts, the codes and the wallet, in that order.
+	// benefits has the shop's own discounts, the codes, and then the wallet and the automatic campaigns.
 	benefits []*Benefit
 }
 
-// Benefit is a discount, a code or a wallet that a cart asks for.
+// Benefit is a discount, a code or a wallet that a cart asks for, or an automatic campaign.
 type Benefit struct {
 	// Code is the text as it was typed, or empty.
 	Code string
@@ -43,7 +44,13 @@ type Benefit struct {
 	kind      cofferv1.BenefitKind
 	codeIndex *uint32
 	label     string
-	refusal   cofferv1.RefusalReason
+	shared    bool
+	automatic bool
+	// refusal is set once the benefit is left out of every later price. cause is its last rejection, or nil.
+	refusal cofferv1.RefusalReason
+	cause   *ledger.Rejection
+	// ceiling, if not 0, is the least amount of a promotion that its campaign has rejected.
+	ceiling int64
 	// key is the benefit's first key. usedKeys counts the keys that its order cannot hold again.
 	key      string
 	usedKeys int
@@ -52,8 +59,9 @@ type Benefit struct {
 	// amount is that of the shop's own discount, or the most that a gift card or wallet can pay.
 	amount  int64
 	lineIDs []string
-	terms   coupon.Discount
-	// assumed is the payload that terms came from, if no check has confirmed it.
+	// terms is set for a promotion, which is a coupon or an automatic campaign.
+	terms *cofferv1.Discount
+	// assumed has the [ledger.CodeTerms] that terms came from, if no check has confirmed them.
 	assumed string
 }
 
@@ -62,7 +70,10 @@ func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
 	c := &Cart{request: m, Attributes: map[string]string{}}
 	maps.Copy(c.Attributes, m.GetAttributes())
 
-	r := cmp.Or(c.addAttribute(ledger.CustomerAttribute, m.GetCustomer()), c.addAttribute("address", m.GetAddress()), c.checkLines(), c.addDiscounts())
+	r := cmp.Or(
+		c.addAttribute(ledger.CustomerAttribute, m.GetCustomer()), c.addAttribute("address", m.GetAddress()),
+		c.checkLines(), discount.CheckTagSizes("tags", m.GetTags()), c.addDiscounts(),
+	)
 	if r != nil {
 		return nil, r
 	}
@@ -90,6 +101,10 @@ func (c *Cart) checkLines() *ledger.Rejection {
 		}
 		if _, valid := coupon.PartsPerMillion(l.GetTaxPercent()); !valid {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].tax_percent", i), fmt.Sprint(l.GetTaxPercent()), "0 to 100, with up to four decimals", "is out of range")
+		}
+		if r := discount.CheckTagSizes("tags", l.GetTags()); r != nil {
+			r.Field = fmt.Sprintf("lines[%d].tags", i)
+			return r
 		}
 	}
 	return nil
@@ -130,47 +145,73 @@ func (c *Cart) addCodes() {
 	}
 }
 
-// Identify records that b is a valid code. available is what its budget has for this order.
-func (c *Cart) Identify(b *Benefit, code *coupon.Code, currency string, available int64) {
+// Checked is what the check of a valid code has found.
+type Checked struct {
+	Code *coupon.Code
+	// Currency and Discount are those of the code's budget. Available is what that budget has for this order.
+	Currency, Discount string
+	Available          int64
+}
+
+// Identify records that b is a valid code.
+func (c *Cart) Identify(b *Benefit, checked Checked) {
+	code := checked.Code
+	b.budget, b.shared = code.Budget.String(), code.Kind == coupon.Shared
+
 	// A shop may have named a wallet after its card, and a benefit key must not repeat that secret.
-	name := code.Budget.String()
-	if code.Kind == coupon.Shared {
+	name := b.budget
+	if b.shared {
 		b.label = b.Code
 	} else if containsCode(name, b.Code) {
 		name = code.ID
 	}
 
-	if currency != c.request.GetCurrency() {
+	if checked.Currency != c.request.GetCurrency() {
 		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE
 		return
 	}
 
-	b.budget = code.Budget.String()
 	if code.Kind == coupon.GiftCard {
-		b.kind, b.key, b.amount = cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD, c.unusedKey(keyOf("card", name)), available
+		b.kind, b.key, b.amount = cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD, c.unusedKey(keyOf("card", name)), checked.Available
 		return
 	}
 
-	// Only one coupon applies, so those of one campaign can share a key.
-	terms, err := coupon.ParseDiscount(code.Payload)
-	b.kind, b.key, b.terms = cofferv1.BenefitKind_BENEFIT_KIND_COUPON, keyOf("coupon", name), terms
-	if err != nil {
+	// A campaign applies once, so its coupons can share a key.
+	b.kind, b.key = cofferv1.BenefitKind_BENEFIT_KIND_COUPON, keyOf("coupon", name)
+	b.terms = discount.OfCode(code.Payload, checked.Discount)
+	if b.terms == nil {
 		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS
 	}
 }
 
 // Assume is like Identify for the cart's only code, with the terms that it had in an earlier cart. It reports whether the
 // code then lowers the price. If not, the hold would leave the code out, and so could not confirm the terms.
-func (c *Cart) Assume(code *coupon.Code, currency string) (applies bool) {
+func (c *Cart) Assume(checked Checked) (applies bool) {
 	b := c.Codes[0]
-	c.Identify(b, code, currency, 0)
-	b.assumed = code.Payload
+	c.Identify(b, checked)
+	b.assumed = ledger.CodeTerms(checked.Code.Payload, checked.Discount)
 
 	return slices.Contains(c.Price().applied, b)
 }
 
+// Admits reports whether an automatic campaign of the cart's currency could apply, whatever the cart's prices are.
+func (c *Cart) Admits(campaign string, terms *cofferv1.Discount) bool {
+	// The shop's own 12.50 from SALE replace the 20 % that SALE would give.
+	pricedByShop := slices.ContainsFunc(c.request.GetDiscounts(), func(d *cofferv1.CartDiscount) bool { return d.GetCampaign() == campaign })
+
+	return !pricedByShop && c.mismatch(terms) == ""
+}
+
+// AddAutomatic adds a campaign that the cart admits. Unless ceiling is 0, the campaign applies only with a lower amount.
+func (c *Cart) AddAutomatic(campaign string, terms *cofferv1.Discount, ceiling int64) {
+	c.benefits = append(c.benefits, &Benefit{
+		kind: cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT, key: c.unusedKey(keyOf("discount", campaign)), label: campaign,
+		automatic: true, budget: campaign, terms: terms, ceiling: ceiling,
+	})
+}
+
 // IsRefused reports whether the check or the hold of b has been rejected, or its code is of no use in any cart of the currency.
-func (b *Benefit) IsRefused() bool { return b.refusal != 0 }
+func (b *Benefit) IsRefused() bool { return b.refusal != 0 || b.cause != nil }
 
 func containsCode(name, code string) bool {
 	canonicalName, tooLong := coupon.Canonical("", name)

@@ -80,8 +80,8 @@ func TestRepeatedCodeCountsOnce(t *testing.T) {
 	}
 	p := c.Price()
 	expect(t, "the refusals", refused(p), "INVALID, INVALID, INVALID, INVALID")
-	expect(t, "their positions", each(p.refused, (*cofferv1.RefusedBenefit).GetCodeIndex), "[0 1 4 5]")
-	expect(t, "their labels", each(p.refused, (*cofferv1.RefusedBenefit).GetLabel), "[…E10 … … …ER]")
+	expect(t, "their positions", each(p.refusedMessages(), (*cofferv1.RefusedBenefit).GetCodeIndex), "[0 1 4 5]")
+	expect(t, "their labels", each(p.refusedMessages(), (*cofferv1.RefusedBenefit).GetLabel), "[…E10 … … …ER]")
 }
 
 func TestKeysAndLabelsKeepSecrets(t *testing.T) {
@@ -104,7 +104,7 @@ func TestKeysAndLabelsKeepSecrets(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			cart := newCart(t, &request{Currency: currency, Lines: lines{goods("a", 100)}, Codes: []string{typed}})
-			cart.Identify(cart.Codes[0], c.code.stored(), currency, c.code.available)
+			cart.Identify(cart.Codes[0], c.code.checked(currency))
 
 			applied := cart.Price().Response(&cofferv1.Order{}).GetApplied()
 			expect(t, "the keys", each(applied, (*cofferv1.AppliedBenefit).GetBenefitKey), []string{c.key})
@@ -135,12 +135,12 @@ func TestLongNamesAreHashed(t *testing.T) {
 
 func TestOtherCurrenciesDoNotApply(t *testing.T) {
 	c := newCart(t, &request{Currency: currency, Lines: lines{goods("a", 100)}, Codes: []string{"SAVE10", "GIFT-0001"}})
-	c.Identify(c.Codes[0], couponOf("TEN", `{"percent":10}`).stored(), "EUR", 50)
-	c.Identify(c.Codes[1], cardOf("A", 50).stored(), "EUR", 50)
+	c.Identify(c.Codes[0], couponOf("TEN", `{"percent":10}`).checked("EUR"))
+	c.Identify(c.Codes[1], cardOf("A", 50).checked("EUR"))
 	c.AddWallet("ann", "EUR", 50)
 
 	p := c.Price()
 	expect(t, "the held benefits", held(p), "")
 	expect(t, "the refusals", refused(p), "NOT_APPLICABLE, NOT_APPLICABLE, NOT_APPLICABLE")
-	expect(t, "their labels", each(p.refused, (*cofferv1.RefusedBenefit).GetLabel), "[SAVE10 …0001 store credit]")
+	expect(t, "their labels", each(p.refusedMessages(), (*cofferv1.RefusedBenefit).GetLabel), "[SAVE10 …0001 store credit]")
 }

@@ -5,16 +5,16 @@
 //	                       a      b
 //	price              60.00  40.00
 //	own discounts          0      0
-//	the first coupon    6.00   4.00
+//	promotions          6.00   4.00
 //	tax                10.80   1.80
 //	priced line        70.80  41.80
 //
 // The gift card may pay up to the 102.60 that the discounts leave. The order finds out that it has 50.00, so 52.60 are due.
-// The scripts named cart in ledger/order/testdata have further examples.
+// A promotion is a coupon or an automatic campaign. The scripts named cart or promotion in ledger/order/testdata have further
+// examples.
 package pricing
 
 import (
-	"cmp"
 	"math/bits"
 	"slices"
 
@@ -28,50 +28,75 @@ type Priced struct {
 	// Hold has no revision.
 	Hold *cofferv1.HoldOrderRequest
 
+	cart    *Cart
 	lines   []*cofferv1.CartLine
 	prices  []*cofferv1.CartLinePrice
 	applied []*Benefit
-	refused []*cofferv1.RefusedBenefit
+	refused []refusal
 }
 
 // Price prices the cart without the benefits that are refused.
 func (c *Cart) Price() *Priced {
-	p := &Priced{Hold: c.emptyHold(), lines: c.request.GetLines()}
+	p := &Priced{Hold: c.emptyHold(), cart: c, lines: c.request.GetLines()}
 	for _, l := range p.lines {
 		p.prices = append(p.prices, &cofferv1.CartLinePrice{LineId: l.GetLineId()})
 	}
 
-	var payers []*Benefit
+	own := c.ownDiscounts()
+
+	var fitting, payers []*Benefit
 	for _, b := range c.benefits {
 		switch {
 		case b.refusal != 0:
-			p.refuse(b, b.refusal)
-		case b.kind == cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT:
-			p.addDiscount(b, b.amount, p.openTo(b.lowers))
-		case b.kind == cofferv1.BenefitKind_BENEFIT_KIND_COUPON:
-			p.addCoupon(b)
-		default:
+		case b.isPayer():
 			payers = append(payers, b)
+		case b.terms != nil && c.misfit(b, own) == nil:
+			fitting = append(fitting, b)
 		}
 	}
 
+	for _, l := range c.choose(own, fitting).layers {
+		p.addDiscount(l)
+	}
 	p.addLines()
 	p.addPayers(payers)
+
+	p.addRefusals(own)
 	return p
 }
 
-// openTo returns what the earlier discounts have left of each selected line, and 0 for the other lines.
-func (p *Priced) openTo(selected func(*cofferv1.CartLine) bool) []int64 {
-	open := make([]int64, len(p.lines))
-	for i, l := range p.lines {
-		if selected(l) && !l.GetNoDiscount() && !l.GetGiftCard() {
-			open[i] = l.GetPriceMinor() - p.prices[i].GetDiscountMinor()
+// ownDiscounts applies the shop's own discounts, each whole or not at all.
+func (c *Cart) ownDiscounts() stack {
+	s := stack{open: make([]int64, len(c.request.GetLines()))}
+	for i, l := range c.request.GetLines() {
+		if takesDiscounts(l) {
+			s.open[i] = l.GetPriceMinor()
 		}
 	}
-	return open
+
+	for _, b := range c.benefits[:len(c.request.GetDiscounts())] {
+		open := c.only(s.open, b.lowers)
+		if b.refusal == 0 && b.amount > 0 && b.amount <= sum(open) {
+			s = s.with(b, divide(b.amount, open))
+		}
+	}
+	return s
+}
+
+// only returns the amounts of the selected lines, and 0 for the other lines.
+func (c *Cart) only(amounts []int64, selected func(*cofferv1.CartLine) bool) []int64 {
+	kept := make([]int64, len(amounts))
+	for i, l := range c.request.GetLines() {
+		if selected(l) {
+			kept[i] = amounts[i]
+		}
+	}
+	return kept
 }
 
 func isGoods(l *cofferv1.CartLine) bool { return !l.GetShipping() }
+
+func takesDiscounts(l *cofferv1.CartLine) bool { return !l.GetNoDiscount() && !l.GetGiftCard() }
 
 // lowers reports whether the shop's own discount is for a line.
 func (b *Benefit) lowers(l *cofferv1.CartLine) bool {
@@ -81,68 +106,54 @@ func (b *Benefit) lowers(l *cofferv1.CartLine) bool {
 	return slices.Contains(b.lineIDs, l.GetLineId())
 }
 
-func (p *Priced) addCoupon(b *Benefit) {
-	isCoupon := func(other *Benefit) bool { return other.kind == b.kind }
-	if slices.ContainsFunc(p.applied, isCoupon) {
-		p.refuse(b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON)
-		return
+// divide divides a discount in proportion to what is open of each line.
+func divide(amount int64, open []int64) []int64 {
+	if amount == 0 {
+		return make([]int64, len(open))
 	}
-
-	// The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of 90.00.
-	open := p.openTo(isGoods)
-	if sum(open) < b.terms.Minimum {
-		p.refuse(b, cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM).MinimumMinor = b.terms.Minimum
-		return
-	}
-
-	var amount int64
-	switch {
-	case b.terms.FreeShipping:
-		open = p.openTo((*cofferv1.CartLine).GetShipping)
-		amount = sum(open)
-	case b.terms.Amount > 0: // 5.00 off goods of 3.00 makes them free
-		amount = min(b.terms.Amount, sum(open))
-	default: // 10 % of 19.99 is 1.99
-		amount, _ = percentOf(sum(open), b.terms.Percent)
-	}
-	p.addDiscount(b, min(amount, cmp.Or(b.terms.Cap, amount)), open)
+	return ledger.Apportion(amount, open)
 }
 
-// addDiscount divides a discount in proportion to what is open of each line. The order gets that division, because its own
-// would follow the prices with tax, and a return would then give back another discount than the line has had.
-func (p *Priced) addDiscount(b *Benefit, amount int64, open []int64) {
-	if amount == 0 || amount > sum(open) {
-		p.refuse(b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE)
-		return
-	}
-
+// addDiscount gives the order the shares of a discount. The order's own division would follow the prices with tax, and a
+// return would then give back another discount than the line has had.
+func (p *Priced) addDiscount(d layer) {
 	quote := &cofferv1.Quote{}
-	for i, share := range ledger.Apportion(amount, open) {
+	for i, share := range d.shares {
 		p.prices[i].DiscountMinor += share
 		if l := p.lines[i]; share > 0 {
 			quote.Lines = append(quote.Lines, &cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share})
 		}
 	}
 
-	held := b.message(amount)
+	held := d.message(sum(d.shares))
 	held.Quote = quote
 	p.Hold.Benefits = append(p.Hold.Benefits, held)
-	p.applied = append(p.applied, b)
+	p.applied = append(p.applied, d.Benefit)
 }
 
 // addLines adds the tax on each discounted line.
 func (p *Priced) addLines() {
 	for i, l := range p.lines {
-		tax, hasHalf := percentOf(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), l.GetTaxPercent())
-		if hasHalf {
-			tax++
-		}
+		tax := taxOn(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), l)
 
 		price := l.GetPriceMinor() + tax
 		p.prices[i].TaxMinor = tax
 		*p.Hold.TotalMinor += price
 		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: price, Shipping: l.GetShipping()})
 	}
+}
+
+// taxOn returns the tax on the discounted price of a line, rounded half up.
+func taxOn(price int64, l *cofferv1.CartLine) int64 {
+	tax, hasHalf := percentOf(price, l.GetTaxPercent())
+	if hasHalf {
+		tax++
+	}
+	return tax
+}
+
+func (b *Benefit) isPayer() bool {
+	return b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
 }
 
 // addPayers lets gift cards and store credit pay what the discounts leave. They cannot buy a gift card, which would turn

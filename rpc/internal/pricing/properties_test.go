@@ -129,7 +129,7 @@ func TestAnyBenefitIsAppliedOrRefused(t *testing.T) {
 		p := c.Price()
 
 		labels := each(p.applied, func(b *Benefit) string { return b.label })
-		labels = append(labels, each(p.refused, (*cofferv1.RefusedBenefit).GetLabel)...)
+		labels = append(labels, each(p.refusedMessages(), (*cofferv1.RefusedBenefit).GetLabel)...)
 		slices.Sort(labels)
 		expect(t, "the listed benefits", len(labels), len(b.own)+len(b.codes)+int(min(b.wallet, 1)))
 		expect(t, "the distinct ones", slices.Compact(slices.Clone(labels)), labels)

@@ -2,7 +2,6 @@ package pricing
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -10,44 +9,6 @@ import (
 
 // maxKeys is the number of keys under which one benefit of an order is tried.
 const maxKeys = 16
-
-var messages = map[cofferv1.RefusalReason]string{
-	cofferv1.RefusalReason_REFUSAL_REASON_INVALID:          "This code is not valid.",
-	cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES: "Too many codes were not valid. Try again later.",
-	cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:   "Log in to use this code.",
-	cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE:      "This discount or balance is not available.",
-	cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM:    "This code requires a larger purchase.",
-	cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE:   "This discount or balance does not apply to your cart.",
-	cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON:     "Only one coupon applies to an order.",
-	cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS:    "This code cannot be used here.",
-}
-
-func (p *Priced) refuse(b *Benefit, reason cofferv1.RefusalReason) *cofferv1.RefusedBenefit {
-	m := &cofferv1.RefusedBenefit{Reason: reason, Message: messages[reason], CodeIndex: b.codeIndex, Label: b.label}
-	p.refused = append(p.refused, m)
-	return m
-}
-
-// RequireLogin leaves out a shared code that a guest cannot use.
-func (b *Benefit) RequireLogin() {
-	b.refusal, b.label = cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED, b.Code
-}
-
-// Refuse leaves b out because of a rejection. It returns false if the whole call must fail instead: an overload or a payment
-// in flight passes, and must not turn a price of 90.00 into one of 100.00.
-func (b *Benefit) Refuse(r *ledger.Rejection) bool {
-	lacksAttribute := r.Code == ledger.InvalidArgument && strings.HasPrefix(r.Field, "attributes")
-
-	switch {
-	case r.Code == ledger.CodeRefused:
-		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_INVALID
-	case r.Code == ledger.TooManyGuesses:
-		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES
-	case r.Code.Info().Recorded, r.Code == ledger.OperationLimit, lacksAttribute:
-		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE
-	}
-	return b.refusal != 0
-}
 
 // StateTerms adds the assumed terms of a code to the command that was made from Hold. It routes the command to the code's
 // bucket, because only a transaction that has the bucket can tell whether the code is used up.
@@ -68,28 +29,79 @@ func (p *Priced) StateTerms(hold *ledger.Command) {
 //
 // Only the first rejected benefit is left out, because that changes the amounts of the later ones, and so may free a limit.
 func (p *Priced) Reject(r *ledger.Rejection) bool {
-	for _, b := range p.applied {
-		i := slices.IndexFunc(r.Refusals, func(f ledger.Refusal) bool { return f.Benefit == b.currentKey() })
-		if i < 0 {
-			continue
-		}
-
-		// The hold under one key can expire only a few times, and a shopper may come back more often.
-		cause := r.Refusals[i].Rejection
-		if cause.Code == ledger.OperationLimit && b.usedKeys+1 < maxKeys {
-			b.usedKeys++
-			return true
-		}
-		return b.Refuse(cause)
+	b, cause := p.firstRejected(r)
+	if b == nil {
+		return p.makeRoom(r)
 	}
-	return false
+
+	// The hold under one key can expire only a few times, and a shopper may come back more often.
+	if cause.Code == ledger.OperationLimit && b.usedKeys+1 < maxKeys {
+		b.usedKeys++
+		return true
+	}
+
+	// The ceiling falls with each rejection, so the rounds end.
+	if b.terms != nil && cause.Code.Info().Recorded {
+		b.cause, b.ceiling = cause, p.amountOf(b)
+		return true
+	}
+	return b.Refuse(cause)
+}
+
+// firstRejected returns the first benefit that r rejects, and why. Both are nil if r is about the whole cart.
+func (p *Priced) firstRejected(r *ledger.Rejection) (*Benefit, *ledger.Rejection) {
+	for _, b := range p.applied {
+		if i := slices.IndexFunc(r.Refusals, func(f ledger.Refusal) bool { return f.Benefit == b.currentKey() }); i >= 0 {
+			return b, r.Refusals[i].Rejection
+		}
+	}
+	return nil, nil
+}
+
+func (p *Priced) amountOf(b *Benefit) int64 {
+	i := slices.IndexFunc(p.Hold.GetBenefits(), func(held *cofferv1.CartBenefit) bool { return held.GetBenefitKey() == b.currentKey() })
+	return p.Hold.GetBenefits()[i].GetAmountMinor()
+}
+
+// makeRoom leaves out all automatic campaigns if they may have made the cart too large, and reports whether it has. A
+// launch by marketing must not break a checkout that has worked.
+func (p *Priced) makeRoom(r *ledger.Rejection) bool {
+	isAutomatic := func(b *Benefit) bool { return b.automatic }
+
+	mayBeTooLarge := r.Code == ledger.InvalidArgument || r.Code == ledger.OperationLimit
+	if !mayBeTooLarge || !slices.ContainsFunc(p.applied, isAutomatic) {
+		return false
+	}
+
+	p.cart.benefits = slices.DeleteFunc(p.cart.benefits, isAutomatic)
+	return true
+}
+
+// SoldOut returns the automatic campaign that r shows to be unavailable to every cart, and the least amount for which
+// that holds. The campaign is "" if there is none. Call it before Reject.
+func (p *Priced) SoldOut(r *ledger.Rejection) (campaign string, ceiling int64) {
+	b, cause := p.firstRejected(r)
+	if b == nil || !b.automatic {
+		return "", 0
+	}
+
+	isGlobal := func(l ledger.LimitReached) bool { return len(l.Subject) == 0 }
+	lacksUses := func(l ledger.LimitReached) bool { return isGlobal(l) && l.Currency == "" }
+
+	switch {
+	case cause.Code == ledger.BudgetFrozenCode, slices.ContainsFunc(cause.Limits, lacksUses):
+		return b.budget, 1
+	case cause.Code == ledger.InsufficientBudget, slices.ContainsFunc(cause.Limits, isGlobal):
+		return b.budget, p.amountOf(b)
+	}
+	return "", 0
 }
 
 // Response describes the cart, once its order has accepted the hold.
 func (p *Priced) Response(o *cofferv1.Order) *cofferv1.HoldCartResponse {
 	res := &cofferv1.HoldCartResponse{
 		OrderId: o.GetOrderId(), Revision: o.GetRevision(), DueMinor: o.GetDueMinor(), TotalMinor: o.GetTotalMinor(), Currency: o.GetCurrency(),
-		Refused: p.refused, Lines: p.prices, Hold: p.Hold, Region: o.GetRegion(),
+		Refused: p.refusedMessages(), Lines: p.prices, Hold: p.Hold, Region: o.GetRegion(),
 	}
 	for _, l := range p.prices {
 		res.DiscountMinor += l.GetDiscountMinor()

@@ -42,9 +42,9 @@ func TestRefuse(t *testing.T) {
 
 func TestGuestIsAskedToLogIn(t *testing.T) {
 	c := newCart(t, &request{Codes: []string{"once-10"}})
-	c.Codes[0].RequireLogin()
+	c.Codes[0].RequireLogin(ledger.RefuseCode(ledger.CodeNeedsCustomer))
 
-	expectMessage(t, "the refusal", c.Price().refused[0], &cofferv1.RefusedBenefit{
+	expectMessage(t, "the refusal", c.Price().refusedMessages()[0], &cofferv1.RefusedBenefit{
 		Reason: cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED, Message: "Log in to use this code.", CodeIndex: new(uint32), Label: "once-10",
 	})
 }
@@ -159,7 +159,7 @@ func TestResponse(t *testing.T) {
 		},
 		Refused: []*cofferv1.RefusedBenefit{
 			{Reason: cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, Message: "This discount or balance does not apply to your cart.", Label: "HUGE"},
-			{Reason: cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, Message: "Only one coupon applies to an order.", Label: "CODE-0002", CodeIndex: new(uint32(2))},
+			{Reason: cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, Message: "This code does not combine with a discount that your cart already has.", Label: "CODE-0002", CodeIndex: new(uint32(2))},
 		},
 	})
 }

@@ -59,6 +59,8 @@ type code struct {
 	kind            coupon.Kind
 	budget, payload string
 	available       int64
+	// campaign is the discount of the budget.
+	campaign string
 }
 
 func couponOf(campaign, payload string) code {
@@ -69,8 +71,9 @@ func cardOf(wallet string, available int64) code {
 	return code{kind: coupon.GiftCard, budget: wallet, available: available}
 }
 
-func (c code) stored() *coupon.Code {
-	return &coupon.Code{ID: "cd_1", Kind: c.kind, Budget: ledger.ParseBudget("t", c.budget), Terms: coupon.Terms{Payload: c.payload}}
+func (c code) checked(currency string) Checked {
+	stored := &coupon.Code{ID: "cd_1", Kind: c.kind, Budget: ledger.ParseBudget("t", c.budget), Terms: coupon.Terms{Payload: c.payload}}
+	return Checked{Code: stored, Currency: currency, Discount: c.campaign, Available: c.available}
 }
 
 // basket is a request whose codes are all valid. They are typed as CODE-0000, CODE-0001 and so on.
@@ -100,7 +103,7 @@ func (b basket) cart(t tester) *Cart {
 
 	c := newCart(t, m)
 	for i, known := range b.codes {
-		c.Identify(c.Codes[i], known.stored(), currency, known.available)
+		c.Identify(c.Codes[i], known.checked(currency))
 	}
 	if b.wallet > 0 {
 		c.AddWallet("ann", currency, b.wallet)
@@ -129,7 +132,7 @@ func held(p *Priced) string {
 // refused lists the reasons of the refused benefits, each with its minimum if it has one.
 func refused(p *Priced) string {
 	var all []string
-	for _, b := range p.refused {
+	for _, b := range p.refusedMessages() {
 		text := strings.TrimPrefix(b.GetReason().String(), "REFUSAL_REASON_")
 		if b.GetMinimumMinor() != 0 {
 			text += fmt.Sprint(" ", b.GetMinimumMinor())

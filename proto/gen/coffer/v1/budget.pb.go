@@ -541,7 +541,9 @@ type Budget struct {
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,13,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	Alerts    *BudgetAlerts          `protobuf:"bytes,14,opt,name=alerts,proto3" json:"alerts,omitempty"`
 	// Increases with every change to the budget other than its balances.
-	Version       uint64 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
+	Version uint64 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
+	// The campaign's discount, if it has one.
+	Discount      *Discount `protobuf:"bytes,16,opt,name=discount,proto3" json:"discount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -679,6 +681,13 @@ func (x *Budget) GetVersion() uint64 {
 		return x.Version
 	}
 	return 0
+}
+
+func (x *Budget) GetDiscount() *Discount {
+	if x != nil {
+		return x.Discount
+	}
+	return nil
 }
 
 // BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
@@ -835,7 +844,9 @@ type CreateBudgetRequest struct {
 	// When the campaign stops accepting new holds. By default, it never ends.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// When to publish an event that the money is running out.
-	Alerts        *BudgetAlerts `protobuf:"bytes,9,opt,name=alerts,proto3" json:"alerts,omitempty"`
+	Alerts *BudgetAlerts `protobuf:"bytes,9,opt,name=alerts,proto3" json:"alerts,omitempty"`
+	// What the campaign takes off a cart, with any of its codes that has no payload, or automatically.
+	Discount      *Discount `protobuf:"bytes,10,opt,name=discount,proto3" json:"discount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -929,6 +940,13 @@ func (x *CreateBudgetRequest) GetEndTime() *timestamppb.Timestamp {
 func (x *CreateBudgetRequest) GetAlerts() *BudgetAlerts {
 	if x != nil {
 		return x.Alerts
+	}
+	return nil
+}
+
+func (x *CreateBudgetRequest) GetDiscount() *Discount {
+	if x != nil {
+		return x.Discount
 	}
 	return nil
 }
@@ -1797,7 +1815,10 @@ type UpdateBudgetRequest struct {
 	// If set, replaces both alerts.
 	Alerts *BudgetAlerts `protobuf:"bytes,8,opt,name=alerts,proto3" json:"alerts,omitempty"`
 	// If set, replaces the whole list of limits that apply to the budget.
-	Limits        *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
+	Limits *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
+	// If set, replaces the whole discount in this region. An empty one removes it. A code with its own payload keeps that
+	// payload. Approval rules for LIMIT also apply.
+	Discount      *Discount `protobuf:"bytes,10,opt,name=discount,proto3" json:"discount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1891,6 +1912,13 @@ func (x *UpdateBudgetRequest) GetAlerts() *BudgetAlerts {
 func (x *UpdateBudgetRequest) GetLimits() *BudgetLimits {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *UpdateBudgetRequest) GetDiscount() *Discount {
+	if x != nil {
+		return x.Discount
 	}
 	return nil
 }
@@ -4182,7 +4210,7 @@ var File_coffer_v1_budget_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/budget.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/limit.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"^\n" +
+	"\x16coffer/v1/budget.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/limit.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"^\n" +
 	"\n" +
 	"OverCommit\x12$\n" +
 	"\apercent\x18\x01 \x01(\x05B\n" +
@@ -4202,7 +4230,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x04risk\x18\a \x01(\x0e2\x14.coffer.v1.RiskClassB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04risk\x12I\n" +
 	"\tretention\x18\b \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
 	"\"\x06\b\x80\xbc\xe0\xdf\v2\x00R\tretention\x12\x1f\n" +
-	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\xeb\x04\n" +
+	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\x9c\x05\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -4221,7 +4249,8 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"start_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12/\n" +
 	"\x06alerts\x18\x0e \x01(\v2\x17.coffer.v1.BudgetAlertsR\x06alerts\x12\x18\n" +
-	"\aversion\x18\x0f \x01(\x04R\aversion\"\x87\x01\n" +
+	"\aversion\x18\x0f \x01(\x04R\aversion\x12/\n" +
+	"\bdiscount\x18\x10 \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\"\x87\x01\n" +
 	"\fBudgetAlerts\x12,\n" +
 	"\rspent_percent\x18\x01 \x01(\rB\a\xbaH\x04*\x02\x18dR\fspentPercent\x12I\n" +
 	"\n" +
@@ -4231,7 +4260,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\vunallocated\x18\x02 \x01(\bR\vunallocated\x12/\n" +
 	"\bbalances\x18\x03 \x01(\v2\x13.coffer.v1.BalancesR\bbalances\x12\x19\n" +
 	"\blast_seq\x18\x04 \x01(\x04R\alastSeq\x12\x18\n" +
-	"\aretired\x18\x05 \x01(\bR\aretired\"\xa7\x03\n" +
+	"\aretired\x18\x05 \x01(\bR\aretired\"\xd8\x03\n" +
 	"\x13CreateBudgetRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -4243,7 +4272,9 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12/\n" +
-	"\x06alerts\x18\t \x01(\v2\x17.coffer.v1.BudgetAlertsR\x06alerts\"]\n" +
+	"\x06alerts\x18\t \x01(\v2\x17.coffer.v1.BudgetAlertsR\x06alerts\x12/\n" +
+	"\bdiscount\x18\n" +
+	" \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\"]\n" +
 	"\x14CreateBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"6\n" +
@@ -4307,7 +4338,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x13CloseBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x128\n" +
-	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\xd0\x03\n" +
+	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\x81\x04\n" +
 	"\x13UpdateBudgetRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x123\n" +
@@ -4320,7 +4351,9 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"start_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
 	"\bend_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12/\n" +
 	"\x06alerts\x18\b \x01(\v2\x17.coffer.v1.BudgetAlertsR\x06alerts\x12/\n" +
-	"\x06limits\x18\t \x01(\v2\x17.coffer.v1.BudgetLimitsR\x06limitsB\x0f\n" +
+	"\x06limits\x18\t \x01(\v2\x17.coffer.v1.BudgetLimitsR\x06limits\x12/\n" +
+	"\bdiscount\x18\n" +
+	" \x01(\v2\x13.coffer.v1.DiscountR\bdiscountB\x0f\n" +
 	"\r_display_name\".\n" +
 	"\fBudgetLimits\x12\x1e\n" +
 	"\x05names\x18\x01 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x05names\"]\n" +
@@ -4661,132 +4694,136 @@ var file_coffer_v1_budget_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),       // 65: google.protobuf.Duration
 	(*timestamppb.Timestamp)(nil),     // 66: google.protobuf.Timestamp
 	(*Balances)(nil),                  // 67: coffer.v1.Balances
-	(*RegionConfirmations)(nil),       // 68: coffer.v1.RegionConfirmations
-	(EntryType)(0),                    // 69: coffer.v1.EntryType
-	(*Limit)(nil),                     // 70: coffer.v1.Limit
+	(*Discount)(nil),                  // 68: coffer.v1.Discount
+	(*RegionConfirmations)(nil),       // 69: coffer.v1.RegionConfirmations
+	(EntryType)(0),                    // 70: coffer.v1.EntryType
+	(*Limit)(nil),                     // 71: coffer.v1.Limit
 }
 var file_coffer_v1_budget_proto_depIdxs = []int32{
-	1,  // 0: coffer.v1.BudgetPolicy.late_commit:type_name -> coffer.v1.LateCommit
-	2,  // 1: coffer.v1.BudgetPolicy.exhaustion:type_name -> coffer.v1.Exhaustion
-	3,  // 2: coffer.v1.BudgetPolicy.on_unavailable:type_name -> coffer.v1.OnUnavailable
-	6,  // 3: coffer.v1.BudgetPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	65, // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	4,  // 5: coffer.v1.BudgetPolicy.risk:type_name -> coffer.v1.RiskClass
-	65, // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
-	0,  // 7: coffer.v1.Budget.state:type_name -> coffer.v1.BudgetState
-	7,  // 8: coffer.v1.Budget.policy:type_name -> coffer.v1.BudgetPolicy
-	66, // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
-	67, // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
-	5,  // 11: coffer.v1.Budget.kind:type_name -> coffer.v1.BudgetKind
-	66, // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
-	66, // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
-	9,  // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
-	65, // 15: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
-	67, // 16: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
-	7,  // 17: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	66, // 18: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	66, // 19: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
-	9,  // 20: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
-	8,  // 21: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 22: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
-	10, // 23: coffer.v1.GetBudgetResponse.buckets:type_name -> coffer.v1.BucketBalances
-	8,  // 24: coffer.v1.ListBudgetsResponse.budgets:type_name -> coffer.v1.Budget
-	8,  // 25: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 26: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 27: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	68, // 28: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	8,  // 29: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	68, // 30: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	8,  // 31: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
-	68, // 32: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 33: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	66, // 34: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	66, // 35: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
-	9,  // 36: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
-	28, // 37: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
-	8,  // 38: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
-	32, // 39: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
-	69, // 40: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
-	66, // 41: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
-	33, // 42: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
-	8,  // 43: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 44: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
-	38, // 45: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
-	10, // 46: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
-	65, // 47: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
-	41, // 48: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
-	66, // 49: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
-	67, // 50: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
-	66, // 51: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
-	44, // 52: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
-	52, // 53: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
-	67, // 54: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
-	44, // 55: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
-	0,  // 56: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
-	67, // 57: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
-	66, // 58: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
-	60, // 59: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
-	61, // 60: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
-	51, // 61: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
-	50, // 62: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
-	49, // 63: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
-	45, // 64: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
-	47, // 65: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
-	46, // 66: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
-	66, // 67: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
-	48, // 68: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
-	70, // 69: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
-	66, // 70: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
-	66, // 71: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
-	65, // 72: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
-	62, // 73: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
-	66, // 74: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	66, // 75: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
-	63, // 76: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	64, // 77: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	45, // 78: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
-	8,  // 79: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,  // 80: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	59, // 81: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
-	11, // 82: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	13, // 83: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	15, // 84: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	17, // 85: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	19, // 86: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	21, // 87: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	23, // 88: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	25, // 89: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	27, // 90: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	30, // 91: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	34, // 92: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	36, // 93: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	39, // 94: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	42, // 95: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	53, // 96: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	55, // 97: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	57, // 98: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	12, // 99: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	14, // 100: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	16, // 101: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	18, // 102: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	20, // 103: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	22, // 104: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	24, // 105: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	26, // 106: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	29, // 107: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	31, // 108: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	35, // 109: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	37, // 110: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	40, // 111: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	43, // 112: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	54, // 113: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	56, // 114: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	58, // 115: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	99, // [99:116] is the sub-list for method output_type
-	82, // [82:99] is the sub-list for method input_type
-	82, // [82:82] is the sub-list for extension type_name
-	82, // [82:82] is the sub-list for extension extendee
-	0,  // [0:82] is the sub-list for field type_name
+	1,   // 0: coffer.v1.BudgetPolicy.late_commit:type_name -> coffer.v1.LateCommit
+	2,   // 1: coffer.v1.BudgetPolicy.exhaustion:type_name -> coffer.v1.Exhaustion
+	3,   // 2: coffer.v1.BudgetPolicy.on_unavailable:type_name -> coffer.v1.OnUnavailable
+	6,   // 3: coffer.v1.BudgetPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	65,  // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	4,   // 5: coffer.v1.BudgetPolicy.risk:type_name -> coffer.v1.RiskClass
+	65,  // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
+	0,   // 7: coffer.v1.Budget.state:type_name -> coffer.v1.BudgetState
+	7,   // 8: coffer.v1.Budget.policy:type_name -> coffer.v1.BudgetPolicy
+	66,  // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
+	67,  // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
+	5,   // 11: coffer.v1.Budget.kind:type_name -> coffer.v1.BudgetKind
+	66,  // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
+	66,  // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
+	9,   // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
+	68,  // 15: coffer.v1.Budget.discount:type_name -> coffer.v1.Discount
+	65,  // 16: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
+	67,  // 17: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
+	7,   // 18: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
+	66,  // 19: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	66,  // 20: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	9,   // 21: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
+	68,  // 22: coffer.v1.CreateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	8,   // 23: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 24: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
+	10,  // 25: coffer.v1.GetBudgetResponse.buckets:type_name -> coffer.v1.BucketBalances
+	8,   // 26: coffer.v1.ListBudgetsResponse.budgets:type_name -> coffer.v1.Budget
+	8,   // 27: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 28: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 29: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
+	69,  // 30: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	8,   // 31: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
+	69,  // 32: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	8,   // 33: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
+	69,  // 34: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,   // 35: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
+	66,  // 36: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	66,  // 37: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	9,   // 38: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
+	28,  // 39: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
+	68,  // 40: coffer.v1.UpdateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	8,   // 41: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
+	32,  // 42: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
+	70,  // 43: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
+	66,  // 44: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
+	33,  // 45: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
+	8,   // 46: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 47: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
+	38,  // 48: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
+	10,  // 49: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
+	65,  // 50: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
+	41,  // 51: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
+	66,  // 52: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
+	67,  // 53: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
+	66,  // 54: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
+	44,  // 55: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
+	52,  // 56: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
+	67,  // 57: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
+	44,  // 58: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
+	0,   // 59: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
+	67,  // 60: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
+	66,  // 61: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
+	60,  // 62: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
+	61,  // 63: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
+	51,  // 64: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
+	50,  // 65: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
+	49,  // 66: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
+	45,  // 67: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
+	47,  // 68: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
+	46,  // 69: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
+	66,  // 70: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
+	48,  // 71: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
+	71,  // 72: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
+	66,  // 73: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
+	66,  // 74: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
+	65,  // 75: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
+	62,  // 76: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
+	66,  // 77: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
+	66,  // 78: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	63,  // 79: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	64,  // 80: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	45,  // 81: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
+	8,   // 82: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 83: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	59,  // 84: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
+	11,  // 85: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	13,  // 86: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	15,  // 87: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	17,  // 88: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	19,  // 89: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	21,  // 90: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	23,  // 91: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	25,  // 92: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	27,  // 93: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	30,  // 94: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	34,  // 95: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	36,  // 96: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	39,  // 97: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	42,  // 98: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	53,  // 99: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	55,  // 100: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	57,  // 101: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	12,  // 102: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	14,  // 103: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	16,  // 104: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	18,  // 105: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	20,  // 106: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	22,  // 107: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	24,  // 108: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	26,  // 109: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	29,  // 110: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	31,  // 111: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	35,  // 112: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	37,  // 113: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	40,  // 114: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	43,  // 115: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	54,  // 116: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	56,  // 117: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	58,  // 118: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	102, // [102:119] is the sub-list for method output_type
+	85,  // [85:102] is the sub-list for method input_type
+	85,  // [85:85] is the sub-list for extension type_name
+	85,  // [85:85] is the sub-list for extension extendee
+	0,   // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }
@@ -4794,6 +4831,7 @@ func file_coffer_v1_budget_proto_init() {
 	if File_coffer_v1_budget_proto != nil {
 		return
 	}
+	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_limit_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_budget_proto_msgTypes[21].OneofWrappers = []any{}

@@ -27,7 +27,7 @@ type BenefitKind int32
 
 const (
 	BenefitKind_BENEFIT_KIND_UNSPECIFIED BenefitKind = 0
-	// One of the request's discounts.
+	// One of the request's discounts, or that of an automatic campaign.
 	BenefitKind_BENEFIT_KIND_DISCOUNT  BenefitKind = 1
 	BenefitKind_BENEFIT_KIND_COUPON    BenefitKind = 2
 	BenefitKind_BENEFIT_KIND_GIFT_CARD BenefitKind = 3
@@ -93,11 +93,11 @@ const (
 	RefusalReason_REFUSAL_REASON_UNAVAILABLE RefusalReason = 4
 	// The goods cost less than the coupon requires.
 	RefusalReason_REFUSAL_REASON_BELOW_MINIMUM RefusalReason = 5
-	// It is in another currency, or the cart has too little that it could lower.
+	// It is in another currency, or the cart lacks a required tag, or has too little that it could lower.
 	RefusalReason_REFUSAL_REASON_NOT_APPLICABLE RefusalReason = 6
-	// An earlier coupon of the cart applies.
+	// The code does not combine with another discount of the cart, or would add nothing to it.
 	RefusalReason_REFUSAL_REASON_OTHER_COUPON RefusalReason = 7
-	// The coupon's payload is empty, or is not a discount that Coffer understands.
+	// The coupon's payload is not a discount that Coffer understands, or it has none and neither has its campaign.
 	RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS RefusalReason = 8
 )
 
@@ -162,8 +162,9 @@ type HoldCartRequest struct {
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The goods and shipping.
 	Lines []*CartLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
-	// Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits
-	// applies, and gift cards pay in the order listed.
+	// Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines
+	// applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order
+	// listed.
 	Codes []string `protobuf:"bytes,4,rep,name=codes,proto3" json:"codes,omitempty"`
 	// The customer, who must have logged in. Leave it empty for a guest.
 	Customer string `protobuf:"bytes,5,opt,name=customer,proto3" json:"customer,omitempty"`
@@ -172,7 +173,7 @@ type HoldCartRequest struct {
 	// If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under
 	// the customer's id. It has no effect for a guest.
 	UseWallet bool `protobuf:"varint,7,opt,name=use_wallet,json=useWallet,proto3" json:"use_wallet,omitempty"`
-	// The shop's own discounts, which need no code. They apply before the coupon.
+	// The shop's own discounts, which need no code. They apply before all others.
 	Discounts []*CartDiscount `protobuf:"bytes,8,rep,name=discounts,proto3" json:"discounts,omitempty"`
 	// The least that your payment provider can charge. Gift cards and store credit pay everything, or leave this much.
 	MinimumChargeMinor int64 `protobuf:"varint,9,opt,name=minimum_charge_minor,json=minimumChargeMinor,proto3" json:"minimum_charge_minor,omitempty"`
@@ -183,6 +184,11 @@ type HoldCartRequest struct {
 	Ttl *durationpb.Duration `protobuf:"bytes,10,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
 	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+	Automatic bool `protobuf:"varint,12,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	// What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not
+	// stored.
+	Tags []string `protobuf:"bytes,13,rep,name=tags,proto3" json:"tags,omitempty"`
 	// An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -296,6 +302,20 @@ func (x *HoldCartRequest) GetAttributes() map[string]string {
 	return nil
 }
 
+func (x *HoldCartRequest) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
+}
+
+func (x *HoldCartRequest) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 func (x *HoldCartRequest) GetCorrelationId() string {
 	if x != nil {
 		return x.CorrelationId
@@ -311,14 +331,17 @@ type CartLine struct {
 	Quantity int64 `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
 	// The price of all units together, before any discount.
 	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
-	// Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+	// Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
 	// A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
 	TaxPercent float64 `protobuf:"fixed64,5,opt,name=tax_percent,json=taxPercent,proto3" json:"tax_percent,omitempty"`
-	// If true, the line gets no discount, and does not count towards a coupon's minimum.
+	// If true, the line gets no discount, and does not count towards a minimum.
 	NoDiscount bool `protobuf:"varint,6,opt,name=no_discount,json=noDiscount,proto3" json:"no_discount,omitempty"`
 	// Marks a gift card that is being bought. Only money can pay for it.
-	GiftCard      bool `protobuf:"varint,7,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
+	GiftCard bool `protobuf:"varint,7,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
+	// The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes,
+	// and its case is ignored. They are not stored.
+	Tags          []string `protobuf:"bytes,8,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -400,6 +423,13 @@ func (x *CartLine) GetGiftCard() bool {
 		return x.GiftCard
 	}
 	return false
+}
+
+func (x *CartLine) GetTags() []string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
 }
 
 // CartDiscount is a discount that the shop has computed itself. It is given whole or not at all.
@@ -534,7 +564,7 @@ type AppliedBenefit struct {
 	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Its position in the request's codes, from 0. Unset if it has no code.
 	CodeIndex *uint32 `protobuf:"varint,3,opt,name=code_index,json=codeIndex,proto3,oneof" json:"code_index,omitempty"`
-	// A text to show: a shared code, the end of any other code, or the campaign of the shop's own discount.
+	// A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
 	Label string `protobuf:"bytes,4,opt,name=label,proto3" json:"label,omitempty"`
 	// Its name within the order, such as coupon:SPRING.
 	BenefitKey    string `protobuf:"bytes,5,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
@@ -607,7 +637,7 @@ func (x *AppliedBenefit) GetBenefitKey() string {
 	return ""
 }
 
-// RefusedBenefit is a code, a discount or store credit that a cart has left out.
+// RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
 type RefusedBenefit struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Reason RefusalReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=coffer.v1.RefusalReason" json:"reason,omitempty"`
@@ -691,7 +721,7 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\x8d\x05\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xc9\x05\n" +
 	"\x0fHoldCartRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12%\n" +
@@ -709,11 +739,13 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12T\n" +
 	"\n" +
 	"attributes\x18\v \x03(\v2*.coffer.v1.HoldCartRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
-	"attributes\x12/\n" +
+	"attributes\x12\x1c\n" +
+	"\tautomatic\x18\f \x01(\bR\tautomatic\x12\x1c\n" +
+	"\x04tags\x18\r \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xf9\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x97\x02\n" +
 	"\bCartLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
@@ -725,7 +757,8 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"taxPercent\x12\x1f\n" +
 	"\vno_discount\x18\x06 \x01(\bR\n" +
 	"noDiscount\x12\x1b\n" +
-	"\tgift_card\x18\a \x01(\bR\bgiftCard\"\x88\x01\n" +
+	"\tgift_card\x18\a \x01(\bR\bgiftCard\x12\x1c\n" +
+	"\x04tags\x18\b \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\"\x88\x01\n" +
 	"\fCartDiscount\x12&\n" +
 	"\bcampaign\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\bcampaign\x12*\n" +

@@ -280,17 +280,21 @@ type CodeTerms struct {
 	ClaimsPerCustomer int64 `protobuf:"varint,7,opt,name=claims_per_customer,json=claimsPerCustomer,proto3" json:"claims_per_customer,omitempty"`
 	// Publishes a note whenever a code of a batch is claimed, is issued or expires.
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
-	// The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent, amount_minor and
-	// free_shipping, and optionally minimum_minor and cap_minor.
+	// The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign.
+	// HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
+	// cap_minor.
 	//
 	// Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`
 	// Keeps the codes of a batch out of the stock, so that no claim hands them out.
-	NoClaims      bool `protobuf:"varint,11,opt,name=no_claims,json=noClaims,proto3" json:"no_claims,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	NoClaims bool `protobuf:"varint,11,opt,name=no_claims,json=noClaims,proto3" json:"no_claims,omitempty"`
+	// Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request that
+	// sets it stores no payload.
+	PayloadInherited bool `protobuf:"varint,12,opt,name=payload_inherited,json=payloadInherited,proto3" json:"payload_inherited,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *CodeTerms) Reset() {
@@ -400,6 +404,13 @@ func (x *CodeTerms) GetNoClaims() bool {
 	return false
 }
 
+func (x *CodeTerms) GetPayloadInherited() bool {
+	if x != nil {
+		return x.PayloadInherited
+	}
+	return false
+}
+
 // Eligibility is the caller's record of why a customer may claim a code. Coffer stores it and does not interpret it.
 type Eligibility struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -492,8 +503,10 @@ type Coupon struct {
 	// The ID of a later code with the same text, if there is one.
 	SuccessorId string `protobuf:"bytes,23,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
 	// Whether the code was created for all regions, and whether this is the copy of another region's code.
-	AllRegions    bool `protobuf:"varint,24,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
-	Copied        bool `protobuf:"varint,25,opt,name=copied,proto3" json:"copied,omitempty"`
+	AllRegions bool `protobuf:"varint,24,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
+	Copied     bool `protobuf:"varint,25,opt,name=copied,proto3" json:"copied,omitempty"`
+	// What HoldCart takes off for the code, from its payload or its campaign. Unset if HoldCart finds no discount.
+	Discount      *Discount `protobuf:"bytes,26,opt,name=discount,proto3" json:"discount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -680,6 +693,13 @@ func (x *Coupon) GetCopied() bool {
 		return x.Copied
 	}
 	return false
+}
+
+func (x *Coupon) GetDiscount() *Discount {
+	if x != nil {
+		return x.Discount
+	}
+	return nil
 }
 
 // CodeBatch creates many unique codes in the background, and resumes after a crash.
@@ -1180,7 +1200,8 @@ type CheckCodeResponse struct {
 	// The budget or wallet that pays, and its currency.
 	Budget   string `protobuf:"bytes,5,opt,name=budget,proto3" json:"budget,omitempty"`
 	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The code's data for the pricing engine.
+	// The code's data for the pricing engine. For a code without a payload, it is the discount of the campaign, if a
+	// payload can express that.
 	Payload string `protobuf:"bytes,7,opt,name=payload,proto3" json:"payload,omitempty"`
 	// The uses left in this region. Unset if they are unlimited.
 	UsesLeft *int64 `protobuf:"varint,8,opt,name=uses_left,json=usesLeft,proto3,oneof" json:"uses_left,omitempty"`
@@ -1191,7 +1212,11 @@ type CheckCodeResponse struct {
 	// The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
 	Decimals uint32 `protobuf:"varint,11,opt,name=decimals,proto3" json:"decimals,omitempty"`
 	// The parts of a gift card's balance that expire, the earliest first.
-	Expiring      []*ExpiringCredits `protobuf:"bytes,12,rep,name=expiring,proto3" json:"expiring,omitempty"`
+	Expiring []*ExpiringCredits `protobuf:"bytes,12,rep,name=expiring,proto3" json:"expiring,omitempty"`
+	// Set if payload comes from the campaign.
+	PayloadInherited bool `protobuf:"varint,13,opt,name=payload_inherited,json=payloadInherited,proto3" json:"payload_inherited,omitempty"`
+	// What HoldCart takes off for the code. Unset if HoldCart finds no discount.
+	Discount      *Discount `protobuf:"bytes,14,opt,name=discount,proto3" json:"discount,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1306,6 +1331,20 @@ func (x *CheckCodeResponse) GetDecimals() uint32 {
 func (x *CheckCodeResponse) GetExpiring() []*ExpiringCredits {
 	if x != nil {
 		return x.Expiring
+	}
+	return nil
+}
+
+func (x *CheckCodeResponse) GetPayloadInherited() bool {
+	if x != nil {
+		return x.PayloadInherited
+	}
+	return false
+}
+
+func (x *CheckCodeResponse) GetDiscount() *Discount {
+	if x != nil {
+		return x.Discount
 	}
 	return nil
 }
@@ -3007,7 +3046,8 @@ type UpdateCodeRequest struct {
 	// Also replaces valid_for, if the code has a holder.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// Removes the end.
-	Forever bool    `protobuf:"varint,7,opt,name=forever,proto3" json:"forever,omitempty"`
+	Forever bool `protobuf:"varint,7,opt,name=forever,proto3" json:"forever,omitempty"`
+	// An empty payload gives the code the discount of its campaign.
 	Payload *string `protobuf:"bytes,8,opt,name=payload,proto3,oneof" json:"payload,omitempty"`
 	Paused  *bool   `protobuf:"varint,9,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
 	// Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
@@ -3681,7 +3721,7 @@ var File_coffer_v1_coupon_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/limit.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf9\x03\n" +
+	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/limit.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x04\n" +
 	"\tCodeTerms\x12)\n" +
 	"\x04uses\x18\x01 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01H\x00R\x04uses\x88\x01\x01\x123\n" +
 	"\x11uses_per_customer\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0fusesPerCustomer\x129\n" +
@@ -3695,11 +3735,12 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\apayload\x18\t \x01(\tB\b\xbaH\x05r\x03(\x80\bR\apayload\x12\x12\n" +
 	"\x04fold\x18\n" +
 	" \x01(\bR\x04fold\x12\x1b\n" +
-	"\tno_claims\x18\v \x01(\bR\bnoClaimsB\a\n" +
+	"\tno_claims\x18\v \x01(\bR\bnoClaims\x12+\n" +
+	"\x11payload_inherited\x18\f \x01(\bR\x10payloadInheritedB\a\n" +
 	"\x05_uses\"\\\n" +
 	"\vEligibility\x12+\n" +
 	"\frule_version\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\vruleVersion\x12 \n" +
-	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xa9\x06\n" +
+	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xda\x06\n" +
 	"\x06Coupon\x12\x17\n" +
 	"\acode_id\x18\x01 \x01(\tR\x06codeId\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x16\n" +
@@ -3729,7 +3770,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\fsuccessor_id\x18\x17 \x01(\tR\vsuccessorId\x12\x1f\n" +
 	"\vall_regions\x18\x18 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
-	"\x06copied\x18\x19 \x01(\bR\x06copied\"\x83\x04\n" +
+	"\x06copied\x18\x19 \x01(\bR\x06copied\x12/\n" +
+	"\bdiscount\x18\x1a \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\"\x83\x04\n" +
 	"\tCodeBatch\x12\x19\n" +
 	"\bbatch_id\x18\x01 \x01(\tR\abatchId\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12,\n" +
@@ -3779,7 +3821,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\tcode_type\x18\x05 \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd5\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb3\x04\n" +
 	"\x11CheckCodeResponse\x12\x14\n" +
 	"\x05valid\x18\x01 \x01(\bR\x05valid\x124\n" +
 	"\trejection\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\trejection\x12\x17\n" +
@@ -3794,7 +3836,9 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\rbalance_minor\x18\n" +
 	" \x01(\x03R\fbalanceMinor\x12\x1a\n" +
 	"\bdecimals\x18\v \x01(\rR\bdecimals\x126\n" +
-	"\bexpiring\x18\f \x03(\v2\x1a.coffer.v1.ExpiringCreditsR\bexpiringB\f\n" +
+	"\bexpiring\x18\f \x03(\v2\x1a.coffer.v1.ExpiringCreditsR\bexpiring\x12+\n" +
+	"\x11payload_inherited\x18\r \x01(\bR\x10payloadInherited\x12/\n" +
+	"\bdiscount\x18\x0e \x01(\v2\x13.coffer.v1.DiscountR\bdiscountB\f\n" +
 	"\n" +
 	"_uses_left\"q\n" +
 	"\x0fExpiringCredits\x12!\n" +
@@ -4106,11 +4150,12 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*timestamppb.Timestamp)(nil),      // 53: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
 	(*LimitException)(nil),             // 55: coffer.v1.LimitException
-	(*RegionConfirmations)(nil),        // 56: coffer.v1.RegionConfirmations
-	(CodeType)(0),                      // 57: coffer.v1.CodeType
-	(*ErrorDetail)(nil),                // 58: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 59: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 60: coffer.v1.CommandError
+	(*Discount)(nil),                   // 56: coffer.v1.Discount
+	(*RegionConfirmations)(nil),        // 57: coffer.v1.RegionConfirmations
+	(CodeType)(0),                      // 58: coffer.v1.CodeType
+	(*ErrorDetail)(nil),                // 59: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 60: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 61: coffer.v1.CommandError
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
@@ -4125,104 +4170,106 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
 	53, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
 	55, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
-	2,  // 12: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
-	3,  // 13: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
-	4,  // 14: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	53, // 15: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	53, // 16: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
-	0,  // 17: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
-	4,  // 18: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
-	6,  // 19: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	56, // 20: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	52, // 21: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	57, // 22: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
-	58, // 23: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	0,  // 24: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	53, // 25: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 26: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	53, // 27: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 28: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	59, // 29: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 30: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 31: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 32: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 33: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 34: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 35: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	20, // 36: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	21, // 37: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	60, // 38: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	23, // 39: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 40: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	56, // 41: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 42: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 43: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 44: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 45: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 46: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 47: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 48: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 49: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 50: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 51: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 52: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	53, // 53: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	53, // 54: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	55, // 55: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 56: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	56, // 57: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 58: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 59: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	6,  // 60: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 61: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 62: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	60, // 63: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	50, // 64: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 65: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 66: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	49, // 67: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 68: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 69: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 70: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 71: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 72: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 73: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 74: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 75: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 76: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 77: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 78: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 79: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 80: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 81: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 82: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 83: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 84: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 85: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 86: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	51, // 87: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 88: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 89: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 90: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 91: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 92: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 93: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 94: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 95: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 96: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 97: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 98: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 99: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 100: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 101: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 102: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 103: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 104: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	85, // [85:105] is the sub-list for method output_type
-	65, // [65:85] is the sub-list for method input_type
-	65, // [65:65] is the sub-list for extension type_name
-	65, // [65:65] is the sub-list for extension extendee
-	0,  // [0:65] is the sub-list for field type_name
+	56, // 12: coffer.v1.Coupon.discount:type_name -> coffer.v1.Discount
+	2,  // 13: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
+	3,  // 14: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
+	4,  // 15: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
+	53, // 16: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	53, // 17: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	0,  // 18: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
+	4,  // 19: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
+	6,  // 20: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	57, // 21: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	52, // 22: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	58, // 23: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	59, // 24: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 25: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	53, // 26: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 27: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	56, // 28: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
+	53, // 29: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 30: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	60, // 31: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	1,  // 32: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 33: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 34: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 35: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 36: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 37: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	20, // 38: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	21, // 39: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	61, // 40: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	23, // 41: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 42: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	57, // 43: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 44: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 45: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 46: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 47: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 48: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 49: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 50: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 51: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 52: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 53: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 54: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	53, // 55: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	53, // 56: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	55, // 57: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 58: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	57, // 59: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 60: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 61: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	6,  // 62: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 63: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 64: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	61, // 65: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	50, // 66: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 67: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 68: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	49, // 69: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 70: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 71: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 72: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 73: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 74: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 75: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 76: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 77: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 78: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 79: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 80: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 81: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 82: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 83: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 84: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 85: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 86: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 87: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 88: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	51, // 89: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 90: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 91: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 92: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 93: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 94: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 95: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 96: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 97: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 98: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 99: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 100: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 101: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 102: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 103: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 104: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 105: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 106: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	87, // [87:107] is the sub-list for method output_type
+	67, // [67:87] is the sub-list for method input_type
+	67, // [67:67] is the sub-list for extension type_name
+	67, // [67:67] is the sub-list for extension extendee
+	0,  // [0:67] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -4230,6 +4277,7 @@ func file_coffer_v1_coupon_proto_init() {
 	if File_coffer_v1_coupon_proto != nil {
 		return
 	}
+	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_limit_proto_init()
 	file_coffer_v1_reservation_proto_init()
 	file_coffer_v1_types_proto_init()

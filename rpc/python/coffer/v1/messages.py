@@ -244,6 +244,40 @@ class BudgetAlerts(TypedDict, total=False):
     dry_within: Duration
 
 
+class Discount(TypedDict, total=False):
+    """Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free
+    shipping, and free shipping can accompany each of the others.
+
+    A tag has up to 64 bytes, and its case is ignored.
+    """
+    #: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the
+    #: units that would otherwise be free.
+    percent: float
+    #: The amount off the selected goods.
+    amount_minor: int
+    #: Pays for the shipping lines.
+    free_shipping: bool
+    #: The least that the selected goods must cost, after the shop's own discounts and before all others.
+    minimum_minor: int
+    #: The most that is taken off the goods, or off the shipping if the discount is only for shipping. 0 means no
+    #: cap.
+    cap_minor: int
+    #: A bundle: for every buy + get selected units, the cheapest get units are free. Three for two is buy 2, get 1.
+    buy: int
+    get: int
+    #: Selects the goods that have any of these tags. By default, all goods are selected.
+    only: List[str]
+    #: Excludes the lines that have any of these tags, including shipping.
+    except: List[str]
+    #: The tags that the cart itself must have, such as first-order.
+    requires: List[str]
+    #: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+    combines: bool
+    #: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such
+    #: campaigns that have not ended.
+    automatic: bool
+
+
 #: BudgetState is the lifecycle state of a budget.
 BudgetState = Literal[
     "BUDGET_STATE_UNSPECIFIED",
@@ -296,6 +330,8 @@ class Budget(TypedDict):
     alerts: NotRequired[BudgetAlerts]
     #: Increases with every change to the budget other than its balances.
     version: int
+    #: The campaign's discount, if it has one.
+    discount: NotRequired[Discount]
 
 
 class CreateBudgetResponse(TypedDict):
@@ -1664,15 +1700,18 @@ class CartLine(TypedDict, total=False):
     quantity: int
     #: The price of all units together, before any discount.
     price_minor: int
-    #: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+    #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: bool
     #: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes
     #: tax.
     tax_percent: float
-    #: If true, the line gets no discount, and does not count towards a coupon's minimum.
+    #: If true, the line gets no discount, and does not count towards a minimum.
     no_discount: bool
     #: Marks a gift card that is being bought. Only money can pay for it.
     gift_card: bool
+    #: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64
+    #: bytes, and its case is ignored. They are not stored.
+    tags: List[str]
 
 
 class CartDiscount(TypedDict, total=False):
@@ -1687,7 +1726,7 @@ class CartDiscount(TypedDict, total=False):
 
 BenefitKind = Literal[
     "BENEFIT_KIND_UNSPECIFIED",
-    # One of the request's discounts.
+    # One of the request's discounts, or that of an automatic campaign.
     "BENEFIT_KIND_DISCOUNT",
     "BENEFIT_KIND_COUPON",
     "BENEFIT_KIND_GIFT_CARD",
@@ -1703,7 +1742,7 @@ class AppliedBenefit(TypedDict):
     amount_minor: int
     #: Its position in the request's codes, from 0. Unset if it has no code.
     code_index: NotRequired[int]
-    #: A text to show: a shared code, the end of any other code, or the campaign of the shop's own discount.
+    #: A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
     label: str
     #: Its name within the order, such as coupon:SPRING.
     benefit_key: str
@@ -1721,17 +1760,18 @@ RefusalReason = Literal[
     "REFUSAL_REASON_UNAVAILABLE",
     # The goods cost less than the coupon requires.
     "REFUSAL_REASON_BELOW_MINIMUM",
-    # It is in another currency, or the cart has too little that it could lower.
+    # It is in another currency, or the cart lacks a required tag, or has too little that it could lower.
     "REFUSAL_REASON_NOT_APPLICABLE",
-    # An earlier coupon of the cart applies.
+    # The code does not combine with another discount of the cart, or would add nothing to it.
     "REFUSAL_REASON_OTHER_COUPON",
-    # The coupon's payload is empty, or is not a discount that Coffer understands.
+    # The coupon's payload is not a discount that Coffer understands, or it has none and neither has its campaign.
     "REFUSAL_REASON_UNKNOWN_TERMS",
 ]
 
 
 class RefusedBenefit(TypedDict):
-    """RefusedBenefit is a code, a discount or store credit that a cart has left out.
+    """RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never
+    listed.
     """
     reason: RefusalReason
     #: The reason as an English sentence for the shopper.
@@ -2968,6 +3008,9 @@ class UpdateBudgetRequest(TypedDict, total=False):
     alerts: BudgetAlerts
     #: If set, replaces the whole list of limits that apply to the budget.
     limits: BudgetLimits
+    #: If set, replaces the whole discount in this region. An empty one removes it. A code with its own payload
+    #: keeps that payload. Approval rules for LIMIT also apply.
+    discount: Discount
 
 
 class GrantRequest(TypedDict, total=False):
@@ -4087,8 +4130,9 @@ class CodeTerms(TypedDict, total=False):
     claims_per_customer: int
     #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
     events: bool
-    #: The discount as JSON text, such as {"percent": 20}. HoldCart needs an object with one of percent,
-    #: amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+    #: The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its
+    #: campaign. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally
+    #: minimum_minor and cap_minor.
     #:
     #: Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call
     #: HoldOrder.
@@ -4098,6 +4142,9 @@ class CodeTerms(TypedDict, total=False):
     fold: bool
     #: Keeps the codes of a batch out of the stock, so that no claim hands them out.
     no_claims: bool
+    #: Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request
+    #: that sets it stores no payload.
+    payload_inherited: bool
 
 
 CodeState = Literal[
@@ -4164,6 +4211,8 @@ class Coupon(TypedDict):
     #: Whether the code was created for all regions, and whether this is the copy of another region's code.
     all_regions: bool
     copied: bool
+    #: What HoldCart takes off for the code, from its payload or its campaign. Unset if HoldCart finds no discount.
+    discount: NotRequired[Discount]
 
 
 class CreateCodeResponse(TypedDict):
@@ -4191,7 +4240,8 @@ class CheckCodeResponse(TypedDict):
     #: The budget or wallet that pays, and its currency.
     budget: str
     currency: str
-    #: The code's data for the pricing engine.
+    #: The code's data for the pricing engine. For a code without a payload, it is the discount of the campaign, if
+    #: a payload can express that.
     payload: str
     #: The uses left in this region. Unset if they are unlimited.
     uses_left: NotRequired[int]
@@ -4203,6 +4253,10 @@ class CheckCodeResponse(TypedDict):
     decimals: int
     #: The parts of a gift card's balance that expire, the earliest first.
     expiring: List[ExpiringCredits]
+    #: Set if payload comes from the campaign.
+    payload_inherited: bool
+    #: What HoldCart takes off for the code. Unset if HoldCart finds no discount.
+    discount: NotRequired[Discount]
 
 
 class CheckCodeRequest(TypedDict, total=False):

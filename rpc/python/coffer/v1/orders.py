@@ -17,15 +17,18 @@ class CartLine(TypedDict):
     quantity: NotRequired[int]
     #: The price of all units together, before any discount.
     price_minor: int
-    #: Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+    #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: NotRequired[bool]
     #: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes
     #: tax.
     tax_percent: NotRequired[float]
-    #: If true, the line gets no discount, and does not count towards a coupon's minimum.
+    #: If true, the line gets no discount, and does not count towards a minimum.
     no_discount: NotRequired[bool]
     #: Marks a gift card that is being bought. Only money can pay for it.
     gift_card: NotRequired[bool]
+    #: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64
+    #: bytes, and its case is ignored. They are not stored.
+    tags: NotRequired[List[str]]
 
 
 class CartDiscount(TypedDict):
@@ -60,6 +63,8 @@ class Orders(Service):
         minimum_charge_minor: int | None = None,
         ttl: Duration | None = None,
         attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
@@ -81,8 +86,9 @@ class Orders(Service):
 
         lines: The goods and shipping.
 
-        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon
-        that fits applies, and gift cards pay in the order listed.
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -91,7 +97,7 @@ class Orders(Service):
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id. It has no effect for a guest.
 
-        discounts: The shop's own discounts, which need no code. They apply before the coupon.
+        discounts: The shop's own discounts, which need no code. They apply before all others.
 
         minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
         everything, or leave this much.
@@ -103,6 +109,12 @@ class Orders(Service):
 
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
+
+        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
+        of the full price.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
@@ -119,6 +131,8 @@ class Orders(Service):
             "minimum_charge_minor": minimum_charge_minor,
             "ttl": ttl,
             "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
             "correlation_id": correlation_id,
         })
         return response
@@ -477,6 +491,8 @@ class AsyncOrders(AsyncService):
         minimum_charge_minor: int | None = None,
         ttl: Duration | None = None,
         attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
@@ -498,8 +514,9 @@ class AsyncOrders(AsyncService):
 
         lines: The goods and shipping.
 
-        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon
-        that fits applies, and gift cards pay in the order listed.
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -508,7 +525,7 @@ class AsyncOrders(AsyncService):
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id. It has no effect for a guest.
 
-        discounts: The shop's own discounts, which need no code. They apply before the coupon.
+        discounts: The shop's own discounts, which need no code. They apply before all others.
 
         minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
         everything, or leave this much.
@@ -520,6 +537,12 @@ class AsyncOrders(AsyncService):
 
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
+
+        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
+        of the full price.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
@@ -536,6 +559,8 @@ class AsyncOrders(AsyncService):
             "minimum_charge_minor": minimum_charge_minor,
             "ttl": ttl,
             "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
             "correlation_id": correlation_id,
         })
         return response

@@ -336,6 +336,7 @@ class BudgetService(Service):
         start_time: Timestamp | None = None,
         end_time: Timestamp | None = None,
         alerts: messages.BudgetAlerts | None = None,
+        discount: messages.Discount | None = None,
     ) -> messages.CreateBudgetResponse:
         """CreateBudget creates a campaign, which pays for the discounts of one promotion. The campaign is empty
         until you call FundBudget.
@@ -361,6 +362,8 @@ class BudgetService(Service):
         end_time: When the campaign stops accepting new holds. By default, it never ends.
 
         alerts: When to publish an event that the money is running out.
+
+        discount: What the campaign takes off a cart, with any of its codes that has no payload, or automatically.
         """
         return self._unary("BudgetService/CreateBudget", messages.CreateBudgetResponse, {
             "budget": budget,
@@ -372,6 +375,7 @@ class BudgetService(Service):
             "start_time": start_time,
             "end_time": end_time,
             "alerts": alerts,
+            "discount": discount,
         })
 
     def get_budget(
@@ -498,9 +502,10 @@ class BudgetService(Service):
         end_time: Timestamp | None = None,
         alerts: messages.BudgetAlerts | None = None,
         limits: messages.BudgetLimits | None = None,
+        discount: messages.Discount | None = None,
     ) -> messages.UpdateBudgetResponse:
-        """UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset
-        fields are left unchanged. Existing reservations are kept and follow the new policy.
+        """UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live
+        budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
 
         version: If nonzero, the update is rejected unless this is the current version.
 
@@ -512,6 +517,9 @@ class BudgetService(Service):
         alerts: If set, replaces both alerts.
 
         limits: If set, replaces the whole list of limits that apply to the budget.
+
+        discount: If set, replaces the whole discount in this region. An empty one removes it. A code with its own
+        payload keeps that payload. Approval rules for LIMIT also apply.
         """
         return self._unary("BudgetService/UpdateBudget", messages.UpdateBudgetResponse, {
             "budget": budget,
@@ -523,6 +531,7 @@ class BudgetService(Service):
             "end_time": end_time,
             "alerts": alerts,
             "limits": limits,
+            "discount": discount,
         })
 
     def list_budget_changes(
@@ -1858,6 +1867,8 @@ class ReservationService(Service):
         minimum_charge_minor: int | None = None,
         ttl: Duration | None = None,
         attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
@@ -1879,8 +1890,9 @@ class ReservationService(Service):
 
         lines: The goods and shipping.
 
-        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon
-        that fits applies, and gift cards pay in the order listed.
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -1889,7 +1901,7 @@ class ReservationService(Service):
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id. It has no effect for a guest.
 
-        discounts: The shop's own discounts, which need no code. They apply before the coupon.
+        discounts: The shop's own discounts, which need no code. They apply before all others.
 
         minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
         everything, or leave this much.
@@ -1901,6 +1913,12 @@ class ReservationService(Service):
 
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
+
+        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
+        of the full price.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
 
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
@@ -1917,6 +1935,8 @@ class ReservationService(Service):
             "minimum_charge_minor": minimum_charge_minor,
             "ttl": ttl,
             "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
             "correlation_id": correlation_id,
         })
 
@@ -3638,8 +3658,8 @@ class CouponService(Service):
         terms: messages.CodeTerms | None = None,
         all_regions: bool | None = None,
     ) -> messages.CreateCodeResponse:
-        """CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload,
-        and name the campaign that pays for it.
+        """CreateCode creates a code that shoppers can type, such as SAVE10. It gives the discount of its campaign,
+        unless terms.payload states another.
 
         Repeating the call with the same values returns the same code.
 
@@ -3883,6 +3903,8 @@ class CouponService(Service):
         end_time: Also replaces valid_for, if the code has a holder.
 
         forever: Removes the end.
+
+        payload: An empty payload gives the code the discount of its campaign.
 
         exceptions: Maximums of single customers, as in UpdateLimit. A max of -1 removes the exception.
         """

@@ -215,8 +215,8 @@ type BudgetServiceClient interface {
 	// CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed,
 	// released and refunded.
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
-	// UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are
-	// left unchanged. Existing reservations are kept and follow the new policy.
+	// UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset
+	// fields are left unchanged. Existing reservations are kept and follow the new policy.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
 	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)
@@ -271,8 +271,8 @@ type BudgetServiceHandler interface {
 	// CloseBudget makes a budget reject new reservations permanently. Existing reservations can still be committed,
 	// released and refunded.
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
-	// UpdateBudget changes the policy, display name, validity period, alerts or limits of a live budget. Unset fields are
-	// left unchanged. Existing reservations are kept and follow the new policy.
+	// UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset
+	// fields are left unchanged. Existing reservations are kept and follow the new policy.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
 	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)

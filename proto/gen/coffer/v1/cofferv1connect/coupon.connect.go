@@ -228,8 +228,8 @@ var (
 
 // CouponServiceClient is a client for the coffer.v1.CouponService service.
 type CouponServiceClient interface {
-	// CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the
-	// campaign that pays for it.
+	// CreateCode creates a code that shoppers can type, such as SAVE10. It gives the discount of its campaign, unless
+	// terms.payload states another.
 	//
 	// Repeating the call with the same values returns the same code.
 	//
@@ -308,8 +308,8 @@ func NewCouponServiceClient(client *connect.Client) CouponServiceClient {
 
 // CouponServiceHandler is an implementation of the coffer.v1.CouponService service.
 type CouponServiceHandler interface {
-	// CreateCode creates a code that shoppers can type, such as SAVE10. State the discount in terms.payload, and name the
-	// campaign that pays for it.
+	// CreateCode creates a code that shoppers can type, such as SAVE10. It gives the discount of its campaign, unless
+	// terms.payload states another.
 	//
 	// Repeating the call with the same values returns the same code.
 	//

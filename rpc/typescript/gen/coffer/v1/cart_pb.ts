@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/cart.proto.
  */
 export const file_coffer_v1_cart: GenFile = /*@__PURE__*/
-  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxIpwDCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKRAQoIQ2FydExpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxITCgtwcmljZV9taW5vchgDIAEoAxIQCghzaGlwcGluZxgEIAEoCBITCgt0YXhfcGVyY2VudBgFIAEoARITCgtub19kaXNjb3VudBgGIAEoCBIRCglnaWZ0X2NhcmQYByABKAgiSAoMQ2FydERpc2NvdW50EhAKCGNhbXBhaWduGAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghsaW5lX2lkcxgDIAMoCSJLCg1DYXJ0TGluZVByaWNlEg8KB2xpbmVfaWQYASABKAkSFgoOZGlzY291bnRfbWlub3IYAiABKAMSEQoJdGF4X21pbm9yGAMgASgDIpgBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAlCDQoLX2NvZGVfaW5kZXgimQEKDlJlZnVzZWRCZW5lZml0EigKBnJlYXNvbhgBIAEoDjIYLmNvZmZlci52MS5SZWZ1c2FsUmVhc29uEg8KB21lc3NhZ2UYAiABKAkSFwoKY29kZV9pbmRleBgDIAEoDUgAiAEBEg0KBWxhYmVsGAQgASgJEhUKDW1pbmltdW1fbWlub3IYBSABKANCDQoLX2NvZGVfaW5kZXgqlAEKC0JlbmVmaXRLaW5kEhwKGEJFTkVGSVRfS0lORF9VTlNQRUNJRklFRBAAEhkKFUJFTkVGSVRfS0lORF9ESVNDT1VOVBABEhcKE0JFTkVGSVRfS0lORF9DT1VQT04QAhIaChZCRU5FRklUX0tJTkRfR0lGVF9DQVJEEAMSFwoTQkVORUZJVF9LSU5EX1dBTExFVBAEKrsCCg1SZWZ1c2FsUmVhc29uEh4KGlJFRlVTQUxfUkVBU09OX1VOU1BFQ0lGSUVEEAASGgoWUkVGVVNBTF9SRUFTT05fSU5WQUxJRBABEiMKH1JFRlVTQUxfUkVBU09OX1RPT19NQU5ZX0dVRVNTRVMQAhIhCh1SRUZVU0FMX1JFQVNPTl9MT0dJTl9SRVFVSVJFRBADEh4KGlJFRlVTQUxfUkVBU09OX1VOQVZBSUxBQkxFEAQSIAocUkVGVVNBTF9SRUFTT05fQkVMT1dfTUlOSU1VTRAFEiEKHVJFRlVTQUxfUkVBU09OX05PVF9BUFBMSUNBQkxFEAYSHwobUkVGVVNBTF9SRUFTT05fT1RIRVJfQ09VUE9OEAcSIAocUkVGVVNBTF9SRUFTT05fVU5LTk9XTl9URVJNUxAIQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_google_protobuf_duration]);
+  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxIr0DCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIRCglhdXRvbWF0aWMYDCABKAgSDAoEdGFncxgNIAMoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKfAQoIQ2FydExpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxITCgtwcmljZV9taW5vchgDIAEoAxIQCghzaGlwcGluZxgEIAEoCBITCgt0YXhfcGVyY2VudBgFIAEoARITCgtub19kaXNjb3VudBgGIAEoCBIRCglnaWZ0X2NhcmQYByABKAgSDAoEdGFncxgIIAMoCSJICgxDYXJ0RGlzY291bnQSEAoIY2FtcGFpZ24YASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGxpbmVfaWRzGAMgAygJIksKDUNhcnRMaW5lUHJpY2USDwoHbGluZV9pZBgBIAEoCRIWCg5kaXNjb3VudF9taW5vchgCIAEoAxIRCgl0YXhfbWlub3IYAyABKAMimAEKDkFwcGxpZWRCZW5lZml0EiQKBGtpbmQYASABKA4yFi5jb2ZmZXIudjEuQmVuZWZpdEtpbmQSFAoMYW1vdW50X21pbm9yGAIgASgDEhcKCmNvZGVfaW5kZXgYAyABKA1IAIgBARINCgVsYWJlbBgEIAEoCRITCgtiZW5lZml0X2tleRgFIAEoCUINCgtfY29kZV9pbmRleCKZAQoOUmVmdXNlZEJlbmVmaXQSKAoGcmVhc29uGAEgASgOMhguY29mZmVyLnYxLlJlZnVzYWxSZWFzb24SDwoHbWVzc2FnZRgCIAEoCRIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSFQoNbWluaW11bV9taW5vchgFIAEoA0INCgtfY29kZV9pbmRleCqUAQoLQmVuZWZpdEtpbmQSHAoYQkVORUZJVF9LSU5EX1VOU1BFQ0lGSUVEEAASGQoVQkVORUZJVF9LSU5EX0RJU0NPVU5UEAESFwoTQkVORUZJVF9LSU5EX0NPVVBPThACEhoKFkJFTkVGSVRfS0lORF9HSUZUX0NBUkQQAxIXChNCRU5FRklUX0tJTkRfV0FMTEVUEAQquwIKDVJlZnVzYWxSZWFzb24SHgoaUkVGVVNBTF9SRUFTT05fVU5TUEVDSUZJRUQQABIaChZSRUZVU0FMX1JFQVNPTl9JTlZBTElEEAESIwofUkVGVVNBTF9SRUFTT05fVE9PX01BTllfR1VFU1NFUxACEiEKHVJFRlVTQUxfUkVBU09OX0xPR0lOX1JFUVVJUkVEEAMSHgoaUkVGVVNBTF9SRUFTT05fVU5BVkFJTEFCTEUQBBIgChxSRUZVU0FMX1JFQVNPTl9CRUxPV19NSU5JTVVNEAUSIQodUkVGVVNBTF9SRUFTT05fTk9UX0FQUExJQ0FCTEUQBhIfChtSRUZVU0FMX1JFQVNPTl9PVEhFUl9DT1VQT04QBxIgChxSRUZVU0FMX1JFQVNPTl9VTktOT1dOX1RFUk1TEAhCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_google_protobuf_duration]);
 
 /**
  * @generated from message coffer.v1.HoldCartRequest
@@ -40,8 +40,9 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   lines: CartLine[];
 
   /**
-   * Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. The first coupon that fits
-   * applies, and gift cards pay in the order listed.
+   * Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines
+   * applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order
+   * listed.
    *
    * @generated from field: repeated string codes = 4;
    */
@@ -70,7 +71,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   useWallet: boolean;
 
   /**
-   * The shop's own discounts, which need no code. They apply before the coupon.
+   * The shop's own discounts, which need no code. They apply before all others.
    *
    * @generated from field: repeated coffer.v1.CartDiscount discounts = 8;
    */
@@ -99,6 +100,21 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
    * @generated from field: map<string, string> attributes = 11;
    */
   attributes: { [key: string]: string };
+
+  /**
+   * If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+   *
+   * @generated from field: bool automatic = 12;
+   */
+  automatic: boolean;
+
+  /**
+   * What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not
+   * stored.
+   *
+   * @generated from field: repeated string tags = 13;
+   */
+  tags: string[];
 
   /**
    * An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
@@ -141,7 +157,7 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
   priceMinor: bigint;
 
   /**
-   * Marks a charge for shipping. Of the coupons, only one for free shipping lowers it.
+   * Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
    *
    * @generated from field: bool shipping = 4;
    */
@@ -155,7 +171,7 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
   taxPercent: number;
 
   /**
-   * If true, the line gets no discount, and does not count towards a coupon's minimum.
+   * If true, the line gets no discount, and does not count towards a minimum.
    *
    * @generated from field: bool no_discount = 6;
    */
@@ -167,6 +183,14 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
    * @generated from field: bool gift_card = 7;
    */
   giftCard: boolean;
+
+  /**
+   * The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes,
+   * and its case is ignored. They are not stored.
+   *
+   * @generated from field: repeated string tags = 8;
+   */
+  tags: string[];
 };
 
 /**
@@ -264,7 +288,7 @@ export type AppliedBenefit = Message<"coffer.v1.AppliedBenefit"> & {
   codeIndex?: number | undefined;
 
   /**
-   * A text to show: a shared code, the end of any other code, or the campaign of the shop's own discount.
+   * A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
    *
    * @generated from field: string label = 4;
    */
@@ -286,7 +310,7 @@ export const AppliedBenefitSchema: GenMessage<AppliedBenefit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_cart, 4);
 
 /**
- * RefusedBenefit is a code, a discount or store credit that a cart has left out.
+ * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
  *
  * @generated from message coffer.v1.RefusedBenefit
  */
@@ -340,7 +364,7 @@ export enum BenefitKind {
   UNSPECIFIED = 0,
 
   /**
-   * One of the request's discounts.
+   * One of the request's discounts, or that of an automatic campaign.
    *
    * @generated from enum value: BENEFIT_KIND_DISCOUNT = 1;
    */
@@ -413,21 +437,21 @@ export enum RefusalReason {
   BELOW_MINIMUM = 5,
 
   /**
-   * It is in another currency, or the cart has too little that it could lower.
+   * It is in another currency, or the cart lacks a required tag, or has too little that it could lower.
    *
    * @generated from enum value: REFUSAL_REASON_NOT_APPLICABLE = 6;
    */
   NOT_APPLICABLE = 6,
 
   /**
-   * An earlier coupon of the cart applies.
+   * The code does not combine with another discount of the cart, or would add nothing to it.
    *
    * @generated from enum value: REFUSAL_REASON_OTHER_COUPON = 7;
    */
   OTHER_COUPON = 7,
 
   /**
-   * The coupon's payload is empty, or is not a discount that Coffer understands.
+   * The coupon's payload is not a discount that Coffer understands, or it has none and neither has its campaign.
    *
    * @generated from enum value: REFUSAL_REASON_UNKNOWN_TERMS = 8;
    */

@@ -1,0 +1,104 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// AutomaticCampaigns returns a tenant's automatic campaigns that are not closed and have not ended. It takes one read if
+// there is none.
+func (s *Store) AutomaticCampaigns(ctx context.Context, tenant string) (campaigns []*ledger.Budget, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		entries, err := s.automaticEntries(r, tenant, s.db.Now())
+		if err != nil {
+			return err
+		}
+
+		campaigns, err = db.Gather(r, entries, s.readAutomatic)
+		return err
+	})
+	return campaigns, err
+}
+
+func (s *Store) automaticEntries(r kv.Reader, tenant string, now time.Time) ([]kv.KeyValue, error) {
+	entries, _, err := r.Range(s.keys.AutomaticCampaigns(tenant, now), kv.RangeOptions{}).Wait()
+	return entries, err
+}
+
+func (s *Store) readAutomatic(r kv.Reader, entry kv.KeyValue) (*ledger.Budget, error) {
+	id, err := s.keys.ReadAutomatic(entry.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	raw, err := db.RequireRow(r.Get(s.keys.Budget(id)), "budget "+id.String())
+	if err != nil {
+		return nil, err
+	}
+
+	campaign, err := schema.DecodeBudget(id, raw)
+	return campaign, schema.CorruptIf("budget "+id.String(), err)
+}
+
+// checkAutomaticRoom rejects the change of a budget, which may be nil before, if its tenant would then have too many
+// automatic campaigns.
+func (b *batch) checkAutomaticRoom(before, after *ledger.Budget) error {
+	if !b.countsAsAutomatic(after) || b.countsAsAutomatic(before) {
+		return nil
+	}
+
+	others, err := b.s.automaticEntries(b.tx, after.ID.Tenant, b.now)
+	if err != nil || len(others) < ledger.MaxAutomatic {
+		return err
+	}
+
+	r := ledger.Invalid("discount.automatic", "true", fmt.Sprint(ledger.MaxAutomatic, " automatic campaigns that have not ended"), "exceeds the maximum count")
+	r.Instead = "end or close another automatic campaign first (coffer campaign list)"
+	return r
+}
+
+func (b *batch) countsAsAutomatic(campaign *ledger.Budget) bool {
+	if campaign == nil || !campaign.Policy.Automatic || campaign.State == ledger.BudgetClosed {
+		return false
+	}
+	return campaign.Policy.Ends.IsZero() || b.now.Before(campaign.Policy.Ends)
+}
+
+// automaticChanges counts, by tenant, the commands by which this process has changed what an automatic campaign offers.
+type automaticChanges struct {
+	mu     sync.RWMutex
+	counts map[string]uint64
+}
+
+// AutomaticChanges returns a number that grows whenever this Store has changed or funded one of a tenant's automatic
+// campaigns. It reads nothing, and so does not know the changes of other nodes.
+func (s *Store) AutomaticChanges(tenant string) uint64 {
+	s.automatic.mu.RLock()
+	defer s.automatic.mu.RUnlock()
+	return s.automatic.counts[tenant]
+}
+
+// count counts a command that has been committed. budget is nil unless the command has changed one.
+func (a *automaticChanges) count(c *ledger.Command, budget *ledger.Budget) {
+	if budget == nil || !budget.Policy.Automatic && !c.ChangesDiscount() {
+		return
+	}
+
+	switch c.Op {
+	case ledger.OpCreate, ledger.OpUpdate, ledger.OpFund, ledger.OpUnfreeze, ledger.OpClose:
+		a.mu.Lock()
+		defer a.mu.Unlock()
+
+		if a.counts == nil {
+			a.counts = map[string]uint64{}
+		}
+		a.counts[budget.ID.Tenant]++
+	}
+}

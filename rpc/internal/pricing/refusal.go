@@ -1,0 +1,190 @@
+package pricing
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+var messages = map[cofferv1.RefusalReason]string{
+	cofferv1.RefusalReason_REFUSAL_REASON_INVALID:          "This code is not valid.",
+	cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES: "Too many codes were not valid. Try again later.",
+	cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:   "Log in to use this code.",
+	cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE:      "This discount or balance is not available.",
+	cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM:    "This code requires a larger purchase.",
+	cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE:   "This discount or balance does not apply to your cart.",
+	cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON:     "This code does not combine with a discount that your cart already has.",
+	cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS:    "This code cannot be used here.",
+}
+
+const alreadyUsed = "You have already used this code, or it is in another of your carts."
+
+// refusal says why one price of a cart leaves a benefit out.
+type refusal struct {
+	*Benefit
+	reason cofferv1.RefusalReason
+	// why is as in RefusedCode.
+	why string
+}
+
+// RefusedCode is a code that a cart has left out, as support staff may see it.
+type RefusedCode struct {
+	// Code is the text as it was typed. Unless Shared is set, it may be a secret.
+	Code   string
+	Shared bool
+	// Budget is empty if the code's check has refused it.
+	Budget  string
+	Reason  cofferv1.RefusalReason
+	Minimum int64
+	// Cause is the rejection of the code's check or hold. If it is nil, Why gives the reason, as in "the cart lacks the
+	// tag first-order".
+	Cause *ledger.Rejection
+	Why   string
+}
+
+// RequireLogin leaves out a shared code that a guest cannot use. r is the rejection of its check.
+func (b *Benefit) RequireLogin(r *ledger.Rejection) {
+	b.refusal, b.cause = cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED, r
+	b.label, b.shared = b.Code, true
+}
+
+// Refuse leaves b out because of a rejection. It returns false if the whole call must fail instead: an overload or a payment
+// in flight passes, and must not turn a price of 90.00 into one of 100.00.
+func (b *Benefit) Refuse(r *ledger.Rejection) bool {
+	// The shop has not asked for an automatic campaign, so a cart that the campaign finds invalid is not the shop's fault.
+	unsuited := b.automatic && r.Code.Info().Class == ledger.ClassInvalid
+
+	b.cause, b.refusal = r, reasonOf(r)
+	if unsuited {
+		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE
+	}
+	return b.refusal != 0
+}
+
+// reasonOf returns what a shopper learns of a rejection, or 0 if the rejection does not leave a benefit out.
+func reasonOf(r *ledger.Rejection) cofferv1.RefusalReason {
+	lacksAttribute := r.Code == ledger.InvalidArgument && strings.HasPrefix(r.Field, "attributes")
+
+	switch {
+	case r.Code == ledger.CodeRefused:
+		return cofferv1.RefusalReason_REFUSAL_REASON_INVALID
+	case r.Code == ledger.TooManyGuesses:
+		return cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES
+	case r.Code.Info().Recorded, r.Code == ledger.OperationLimit, lacksAttribute:
+		return cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE
+	}
+	return 0
+}
+
+// misfit says why a promotion would not apply even alone, or returns nil. own has the shop's own discounts.
+func (c *Cart) misfit(b *Benefit, own stack) *refusal {
+	if why := c.mismatch(b.terms); why != "" {
+		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, why}
+	}
+
+	// The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of 90.00. Other promotions do not count.
+	if minimum := b.terms.GetMinimumMinor(); sum(c.selectedGoods(b.terms, own.open)) < minimum {
+		why := "the goods that it is for cost less than " + money.Text(minimum, c.request.GetCurrency())
+		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, why}
+	}
+
+	if sum(c.sharesOf(b.terms, own.open)) == 0 {
+		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"}
+	}
+	return nil
+}
+
+// addRefusals lists the benefits that the cart has asked for, and that do not apply.
+func (p *Priced) addRefusals(own stack) {
+	followsExclusive := false
+
+	for _, b := range p.cart.benefits {
+		isExclusive := b.terms != nil && !b.terms.GetCombines()
+
+		switch {
+		case b.automatic:
+		case slices.Contains(p.applied, b):
+			followsExclusive = followsExclusive || isExclusive
+		default:
+			p.refused = append(p.refused, p.cart.refusalOf(b, own, followsExclusive && isExclusive))
+		}
+	}
+}
+
+// refusalOf says why a benefit does not apply. displaced is set if a code that was typed earlier excludes it.
+func (c *Cart) refusalOf(b *Benefit, own stack, displaced bool) refusal {
+	switch {
+	case b.refusal != 0:
+		return refusal{b, b.refusal, b.whyUnusable()}
+	case b.cause != nil:
+		return refusal{b, reasonOf(b.cause), ""}
+	case b.terms == nil: // the shop's own discount is more than its lines cost
+		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""}
+	}
+
+	if r := c.misfit(b, own); r != nil && !displaced {
+		return *r
+	}
+	return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, "it does not combine with another discount of the cart, or adds nothing to it"}
+}
+
+// whyUnusable explains the refusal of a code that no cart of the currency can use.
+func (b *Benefit) whyUnusable() string {
+	switch {
+	case b.cause != nil:
+		return ""
+	case b.refusal == cofferv1.RefusalReason_REFUSAL_REASON_INVALID:
+		return "it does not have the form of a code"
+	case b.refusal == cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS:
+		return "it has no discount that Coffer can price"
+	default:
+		return "it is for another currency"
+	}
+}
+
+func (r *refusal) minimum() int64 {
+	if r.reason != cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM {
+		return 0
+	}
+	return r.terms.GetMinimumMinor()
+}
+
+// sentence returns the message for the shopper.
+func (r *refusal) sentence() string {
+	if r.Code == "" || r.cause == nil {
+		return messages[r.reason]
+	}
+
+	// Anyone can type another's e-mail address, so only a limit of the customer who has logged in says so.
+	isOwnUse := func(l ledger.LimitReached) bool {
+		return l.Currency == "" && l.Max > 0 && ledger.AttributeValue(l.Subject, ledger.CustomerAttribute) != ""
+	}
+	if r.cause.CodeReason == ledger.CodeCustomerLimit || slices.ContainsFunc(r.cause.Limits, isOwnUse) {
+		return alreadyUsed
+	}
+	return messages[r.reason]
+}
+
+func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
+	for _, r := range p.refused {
+		all = append(all, &cofferv1.RefusedBenefit{
+			Reason: r.reason, Message: r.sentence(), CodeIndex: r.codeIndex, Label: r.label, MinimumMinor: r.minimum(),
+		})
+	}
+	return all
+}
+
+// RefusedCodes lists the codes that the cart has left out, in the order of typing.
+func (p *Priced) RefusedCodes() (codes []RefusedCode) {
+	for _, r := range p.refused {
+		if r.codeIndex != nil {
+			codes = append(codes, RefusedCode{
+				Code: r.Code, Shared: r.shared, Budget: r.budget, Reason: r.reason, Minimum: r.minimum(), Cause: r.cause, Why: r.why,
+			})
+		}
+	}
+	return codes
+}
