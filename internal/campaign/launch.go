@@ -2,11 +2,14 @@ package campaign
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/proto"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -36,6 +39,7 @@ func (e InputError) Error() string { return string(e) }
 
 // Launch describes a new campaign.
 type Launch struct {
+	// Budget has the discount, if there is one. Codes then needs no payload.
 	Budget *cofferv1.CreateBudgetRequest
 	Funds  int64
 	Codes  Codes
@@ -43,6 +47,9 @@ type Launch struct {
 	Limits []*cofferv1.Limit
 	// Done is set by Check if an earlier launch has funded the campaign.
 	Done bool
+
+	// usesPayload is set if the codes get the discount as their payload, as they do below store format 9.
+	usesPayload bool
 }
 
 // LimitUses caps the campaign's uses, unless a number is 0. Unlike a code's terms, a limit counts all codes together.
@@ -61,6 +68,10 @@ func (l *Launch) LimitUses(total, perCustomer int64) {
 
 // Check rejects a launch that is invalid, or that would change an existing campaign. It only reads.
 func (l *Launch) Check(ctx context.Context, api API, now time.Time) error {
+	if err := CheckDiscount(l.Budget.GetDiscount()); err != nil {
+		return err
+	}
+
 	id := l.Budget.GetBudget()
 	res, err := api.GetBudget(ctx, &cofferv1.GetBudgetRequest{Budget: id})
 	if ignoreNotFound(err) != nil {
@@ -80,7 +91,10 @@ func (l *Launch) Check(ctx context.Context, api API, now time.Time) error {
 	if err != nil || existing == nil {
 		return err
 	}
-	return l.checkSameCode(ctx, api)
+	if err := l.checkSameCode(ctx, api); err != nil {
+		return err
+	}
+	return l.checkSameDiscount(existing)
 }
 
 func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Budget) error {
@@ -106,19 +120,41 @@ func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Bud
 
 // checkSameCode lets a repeat add a shared code only if an interrupted launch has not reached that step.
 func (l *Launch) checkSameCode(ctx context.Context, api API) error {
-	switch own := l.Codes.own; {
-	case l.Codes.Shared == "":
+	if l.Codes.Shared == "" || l.Codes.own != nil {
 		return nil
-	case own == nil:
-		res, err := api.ListCodes(ctx, &cofferv1.ListCodesRequest{Budget: l.Budget.GetBudget(), PageSize: 1})
-		if l.Done || len(res.GetCoupons()) > 0 {
-			return l.existsWith("other codes")
-		}
-		return err
-	case own.GetTerms().GetPayload() != l.Codes.Payload:
+	}
+
+	res, err := api.ListCodes(ctx, &cofferv1.ListCodesRequest{Budget: l.Budget.GetBudget(), PageSize: 1})
+	if l.Done || len(res.GetCoupons()) > 0 {
+		return l.existsWith("other codes")
+	}
+	return err
+}
+
+// checkSameDiscount lets a repeat go on only with the discount of the first launch. If that launch has put the discount
+// into its codes, so does the repeat.
+func (l *Launch) checkSameDiscount(existing *cofferv1.Budget) error {
+	wanted, own := l.Budget.GetDiscount(), l.Codes.own
+	l.usesPayload = wanted != nil && (existing.GetDiscount() == nil || OwnPayload(own.GetTerms()) != "")
+
+	same := proto.Equal(existing.GetDiscount(), wanted)
+	if l.usesPayload {
+		same = l.payload() != "" && (own == nil || OwnPayload(own.GetTerms()) == l.payload())
+	}
+
+	if !same {
 		return l.existsWith("another discount")
 	}
 	return nil
+}
+
+// payload returns the payload by which the launch's codes can give its discount, or "" if they cannot.
+func (l *Launch) payload() string {
+	hasCodes := l.Codes.Shared != "" || l.Codes.Unique > 0
+	if !hasCodes || l.Budget.GetDiscount().GetAutomatic() {
+		return ""
+	}
+	return discount.Payload(l.Budget.GetDiscount())
 }
 
 // Run launches a campaign that has passed Check. If the funding needs an approval, it returns that rejection.
@@ -128,11 +164,14 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 			return nil, err
 		}
 	}
-	if _, err := api.CreateBudget(ctx, l.Budget); err != nil {
+	if err := l.createBudget(ctx, api); err != nil {
 		return nil, err
 	}
 
 	codes := l.Codes
+	if l.usesPayload {
+		codes.Payload = l.payload()
+	}
 	if codes.own != nil { // a repeat must not bring back a code that was revoked
 		codes.Shared = ""
 	}
@@ -140,6 +179,27 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 		return nil, err
 	}
 	return api.FundBudget(ctx, l.funding())
+}
+
+// createBudget creates the campaign with its discount, or sets usesPayload.
+func (l *Launch) createBudget(ctx context.Context, api API) error {
+	if !l.usesPayload {
+		res, err := api.CreateBudget(ctx, l.Budget)
+		if err == nil {
+			err = CheckStored(l.Budget.GetDiscount(), res.GetBudget())
+		}
+
+		mayNeedUpgrade := errors.Is(err, errNotStored) || connect.CodeOf(err) == connect.CodeFailedPrecondition
+		if !mayNeedUpgrade || l.payload() == "" {
+			return err
+		}
+		l.usesPayload = true
+	}
+
+	plain := proto.CloneOf(l.Budget)
+	plain.Discount = nil
+	_, err := api.CreateBudget(ctx, plain)
+	return err
 }
 
 // funding has the campaign's ID in its key, because all budgets of a tenant share one set of keys.

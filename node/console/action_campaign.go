@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -89,6 +90,9 @@ func (v *visit) parseCampaign() (*campaign.Launch, error) {
 		Budget: id, Currency: currency, DisplayName: v.arg("name"), StartTime: from, EndTime: until,
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
 	}}
+	if codes.Shared != "" || codes.Unique > 0 {
+		c.Budget.Discount, c.Codes.Payload = discount.OfCode(codes.Payload, ""), ""
+	}
 	c.LimitUses(total, perCustomer)
 	return c, v.checkCampaign(c)
 }
@@ -129,7 +133,7 @@ func (v *visit) campaignSummary(c *campaign.Launch) []labeledText {
 		{"Codes", cmp.Or(codesText(c.Codes), "none; checkout applies the campaign by its ID")},
 		{"Starts", cmp.Or(displayTime(c.Budget.GetStartTime(), zone), "now")},
 		{"Ends", cmp.Or(displayTime(c.Budget.GetEndTime(), zone), "never")},
-		{"Discount", cmp.Or(discountText(c.Codes.Payload, c.Budget.GetCurrency()), "none; checkout must compute its own")},
+		{"Discount", cmp.Or(discountText(discount.Payload(c.Budget.GetDiscount()), c.Budget.GetCurrency()), "none; checkout must compute its own")},
 	}
 	if v.arg("each") != "" {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})

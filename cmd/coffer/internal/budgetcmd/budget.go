@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -23,7 +24,7 @@ type Budget struct {
 	Freeze   budgetFreeze   `cmd:"" help:"Reject new reservations until the budget is unfrozen."`
 	Unfreeze budgetUnfreeze `cmd:"" help:"Allow new reservations again."`
 	Close    budgetClose    `cmd:"" help:"Reject new reservations permanently."`
-	Update   budgetUpdate   `cmd:"" help:"Change a budget's policy, name, schedule or alerts."`
+	Update   budgetUpdate   `cmd:"" help:"Change a budget's discount, policy, name, schedule or alerts."`
 	History  budgetHistory  `cmd:"" help:"Show a budget's configuration changes."`
 	Reshard  budgetReshard  `cmd:"" help:"Change a budget's number of buckets while it is in use."`
 	Buckets  budgetBuckets  `cmd:"" help:"Show the balance and load of each bucket."`
@@ -37,6 +38,7 @@ type budgetCreate struct {
 	Budget         string `arg:"" help:"Name: KEY or FUNDER/KEY."`
 	Currency       string `help:"ISO 4217 code, or a custom unit such as CREDIT." required:"" placeholder:"BRL"`
 	launchFlags    `embed:""`
+	discountFlags  `embed:""`
 	Buckets        uint32        `help:"Number of buckets, 1 to 256. Buckets spread the load across nodes; a single node needs only one." default:"1" range:"1 to 256"`
 	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review). With --funds, the default is reclaim." enum:"reject,reclaim,case" default:"reject"`
 	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole budget is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
@@ -54,6 +56,7 @@ type budgetCreate struct {
 
 func (budgetCreate) Help() string {
 	return `With --funds, the campaign is ready for orders. Without, it starts empty and has no codes.
+Its discount applies with each of its codes that has no payload, or with --automatic without one.
 
 Repeating the command completes an interrupted launch, and never funds twice. Other values are
 rejected. If the funds need an approval, the campaign stays empty until they are approved, and
@@ -62,6 +65,7 @@ another amount replaces the pending request.
 Examples:
   coffer campaign create SPRING --currency BRL --funds 50000.00 --code SPRING10 --percent 10
   coffer campaign create POST --currency BRL --funds 900.00 --code POST --free-shipping --per-customer 1
+  coffer campaign create SALE --currency BRL --funds 9000.00 --automatic --percent 20 --except new
   coffer campaign create AUTUMN --currency BRL --late-commit reclaim`
 }
 
@@ -92,6 +96,11 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		p.Retention = durationpb.New(b.Retention)
 	}
 	req := &cofferv1.CreateBudgetRequest{Budget: b.Budget, Currency: b.Currency, Buckets: b.Buckets, Policy: p, Limits: b.Limit, DisplayName: b.Name, StartTime: cli.OptionalTime(b.Starts), EndTime: cli.OptionalTime(b.Ends), Alerts: b.alerts(nil)}
+
+	var err error
+	if req.Discount, err = b.discount(); err != nil {
+		return err
+	}
 	if b.Funds != "" {
 		return b.launch(c, req)
 	}
@@ -100,6 +109,9 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		res, err := s.CreateBudget(ctx, req)
 		if err != nil {
 			return s.ExplainError(err)
+		}
+		if err := campaign.CheckStored(req.GetDiscount(), res.GetBudget()); err != nil {
+			return err
 		}
 		return c.Show(res, func() {
 			if res.Replayed { // print no balances: a replayed response has those from the time of creation
@@ -308,6 +320,10 @@ func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replay
 	}
 	c.Printf("\n")
 	display.BudgetTable(c, []*cofferv1.Budget{b})
+
+	if action == "updated" && b.GetDiscount() != nil {
+		c.Printf("\n%s\n", display.DiscountText(b))
+	}
 }
 
 // replayNotice returns the notice for a replayed response.

@@ -1,7 +1,6 @@
 package budgetcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,26 +8,21 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// launchFlags holds the fields of the console's form for a new campaign.
+// launchFlags holds what makes a new campaign ready for orders.
 type launchFlags struct {
-	Funds        string  `help:"The most that the campaign may cost, in major units." type:"decimal" placeholder:"50000.00" range:"more than 0"`
-	Code         string  `help:"A code that all customers share." placeholder:"CODE"`
-	Percent      float64 `help:"Percentage that the code takes off the goods." placeholder:"12.5" range:"0 to 100"`
-	AmountOff    string  `help:"Fixed amount that the code takes off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
-	FreeShipping bool    `help:"The code pays for the shipping."`
-	Minimum      string  `help:"The least that the goods must cost." type:"decimal" placeholder:"50.00" range:"more than 0"`
-	Cap          string  `help:"The most that a percentage or free shipping takes off." type:"decimal" placeholder:"30.00" range:"more than 0"`
-	Uses         int64   `help:"Maximum number of orders." placeholder:"N" range:"1 or more"`
-	PerCustomer  int64   `help:"Maximum number of orders of one customer." placeholder:"N" range:"1 or more"`
+	Funds       string `help:"The most that the campaign may cost, in major units." type:"decimal" placeholder:"50000.00" range:"more than 0"`
+	Code        string `help:"A code that all customers share." placeholder:"CODE"`
+	Uses        int64  `help:"Maximum number of orders." placeholder:"N" range:"1 or more"`
+	PerCustomer int64  `help:"Maximum number of orders of one customer." placeholder:"N" range:"1 or more"`
 }
 
 // Check rejects an incomplete launch, and gives a launch the console's default for late commits.
 func (b *budgetCreate) Check(given map[string]bool) error {
-	hasDiscount := b.Percent != 0 || b.AmountOff != "" || b.FreeShipping
+	b.given = given
+	hasDiscount := b.Percent != 0 || b.AmountOff != "" || b.Buy != 0 || b.Get != 0 || b.FreeShipping
 
 	switch {
 	case b.launchFlags == launchFlags{} && !given["funds"]:
@@ -37,12 +31,24 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 		return errors.New("to launch a campaign, pass --funds with an amount")
 	case b.Region != "":
 		return errors.New("--funds cannot be used with --region; create the campaign in each region, and then fund it once")
-	case given["code"] != hasDiscount:
-		return errors.New("pass --code together with a discount: --percent, --amount-off or --free-shipping")
+	case given["code"] && !hasDiscount:
+		return errors.New("pass --code together with a discount: --percent, --amount-off, --buy and --get, or --free-shipping")
+	case given["code"] && b.Code == "":
+		return errors.New("--code is empty; pass a code, or leave the flag out")
 	case !given["late-commit"]:
 		b.LateCommit = "reclaim"
 	}
 	return nil
+}
+
+// discount returns the discount of the new campaign, or nil if the flags leave all its terms at their defaults.
+func (b *budgetCreate) discount() (*cofferv1.Discount, error) {
+	hasTerms := b.Percent != 0 || b.FreeShipping || b.Combines || b.Automatic ||
+		b.givesAny("amount-off", "buy", "get", "minimum", "cap", "only", "except", "requires")
+	if !hasTerms {
+		return nil, nil
+	}
+	return b.applyTo(nil, b.Currency)
 }
 
 func (f *launchFlags) launch(c *cli.Context, budget *cofferv1.CreateBudgetRequest) error {
@@ -61,25 +67,19 @@ func (f *launchFlags) launch(c *cli.Context, budget *cofferv1.CreateBudgetReques
 	if err != nil {
 		return err
 	}
+
+	if d := budget.GetDiscount(); d != nil && !d.GetAutomatic() && f.Code == "" {
+		c.Notef("no cart gets this discount until the campaign has a code (coffer code create, coffer code generate) or is automatic\n")
+	}
 	return c.Show(res, func() { printBudgetResult(c, "launched", res.GetBudget(), res.GetReplayed()) })
 }
 
 func (f *launchFlags) parse(budget *cofferv1.CreateBudgetRequest) (*campaign.Launch, error) {
-	var invalid error
-	minor := func(flag, major string) int64 {
-		amount, err := terminal.ParseMajor(flag, cmp.Or(major, "0"), budget.GetCurrency())
-		invalid = cmp.Or(invalid, err)
-		return amount
-	}
+	funds, err := terminal.ParseMajor("--funds", f.Funds, budget.GetCurrency())
 
-	payload, err := campaign.Payload(coupon.Discount{
-		Percent: f.Percent, Amount: minor("--amount-off", f.AmountOff), FreeShipping: f.FreeShipping,
-		Minimum: minor("--minimum", f.Minimum), Cap: minor("--cap", f.Cap),
-	})
-
-	l := &campaign.Launch{Budget: budget, Funds: minor("--funds", f.Funds), Codes: campaign.Codes{Shared: f.Code, Payload: payload}}
+	l := &campaign.Launch{Budget: budget, Funds: funds, Codes: campaign.Codes{Shared: f.Code}}
 	l.LimitUses(f.Uses, f.PerCustomer)
-	return l, cmp.Or(invalid, err)
+	return l, err
 }
 
 // launchAPI adapts the two methods of the client that take no request.

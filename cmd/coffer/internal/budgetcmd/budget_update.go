@@ -2,6 +2,7 @@ package budgetcmd
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -39,7 +41,10 @@ func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.Budget
 }
 
 type budgetUpdate struct {
-	Budget         string         `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	discountFlags  `embed:""`
+	NoDiscount     bool           `help:"Remove the discount."`
+	ClearPayloads  bool           `help:"Remove the payloads of the shared codes, so that they give the campaign's discount."`
 	LateCommit     string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
 	Exhaustion     string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
 	OnUnavailable  string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
@@ -62,9 +67,28 @@ func (budgetUpdate) Help() string {
 	return `Only the specified settings change. They take effect immediately on every node and also
 apply to existing reservations, which stay reserved. The history keeps the previous values.
 
+A discount keeps the terms that you do not name, except that --percent, --amount-off, --buy and
+--get replace each other. Remove a term with a value such as --minimum 0, --except "" or
+--automatic=false. A cart gets the new discount the next time that it is held, and a code with
+its own payload keeps that payload.
+
 Examples:
+  coffer campaign update SPRING --percent 15 --except sale
   coffer campaign update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
   coffer campaign update SPRING --alert-spent 80 --alert-dry 2h`
+}
+
+// Check rejects flags that contradict each other.
+func (b *budgetUpdate) Check(given map[string]bool) error {
+	b.given = given
+
+	switch {
+	case b.NoDiscount && b.isGiven():
+		return errors.New("--no-discount cannot be combined with the terms of a discount")
+	case b.ClearPayloads && !b.isGiven():
+		return errors.New("pass --clear-payloads together with the discount that the codes are to give")
+	}
+	return nil
 }
 
 func (b *budgetUpdate) Run(c *cli.Context) error {
@@ -92,6 +116,9 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if b.Retention != nil {
 			req.Policy.Retention = durationpb.New(*b.Retention)
 		}
+		if b.NoDiscount {
+			req.Discount = &cofferv1.Discount{}
+		}
 		if err := b.mergeCurrent(ctx, s, req); err != nil {
 			return err
 		}
@@ -99,7 +126,14 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		res, err := s.UpdateBudget(ctx, req)
+		if ignored := campaign.CheckStored(req.GetDiscount(), res.GetBudget()); err == nil && ignored != nil {
+			return ignored
+		}
+
 		err = printBudgetChange(c, s, b.KeyFlag, "updated", res, err)
+		if err == nil && req.GetDiscount() != nil {
+			err = reviewPayloads(ctx, c, s, b.Budget, b.ClearPayloads)
+		}
 		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
 			c.Hintf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
 		}
@@ -107,15 +141,20 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 	})
 }
 
-// mergeCurrent fills in the alerts and the over-commit policy. The API replaces each as a whole, so fields without a
-// flag are copied from the current budget.
+// mergeCurrent fills in the discount, the alerts and the over-commit policy. The API replaces each as a whole, so fields
+// without a flag are copied from the current budget.
 func (b *budgetUpdate) mergeCurrent(ctx context.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
-	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil {
+	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil && !b.isGiven() {
 		return nil
 	}
 	got, err := s.GetBudget(ctx, b.Budget)
 	if err != nil {
 		return s.ExplainUnsent("budget "+b.Budget, err)
+	}
+	if b.isGiven() {
+		if req.Discount, err = b.applyTo(got.GetBudget().GetDiscount(), got.GetBudget().GetCurrency()); err != nil {
+			return err
+		}
 	}
 	req.Alerts = b.alerts(got.GetBudget().GetAlerts())
 	over := got.GetBudget().GetPolicy().GetOverCommit()

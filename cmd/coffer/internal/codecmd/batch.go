@@ -57,6 +57,7 @@ func (l *codeGenerate) Run(c *cli.Context) error {
 		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
 			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.stockFlag),
 		})
+		warnIfBatchUnpriced(c, s, res.GetBatch())
 		return res.GetBatch(), err
 	}, cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED)
 }

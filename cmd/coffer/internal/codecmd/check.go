@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -44,6 +45,7 @@ func (l *codeCheck) Run(c *cli.Context) error {
 	case err != nil:
 		return err
 	case c.JSON, refusal == nil:
+		warnIfUnpriced(c, res.GetKind(), res.GetPayload(), res.GetDiscount())
 		return c.ShowCheck(res, refusal == nil, func() { printCheck(c, res) })
 	case refusal.GetCodeReason() != "":
 		reason := ledger.CodeReason(refusal.GetCodeReason())
@@ -86,6 +88,9 @@ func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
 	}
 	if res.GetPayload() != "" {
 		t.Row("payload", res.GetPayload())
+	}
+	if res.GetDiscount() != nil {
+		t.Row("discount", discount.Describe(res.GetDiscount(), res.GetCurrency()))
 	}
 	t.Print()
 }

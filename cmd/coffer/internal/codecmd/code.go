@@ -48,7 +48,7 @@ type termFlags struct {
 	Ends        time.Time     `help:"When a code expires (RFC 3339)." placeholder:"TIME"`
 	ValidFor    time.Duration `help:"Expire a code this long after a customer gets it." placeholder:"7d" range:"more than 0s"`
 	Notice      time.Duration `help:"Publish an event this long before a code expires." placeholder:"24h" range:"more than 0s"`
-	Payload     string        `help:"The discount as JSON, such as {\"percent\":10}. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
+	Payload     string        `help:"A discount as JSON, such as {\"percent\":10}, instead of the campaign's. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
 }
 
 func (f *termFlags) terms() *cofferv1.CodeTerms {
@@ -124,6 +124,7 @@ func (l *codeCreate) Run(c *cli.Context) error {
 	if problem := res.GetProblem(); problem != "" {
 		c.Notef("warning: %s\n", problem)
 	}
+	warnIfCouponUnpriced(c, res.GetCoupon())
 	return showSharedChange(c, l.ConfirmFlag, res, err)
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -130,6 +131,7 @@ func showCoupon(c *cli.Context, res interface {
 			{"starts", terminal.Timestamp(m.GetTerms().GetStartTime())},
 			{"expires", terminal.Timestamp(m.GetExpireTime())},
 			{"payload", m.GetTerms().GetPayload()},
+			{"discount", discountSource(m)},
 			{"regions", regionsOf(m)},
 			{"batch", m.GetBatchId()},
 			{"reused by", m.GetSuccessorId()},
@@ -140,6 +142,14 @@ func showCoupon(c *cli.Context, res interface {
 		}
 		t.Print()
 	})
+}
+
+// discountSource says that a code gives the discount of its campaign, or returns "".
+func discountSource(m *cofferv1.Coupon) string {
+	if m.GetDiscount() == nil || campaign.OwnPayload(m.GetTerms()) != "" {
+		return ""
+	}
+	return "that of its campaign"
 }
 
 type codeStock struct {
@@ -201,6 +211,7 @@ func (l *codeExport) Run(c *cli.Context) error {
 			m.GetCode(), m.GetCustomer(), state, m.GetUsed(), m.GetExpireTime().AsTime().UnixMilli(), m.GetBatchId(), m.GetCodeId(),
 			kindOf(m), t.GetUses(), t.GetUsesPerCustomer(), t.GetStartTime().AsTime().UnixMilli(),
 			t.GetValidFor().AsDuration().Milliseconds(), t.GetPayload(), strconv.FormatBool(t.GetFold()),
+			strconv.FormatBool(t.GetPayloadInherited()),
 		})
 	}
 	if c.JSON {
@@ -245,6 +256,7 @@ type exportRow struct {
 	ValidForMs  int64  `parquet:"valid_for_ms,optional"`
 	Payload     string `parquet:"payload"`
 	Fold        string `parquet:"fold"`
+	Inherited   string `parquet:"payload_inherited"`
 }
 
 type codeUsage struct {

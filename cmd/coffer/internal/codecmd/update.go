@@ -21,7 +21,7 @@ type codeUpdate struct {
 	Starts      time.Time `help:"When the code becomes valid (RFC 3339)." placeholder:"TIME"`
 	Ends        time.Time `help:"When the code expires (RFC 3339)." placeholder:"TIME" xor:"ends"`
 	Forever     bool      `help:"Remove the end." xor:"ends"`
-	Payload     *string   `help:"The discount as JSON, such as {\"percent\":10}. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
+	Payload     *string   `help:"A discount as JSON, such as {\"percent\":10}, or \"\" for the campaign's. HoldCart understands one of percent, amount_minor and free_shipping, with minimum_minor and cap_minor, and refuses other codes. For HoldOrder, any text up to 1 KiB." placeholder:"TEXT"`
 }
 
 func (codeUpdate) Help() string {
@@ -83,6 +83,9 @@ func (a changedCode) update(c *cli.Context, req *cofferv1.UpdateCodeRequest) err
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.UpdateCodeResponse, error) {
 		return s.UpdateCode(ctx, req)
 	})
+	if req.Payload != nil {
+		warnIfCouponUnpriced(c, res.GetCoupon())
+	}
 	return showSharedChange(c, a.ConfirmFlag, res, err)
 }
 

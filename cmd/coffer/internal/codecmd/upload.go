@@ -104,6 +104,9 @@ func (l *codeIssue) Run(c *cli.Context) error {
 		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
 			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: l.batchTerms(stockFlag{}), Pattern: l.Pattern,
 		})
+		if chunk.offset == 0 {
+			warnIfBatchUnpriced(c, s, res.GetBatch())
+		}
 		return res.GetBatch(), err
 	}
 	return l.WithFile(c, l.File, importer.Options{Kind: importer.Customers}, func(file *importer.File) error {

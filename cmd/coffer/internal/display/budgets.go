@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -89,7 +90,23 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 		terminal.Enum(p.GetRisk(), "RISK_CLASS_")) + share + retention
 }
 
-// SettingsText formats a budget's name, schedule, alerts and version on one line.
+// DiscountText formats the discount of a campaign that has one.
+func DiscountText(b *cofferv1.Budget) string {
+	d := b.GetDiscount()
+
+	text := "discount: "
+	if d.GetAutomatic() {
+		text = "automatic discount: "
+	}
+
+	text += discount.Describe(d, b.GetCurrency())
+	if d.GetCombines() {
+		text += "; it combines with others"
+	}
+	return text
+}
+
+// SettingsText formats a budget's name, schedule, alerts and version on one line, and any discount on another.
 func SettingsText(b *cofferv1.Budget) string {
 	var text []string
 	if b.GetDisplayName() != "" {
@@ -107,7 +124,12 @@ func SettingsText(b *cofferv1.Budget) string {
 	if d := b.GetAlerts().GetDryWithin().AsDuration(); d != 0 {
 		text = append(text, "alert when it will be exhausted within "+terminal.Duration(d))
 	}
-	return strings.Join(append(text, fmt.Sprintf("version %d", b.GetVersion())), ", ")
+
+	settings := strings.Join(append(text, fmt.Sprintf("version %d", b.GetVersion())), ", ")
+	if b.GetDiscount() != nil {
+		settings += "\n" + DiscountText(b)
+	}
+	return settings
 }
 
 // BucketName formats a bucket number for a table cell.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -21,6 +22,9 @@ type orderCart struct {
 	Shipping            []string           `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
 	Tax                 map[string]float64 `help:"Tax on top of a line's discounted price; repeatable." placeholder:"LINE=PERCENT" mapsep:"none"`
 	GiftCardLine        []string           `help:"A line that is a gift card, for which only money can pay; repeatable." placeholder:"LINE" sep:"none"`
+	LineTag             []string           `help:"A tag of a line, such as its category; repeatable." placeholder:"LINE=TAG" sep:"none"`
+	Tag                 []string           `help:"A tag of the cart, such as first-order; repeatable." placeholder:"TAG"`
+	Automatic           bool               `help:"Apply the discounts of automatic campaigns."`
 	Code                []string           `help:"A coupon code or gift card; repeatable, up to 5." placeholder:"CODE" sep:"none"`
 	Discount            []string           `help:"The shop's own discount on the goods; repeatable." placeholder:"CAMPAIGN=AMOUNT" sep:"none"`
 	Customer            string             `help:"The customer (default: a guest)." placeholder:"ID"`
@@ -34,12 +38,12 @@ type orderCart struct {
 func (orderCart) Help() string {
 	return `List the whole cart each time. Coffer computes the discounts, holds them with the gift cards,
 and says what is due. A code that cannot be used is left out, and shown with the reason.
-A coupon's payload states its discount, such as {"percent":10} or {"amount_minor":500}.
 
 Commit the order with --revision, --payment-amount and --paid.
 
 Examples:
-  coffer order cart o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10`
+  coffer order cart o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10
+  coffer order cart o-1004 --currency BRL --item socks=20.00/2 --line-tag socks=sale --automatic`
 }
 
 func (o *orderCart) Run(c *cli.Context) error {
@@ -79,7 +83,7 @@ func (o *orderCart) request() (*cofferv1.HoldCartRequest, error) {
 	}
 
 	return &cofferv1.HoldCartRequest{
-		OrderId: o.Order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts,
+		OrderId: o.Order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts, Automatic: o.Automatic, Tags: o.Tag,
 		Customer: o.Customer, UseWallet: o.UseWallet, MinimumChargeMinor: minimum,
 		Ttl: ttl, Attributes: o.Attribute, CorrelationId: o.Correlation,
 	}, nil
@@ -91,7 +95,12 @@ func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
 		return nil, err
 	}
 
-	for _, id := range slices.Concat(slices.Sorted(maps.Keys(o.Tax)), o.GiftCardLine) {
+	tags, err := o.lineTags()
+	if err != nil {
+		return nil, err
+	}
+
+	for _, id := range slices.Concat(slices.Sorted(maps.Keys(o.Tax)), o.GiftCardLine, slices.Sorted(maps.Keys(tags))) {
 		if !slices.ContainsFunc(flags, func(l lineFlag) bool { return l.id == id }) {
 			return nil, cli.Usagef("the cart has no line %.40q; add it with --item or --shipping", id)
 		}
@@ -105,10 +114,23 @@ func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
 
 		lines = append(lines, &cofferv1.CartLine{
 			LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping",
-			TaxPercent: o.Tax[l.id], GiftCard: slices.Contains(o.GiftCardLine, l.id),
+			TaxPercent: o.Tax[l.id], GiftCard: slices.Contains(o.GiftCardLine, l.id), Tags: tags[l.id],
 		})
 	}
 	return lines, nil
+}
+
+// lineTags returns the tags by line.
+func (o *orderCart) lineTags() (map[string][]string, error) {
+	tags := map[string][]string{}
+	for _, text := range o.LineTag {
+		id, list, _ := cutLast(text)
+		if id == "" || list == "" {
+			return nil, cli.Usagef("--line-tag is %.80q (allowed: LINE=TAG, such as socks=sale)", text)
+		}
+		tags[id] = append(tags[id], strings.Split(list, ",")...)
+	}
+	return tags, nil
 }
 
 func (o *orderCart) discounts() (discounts []*cofferv1.CartDiscount, _ error) {
