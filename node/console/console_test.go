@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -31,41 +30,7 @@ func TestEveryLink(t *testing.T) {
 	proxy := &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }}
 	front := serve(t, http.StripPrefix("/ops/coffer", proxy))
 	b := newBrowser(t, front+"/ops/coffer")
-	seen, next := map[string]bool{}, []string{b.at + "/", b.at + "/search?q=o-1", b.at + "/search?q=o"}
-	paths := map[string]bool{}
-	for len(next) > 0 {
-		link := next[0]
-		next = next[1:]
-		u, err := url.Parse(link)
-		if err != nil {
-			t.Fatal(err)
-		}
-		path, ours := strings.CutPrefix(u.Path, "/ops/coffer/")
-		if !ours {
-			t.Errorf("a link leads to %s", link)
-			continue
-		}
-		if seen[link] || path == "logout" {
-			continue
-		}
-		seen[link], paths[path] = true, true
-		p := b.answer(b.Get(link))
-		if p.status != http.StatusOK {
-			t.Errorf("%s: status %d", link, p.status)
-		}
-		if len(p.body) > 100_000 {
-			t.Errorf("%s has %d bytes", link, len(p.body))
-		}
-		if strings.Contains(p.header.Get("Content-Type"), "html") {
-			if csp := p.header.Get("Content-Security-Policy"); !strings.HasPrefix(csp, "default-src 'none'") || strings.Contains(csp, "unsafe") {
-				t.Errorf("%s: policy %q", link, csp)
-			}
-			if strings.Contains(p.body, " style=") || strings.Contains(p.body, "<style") || strings.Contains(p.body, "onclick") {
-				t.Errorf("%s has what its policy forbids", link)
-			}
-			next = append(next, p.links(t)...)
-		}
-	}
+	paths := b.followLinks("", "search?q=o-1", "search?q=o")
 	for _, want := range []string{
 		"", "budgets", "budget", "entries", "proof", "orders", "order-cases", "owing", "order", "search", "wallets", "wallet", "payments", "payment", "settle-payment", "cases", "case", "close-case", "repair-case", "events", "sink", "queues", "queue", "sagas", "saga", "cluster", "drain-region", "approvals", "approval",
 		"fund", "freeze", "reshard", "grant", "update", "limit", "refund", "release", "reclaim", "refund-job", "release-job", "resolve", "pause", "rewind", "replay", "discard", "retry-saga", "stop-saga", "compensate-saga",

@@ -37,6 +37,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/shard/executors"
+	"github.com/coffer-ledger/coffer/shard/intake"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
 )
@@ -51,6 +52,7 @@ type world struct {
 	set    *atomic.Pointer[access.Set] // nil if authentication is off
 	tokens map[string]string           // by id
 	record *record.Record              // of the latest node
+	facts  *intake.Intake              // likewise
 	codeID string                      // of the personal code that populate creates
 
 	provider access.Provider // of the next node; may be nil
@@ -99,7 +101,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	}
 	exec, facts := chain.Shard, chain.Facts
 	t.Cleanup(func() { _ = exec.Drain(context.Background()) })
-	w.record = chain.Record
+	w.record, w.facts = chain.Record, facts
 	deps := rpc.Deps{
 		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
 		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,

@@ -60,7 +60,7 @@ func (v *visit) Can(action string) bool { return v.May(actions[action].procedure
 // CanSee reports whether the user may open one of the restricted pages listed below. It returns false for a page that
 // is not listed.
 func (v *visit) CanSee(page string) bool {
-	return v.May(map[string]string{
+	procedure, listed := map[string]string{
 		"owing":  cofferv1connect.ReservationServiceListOwingOrdersProcedure,
 		"orders": cofferv1connect.ReservationServiceListReservationsProcedure, "limit": cofferv1connect.LimitServiceGetLimitProcedure,
 		"entries": cofferv1connect.LedgerServiceListEntriesProcedure, "proof": cofferv1connect.LedgerServiceReplayProcedure,
@@ -69,7 +69,8 @@ func (v *visit) CanSee(page string) bool {
 		"customer": cofferv1connect.CouponServiceListCustomerCodesProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
 		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
-	}[page])
+	}[page]
+	return listed && v.May(procedure)
 }
 
 // DownloadFields returns the hidden fields of the form that downloads a list with the page's filters, or nil if the
