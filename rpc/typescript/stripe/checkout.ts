@@ -5,16 +5,17 @@
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
  * report a partial capture as a refund.
  *
- * Carts: setCart throws once the intent is processing, paid or cancelled, and with ORDER_PAID once the order is paid.
- * A cancelled intent or an expired session releases nothing, because another page may have the same revision. Call
- * ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts Stripe's retries,
- * resend the failed events from Stripe.
+ * Carts: setCart throws once the intent has a voucher or is processing, paid or cancelled, and with ORDER_PAID once the
+ * order is paid. A cancelled intent or an expired session releases nothing, because another page may have the same
+ * revision. Call ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts
+ * Stripe's retries, resend the failed events from Stripe.
  *
  * Floods: if setCart or openSession throws OVERLOADED, keep the cart and its codes, tell the shopper that the shop is
  * busy, and call again after the error's `detail.retryAfterMs`.
  *
- * Bank debits: while a debit is processing, the holds are extended to 20 days, or to 6 if their max_lifetime is
- * shorter. After a failed debit, they stay until the shopper pays or you release the order.
+ * Slow payments: the holds are extended to 20 days for a bank debit or transfer, and past the end of a voucher such as
+ * Pix or Boleto, but never beyond their max_lifetime. After a failed debit, they stay until the shopper pays or you
+ * release the order.
  *
  * Captures: capture before you ship, because an expired authorization returns the gift cards. What a partial capture
  * leaves out is a payout, so return the missing goods, and capture `owedMinor` less.
@@ -37,7 +38,7 @@ import { type BenefitState, type Coffer, CofferError, type OrderDetails, type Pl
 import type Stripe from "stripe";
 
 import { atFullPrice, type Bill, type Cart, type Carts, holdCart, type Offer, type Purchase } from "./cart.js";
-import { chargeOf, metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid } from "./intent.js";
+import { metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid, type Wait, waitOf } from "./intent.js";
 
 /** What to do about an order. */
 export interface Decision {
@@ -63,9 +64,6 @@ export interface Shop extends Carts {
 
 /** Stripe keeps a session open for 30 minutes to 24 hours. Its holds last a margin longer, for the webhook. */
 const sessionSeconds = { least: 31 * 60, most: 23 * 3600, margin: 10 * 60 };
-
-/** Holds wait for a bank debit for the first of these that their max_lifetime allows. */
-const debitDays = [20n, 6n];
 
 export class StripeCheckout {
   constructor(
@@ -208,7 +206,8 @@ export class StripeCheckout {
   async settle(intentId: string, repaymentId?: string): Promise<void> {
     const intent = await this.stripe.paymentIntents.retrieve(intentId);
     const orderId = purchaseOf(intent)?.orderId;
-    if (!orderId || unpaid.includes(intent.status)) {
+    const hasBegun = !unpaid.includes(intent.status) || waitOf(intent);
+    if (!orderId || !hasBegun) {
       return; // after a decline, the holds stay, and the same intent can still succeed
     }
 
@@ -317,25 +316,38 @@ export class StripeCheckout {
 
     const known = await this.getOrder(orderId);
     const counted = known?.payments.some((payment) => payment.paymentId === paymentId);
+    const wait = waitOf(intent);
     if (status === "canceled" && counted) {
       await orders.reversePayment({ orderId, paymentId, reversalId: `${paymentId}:canceled`, wallets: "REVERSAL_WALLETS_RETURN" });
-    } else if (status === "processing" && !purchase.draftId) {
+    } else if (wait && !purchase.draftId) {
       for (const benefit of known?.order.benefits.filter((b) => b.state === "RESERVATION_STATE_RESERVED") ?? []) {
-        await this.extend(orderId, benefit, chargeOf(intent)?.id ?? paymentId);
+        await this.extend(orderId, benefit, wait);
       }
     }
   }
 
-  private async extend(orderId: string, { benefitKey, attempt }: Plain<BenefitState>, debitId: string): Promise<void> {
-    let rejected = "";
-    for (const days of debitDays) {
-      const extension = { orderId, benefitKey, attempt, ttl: { seconds: days * 86_400n }, operationId: `${debitId}:${days}` };
-      rejected = await this.coffer.reservations.extend(extension).then(() => "", rejectionNote);
-      if (!rejected) {
-        return;
-      }
+  private async extend(orderId: string, { benefitKey, attempt }: Plain<BenefitState>, wait: Wait): Promise<void> {
+    // A repeated webhook finds less time left, so a conflict means that the hold is already extended.
+    const extendBy = (seconds: number, step: string): Promise<string> => {
+      const extension = { orderId, benefitKey, attempt, ttl: { seconds: BigInt(seconds) }, operationId: `${wait.id}:${step}` };
+      return this.coffer.reservations.extend(extension).catch(ignore("IDEMPOTENCY_CONFLICT")).then(() => "", rejectionNote);
+    };
+
+    const tooLong = await extendBy(wait.seconds, "all");
+    if (!tooLong) {
+      return;
     }
-    await this.shop.review(orderId, `${benefitKey} may expire before ${debitId} is paid: ${rejected}`);
+
+    const allowed = allowedSeconds(tooLong);
+    const rejected = await extendBy(Math.max(allowed, wait.leastSeconds), "enough");
+    if (!rejected) {
+      return;
+    }
+
+    if (allowed > 0) {
+      await extendBy(allowed, "part");
+    }
+    await this.shop.review(orderId, `${benefitKey} may expire before ${wait.id} is paid: ${rejected}`);
   }
 
   /** Returns a reason not to ship, or "". */
@@ -399,6 +411,9 @@ export class StripeCheckout {
     if (!allowed.includes(intent.status)) {
       throw new Error(`the cart cannot change, because payment ${intentId} has the status ${intent.status}`);
     }
+    if (waitOf(intent)) {
+      throw new Error(`the cart cannot change, because the shopper can still pay the voucher or transfer of ${intentId}`);
+    }
   }
 
   private getOrder(orderId: string) {
@@ -433,6 +448,12 @@ function rejectionNote(error: unknown): string {
     throw error;
   }
   return error.message;
+}
+
+/** Returns the longest extension that a TTL_TOO_LONG allows, as in "0s to 167h59m58s", less a minute for the next call. */
+function allowedSeconds(rejection: string): number {
+  const [, hours = "0", minutes = "0"] = /0s to (?:(\d+)h)?(\d+)m\d/.exec(rejection) ?? [];
+  return (Number(hours) * 60 + Number(minutes) - 1) * 60;
 }
 
 function mayPass({ unanswered, reason }: CofferError): boolean {

@@ -24,6 +24,38 @@ const outcomes: Record<string, Repayment["state"]> = { succeeded: "done", lost: 
 /** Exchange rates move a dispute's amount, so one for this share of a payment is for all of it. */
 const nearlyAll = 0.95;
 
+/** How long the holds wait for a payment that has begun, in seconds from now. */
+export interface Wait {
+  /** Differs between the debits and vouchers of an intent. */
+  id: string;
+  seconds: number;
+  /** Your staff are told if the holds cannot last this long. */
+  leastSeconds: number;
+}
+
+const day = 86_400;
+
+/** A bank reports a paid slip on its next business day. A QR code is paid at once, so only its webhook takes time. */
+const marginSeconds = { slip: 4 * day, code: 10 * 60 };
+
+/** Returns undefined unless the intent awaits a bank debit, a bank transfer, or a voucher such as Pix or Boleto. */
+export function waitOf(intent: Stripe.PaymentIntent): Wait | undefined {
+  const action = intent.status === "requires_action" ? intent.next_action : undefined;
+  if (intent.status === "processing" || action?.display_bank_transfer_instructions) {
+    return { id: chargeOf(intent)?.id ?? intent.id, seconds: 20 * day, leastSeconds: 6 * day };
+  }
+
+  const slip = action?.boleto_display_details ?? action?.konbini_display_details ?? action?.multibanco_display_details;
+  const code = action?.pix_display_qr_code;
+  const end = (slip ?? code)?.expires_at ?? action?.oxxo_display_details?.expires_after;
+  if (!end) {
+    return undefined;
+  }
+
+  const leastSeconds = Math.max(0, end - Math.floor(Date.now() / 1000));
+  return { id: `${intent.id}:${end}`, seconds: leastSeconds + (code ? marginSeconds.code : marginSeconds.slip), leastSeconds };
+}
+
 /** An empty value makes Stripe delete the key that an earlier offer has set. */
 export function metadataOf({ orderId, revision, draftId }: Purchase): Stripe.Metadata {
   return { coffer_order: orderId, coffer_revision: String(revision ?? ""), coffer_draft: draftId ?? "" };

@@ -18,6 +18,7 @@ interface Intent {
   currency: string;
   latest_charge: { id: string; amount_refunded: number };
   metadata: Record<string, string>;
+  next_action?: object;
 }
 
 export interface Session {
@@ -284,8 +285,15 @@ export class Purchase {
 
   payment(type: string, status = type, received = this.intent.amount): void {
     this.intent.status = status;
+    this.intent.next_action = status === "requires_action" ? this.intent.next_action : undefined;
     this.intent.amount_received = status === "succeeded" ? received : 0;
     this.emit(`payment_intent.${type}`, this.intent);
+  }
+
+  /** Asks the shopper for another step, such as paying a voucher. */
+  requireAction(type: string, details: object): void {
+    this.intent.next_action = { type, [type]: details };
+    this.payment("requires_action");
   }
 
   authorize(): void {
