@@ -49,6 +49,13 @@ guards "config.cluster.max_format, config.restore.wait" fdb config.cluster.max_f
 upgrade --set engine=fdb,config.cluster.max_format=0,config.restore.wait=false
 upgrade --set engine=fdb
 
+# Rates and intervals may be dropped, from the file and from the environment, but the settings beside them may not.
+kept=config.archive.files=/mnt,config.archive.retention=20000h,config.backup.files=/mnt,config.backup.keep=99
+pacing='config.archive.rate=50,config.backup.interval=10m,env[0].name=COFFER_ARCHIVE_INTERVAL,env[0].value=5m'
+guards "config.archive.files, config.archive.retention, config.backup.files, config.backup.keep" embedded "$kept,$pacing"
+upgrade --set $kept
+[[ $(settings) != *rate:* ]] || fail "the upgrade has kept archive.rate: $(settings)"
+
 # Neither stopped nodes nor a missing StatefulSet end the guard, and a consent counts once.
 guards "config.backup.continuous, config.backup.files" embedded config.backup.files=/mnt,config.backup.continuous=true
 refused "would drop config.backup" upgrade --set maintenance.enabled=true

@@ -7,6 +7,7 @@
 */}}
 {{- define "coffer.guarded" }}
 {{- $guarded := "^(COFFER_(STORE$|BACKUP_|RESTORE_|ARCHIVE_|PRIVACY_KEY_FILE|CLUSTER_MAX_FORMAT)|PG|AWS_)" }}
+{{- $pacing := "^COFFER_.*_(RATE|INTERVAL)$" }}{{/* These only say how fast or how often. */}}
 {{- $found := dict }}
 
 {{- /* The file. */}}
@@ -20,7 +21,7 @@
 {{- range $section, $settings := pick .config "backup" "restore" "archive" "privacy" "cluster" }}
   {{- range $key, $value := $settings }}
     {{- $variable := printf "COFFER_%s_%s" $section $key | upper }}
-    {{- if regexMatch $guarded $variable }}
+    {{- if and (regexMatch $guarded $variable) (not (regexMatch $pacing $variable)) }}
       {{- $_ := set $found $variable (empty $value | ternary "" (printf "config.%s.%s" $section $key)) }}
     {{- end }}
   {{- end }}
@@ -30,7 +31,7 @@
 {{- with dig "spec" "template" "spec" dict .nodes }}
   {{- $node := first .containers }}
   {{- range $node.env }}
-    {{- if regexMatch $guarded .name }}
+    {{- if and (regexMatch $guarded .name) (not (regexMatch $pacing .name)) }}
       {{- $_ := set $found .name (print "the variable " .name) }}
     {{- end }}
 
