@@ -32,7 +32,7 @@ type cartService struct {
 	terms   termsMemory
 	offers  offerMemory
 
-	recordRefusal func(store.CodeQuery, *ledger.Rejection) // may be nil
+	recordRefusal func(*ledger.Command, *ledger.Rejection) // may be nil
 	requireLive   func(context.Context) error              // may be nil
 }
 
@@ -53,7 +53,7 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 		regions: locator{deps.Locator},
 		offers:  offerMemory{source: optional[automaticReader](deps.CodeChecker)},
 
-		recordRefusal: deps.RefusedCheck,
+		recordRefusal: deps.RefusedInCart,
 		requireLive:   deps.RequireLive,
 	}
 }
@@ -154,6 +154,7 @@ func (s *cartService) holdWhatFits(
 		return nil, err
 	}
 
+	refusals := cartRefusals{record: s.recordRefusal}
 	for {
 		priced := cart.Price()
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
@@ -165,6 +166,7 @@ func (s *cartService) holdWhatFits(
 
 		result, err := execute(ctx, s.ungated, hold)
 		if err == nil {
+			refusals.recordLeftOut(&hold, priced)
 			return respondToCart(priced, convert.OrderOf(&result))
 		}
 
@@ -177,8 +179,10 @@ func (s *cartService) holdWhatFits(
 		// gift card pays 100 and not 90. An error that will pass, such as an overload, fails the call instead.
 		pricesAgain := priced.Reject(rejection)
 		if !pricesAgain {
+			refusals.recordFailure(&hold, rejection)
 			return nil, err
 		}
+		refusals.note(&hold, rejection)
 	}
 }
 

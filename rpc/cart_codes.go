@@ -26,7 +26,9 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 			if err := s.checkStaysHere(ctx, order, check.Refusal, checks); err != nil {
 				return nil, err
 			}
-			b.Refuse(ledger.RefuseCode(ledger.CodeUnknown))
+			elsewhere := ledger.RefuseCode(ledger.CodeUnknown)
+			elsewhere.Region = check.Refusal.Region // for support staff
+			b.Refuse(elsewhere)
 		case check.NeedsLogin:
 			b.RequireLogin(check.Refusal)
 		default:
@@ -42,7 +44,7 @@ func checkedOf(c *store.CodeCheck) pricing.Checked {
 	return pricing.Checked{Code: c.Code, Currency: c.Currency, Discount: c.CampaignDiscount, Available: c.Available}
 }
 
-// checkCodes returns a check for each code of the cart, and records the refusals for support staff.
+// checkCodes returns a check for each code of the cart.
 func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricing.Cart) ([]store.CodeCheck, error) {
 	if len(cart.Codes) > 0 && s.checks.checker == nil {
 		return nil, ledger.Invalid("codes", "set", "none", "are not supported by this server")
@@ -66,11 +68,6 @@ func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricin
 	}
 
 	s.regions.redirectChecks(ctx, queries, checks)
-	for i := range checks {
-		if r := checks[i].Refusal; r != nil && s.recordRefusal != nil {
-			s.recordRefusal(queries[i], r)
-		}
-	}
 	return checks, nil
 }
 

@@ -113,6 +113,8 @@ var refusalLabels = map[string]string{
 	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID",
 	"CUSTOMER_LIMIT": "Code used up by the customer",
 	"PAUSED":         "Code paused", "REPEATED": "Code entered twice", "PAYMENT_IN_PROGRESS": "Payment in progress",
+	"BELOW_MINIMUM": "Cart below the minimum", "NOT_APPLICABLE": "Code not for this cart", "OTHER_COUPON": "Cart has another discount",
+	"UNKNOWN_TERMS": "Code has no usable discount", "TTL_TOO_LONG": "Hold too long",
 }
 
 // refusalLabel describes a refusal's reason or cause.
@@ -122,7 +124,7 @@ func refusalRows(refusals []*cofferv1.Refusal) []refusalRow {
 	rows := make([]refusalRow, len(refusals))
 	for i, r := range refusals {
 		key := r.GetReason()
-		if key == "CODE_REFUSED" {
+		if key == "CODE_REFUSED" || r.GetCause() == "CUSTOMER_REQUIRED" {
 			key = r.GetCause()
 		}
 		rows[i] = refusalRow{r, refusalLabel(key), r.GetBudget() != "" && slices.Contains([]string{"REVOKED", "EXPIRED", "USED_UP"}, key)}

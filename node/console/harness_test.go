@@ -110,6 +110,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(sink.Deps{Private: true}),
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
 	}
+	deps.RefusedInCart, deps.FlushCalls = chain.Record.RefusedInCart, chain.Record.FlushOrder
 	deps.Keys, deps.Provider = w.DB(), w.provider
 	deps.Locator, deps.TestClock = w.locator, w.clock
 	if w.set != nil {

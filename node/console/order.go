@@ -19,6 +19,7 @@ type orderPage struct {
 	Attributes map[string]string
 	// Timeline has every event. Story, which only an order with a total has, leaves out those of single benefits.
 	Timeline, Story []timelineRow
+	Refusals        []timelineRow        // what the order's carts were refused, which neither of the two repeats
 	Waiting         []*cofferv1.Approval // open requests
 	Budgets         []string             // budgets with entries for the order
 	Entries         int                  // number of ledger entries
@@ -82,7 +83,15 @@ func (d *orderPage) loadWaiting(v *visit) error {
 }
 
 func newOrderPage(res *cofferv1.ExplainOrderResponse) *orderPage {
-	d := &orderPage{ExplainOrderResponse: res, Attributes: map[string]string{}, Timeline: timelineRows(res.GetTimeline(), res.GetReservations())}
+	d := &orderPage{ExplainOrderResponse: res, Attributes: map[string]string{}}
+	for _, row := range timelineRows(res.GetTimeline(), res.GetReservations()) {
+		if row.GetAbout() == "refusal" {
+			d.Refusals = append(d.Refusals, row)
+		} else {
+			d.Timeline = append(d.Timeline, row)
+		}
+	}
+
 	for _, r := range res.GetReservations() { // an archived order has only these
 		maps.Copy(d.Attributes, r.GetAttributes())
 	}

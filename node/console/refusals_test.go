@@ -9,8 +9,11 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
 func TestPreviewedRefusalHasItsStatus(t *testing.T) {
@@ -78,4 +81,39 @@ func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, u
 // ConfirmLimit reports that no limit is shared.
 func (silentRegion) ConfirmLimit(context.Context, string, string) (confirmed, unconfirmed []string, err error) {
 	return nil, nil, nil
+}
+
+func TestOrderPageSaysWhyACodeWasRefused(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, access.Operator, access.Support)
+	b := newBrowser(t, serve(t, w.node(t)))
+	c := w.client(b.at, "operator")
+
+	w.Must(storetest.Create("TEN", 1, ledger.Policy{}))
+	w.Must(storetest.OnBudget(ledger.OpFund, "TEN", "k", 10_000))
+	terms := &cofferv1.CodeTerms{Payload: `{"percent":10,"minimum_minor":5000}`}
+	if _, err := c.CreateCode(t.Context(), &cofferv1.CreateCodeRequest{Budget: "TEN", Code: "SAVE10", Terms: terms}); err != nil {
+		t.Fatal(err)
+	}
+
+	cart := &cofferv1.HoldCartRequest{
+		OrderId: "o", Customer: "c-1", Currency: "BRL", Codes: []string{"save10"}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 2000}},
+	}
+	for range 3 {
+		if _, err := c.HoldCart(t.Context(), cart); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.catchUp()
+
+	b.login(w.tokens["support"], "")
+	const why = "the goods that it is for cost less than 50.00 BRL"
+	order := b.open("order?id=o")
+	order.has(t, "Code SAVE10 of campaign TEN was refused: "+why, "refused ×3", "view code")
+	if rows := strings.Count(order.body, why); rows != 1 {
+		t.Errorf("the page gives the reason %d times, want once", rows)
+	}
+
+	b.open("customer?id=c-1").has(t, "Cart below the minimum", why, "order?id=o")
+	b.open("budget?id=TEN").has(t, "Cart below the minimum", "<dt>Refusals</dt><dd>3</dd>")
 }

@@ -69,6 +69,19 @@ func TestWarningNamesTheFlag(t *testing.T) {
 	}
 }
 
+func TestNoWarningAboutCodesThatInherit(t *testing.T) {
+	opt := Options{Kind: Codes, GetBudget: func(string) (*cofferv1.Budget, error) {
+		return &cofferv1.Budget{Discount: &cofferv1.Discount{Percent: 10}}, nil
+	}}
+
+	for file, want := range map[string]string{"code¶A1": "code:A1 & !unpriced", "code,payload¶A1,¶A2,x": "unpriced: & line 3"} {
+		checkOutcome(t, file, outcome(t, opt, file), want)
+	}
+
+	opt.GetBudget = func(string) (*cofferv1.Budget, error) { return &cofferv1.Budget{}, nil }
+	checkOutcome(t, "a campaign without a discount", outcome(t, opt, "code¶A1"), "unpriced: & line 2")
+}
+
 func TestInheritedPayloadsAreNotStored(t *testing.T) {
 	const file = `code,payload,payload_inherited¶A1,"{""percent"":10}",true¶A2,"{""percent"":20}",false`
 	checkOutcome(t, file, outcome(t, Options{Kind: Codes}, file), "code:A1 & !percent:10 & percent:20")

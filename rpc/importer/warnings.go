@@ -58,7 +58,7 @@ func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 	}
 
 	_, err := coupon.ParseDiscount(cmp.Or(payload, "{}"))
-	if err == nil {
+	if err == nil || payload == "" && r.hasDiscount(c.GetBudget()) {
 		return
 	}
 
@@ -67,6 +67,12 @@ func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 		advice = "pass --translate to convert percentages and amounts off an order, and free shipping"
 	}
 	r.unpriced = fmt.Sprintf("HoldCart refuses codes without a discount that it understands (first on line %d: %v); %s", r.in.Line, err, advice)
+}
+
+// hasDiscount reports whether a campaign is known to give a discount to its codes without a payload.
+func (f *File) hasDiscount(budget string) bool {
+	campaign, _ := f.campaign(budget) // the check of the records reports a missing budget
+	return campaign.GetDiscount() != nil
 }
 
 func (r *row) noteUntranslated() {

@@ -12,5 +12,8 @@
 // A rejected order writes no entries, so it is not in the order index. With KeepRefusals, a second buffer lists
 // rejected orders by customer and counts them by budget.
 //
+// A HoldCart succeeds without the benefits that it is refused, and may send several holds. So it reports each refusal itself,
+// to [Record.RefusedInCart]. A third buffer turns those into one row for each order, benefit and reason.
+//
 // Each buffer is bounded and shared fairly among tenants. Overflow is dropped.
 package record

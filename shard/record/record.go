@@ -47,8 +47,9 @@ type Record struct {
 	now     func() time.Time
 	log     zerolog.Logger
 	observe func(c *ledger.Command, r *ledger.Reply)
-	// refusals is nil unless KeepRefusals was called.
+	// refusals and carts are nil unless KeepRefusals was called.
 	refusals *refusalBuffer
+	carts    *cartBuffer
 	// flushing is a semaphore that is held while the calls are written.
 	flushing chan struct{}
 
@@ -83,6 +84,16 @@ func (r *Record) Dropped() uint64 {
 	return r.dropped
 }
 
+func (r *Record) addDropped(n uint64) {
+	if n == 0 {
+		return
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.dropped += n
+}
+
 // Wrap returns an executor that wraps the executor next and records its replies. It never waits for the store.
 func (r *Record) Wrap(next Executor) Executor { return recordingExecutor{next, r} }
 
@@ -111,6 +122,10 @@ func (r *Record) record(c *ledger.Command, err error) {
 	if c.Op.OnBudget() || c.Op == ledger.OpResolve || !hasValidIDs(c) {
 		return
 	}
+	if rej, ok := errors.AsType[*ledger.Rejection](err); ok && isCartRound(c, rej) {
+		return
+	}
+
 	now := r.now()
 	if r.refusals != nil {
 		r.refusals.record(c, err, now)
@@ -225,6 +240,7 @@ func (r *Record) Flush(ctx context.Context) {
 	r.flushing <- struct{}{}
 	defer func() { <-r.flushing }()
 	r.flushCalls(ctx)
+	r.flushCarts(ctx)
 }
 
 // FlushOrder flushes the buffer now if it has calls for the given order, so that a subsequent read includes them.
@@ -237,6 +253,19 @@ func (r *Record) FlushOrder(ctx context.Context, tenant, order string) {
 	}
 	if r.hasOrder(tenant, order) {
 		r.flushCalls(context.WithoutCancel(ctx))
+	}
+	if r.carts != nil && r.carts.hasOrder(tenant, order) {
+		r.flushCarts(context.WithoutCancel(ctx))
+	}
+}
+
+func (r *Record) flushCarts(ctx context.Context) {
+	if r.carts == nil {
+		return
+	}
+
+	if err := r.carts.flush(ctx); err != nil {
+		r.log.Warn().Err(err).Msg("could not record the refusals of carts; will retry")
 	}
 }
 

@@ -53,6 +53,7 @@ type refusalBuffer struct {
 func (r *Record) KeepRefusals(st *store.Store) {
 	cfg := admission.Config{Name: "recorded", Things: "refusals", Slots: maxRefusals}
 	r.refusals = &refusalBuffer{store: st, pending: map[refusalKey]*pendingRefusal{}, counts: admission.New(cfg), customers: admission.New(cfg), addresses: admission.New(cfg)}
+	r.carts = newCartBuffer(st)
 }
 
 // RefusedCheck records that a check of a code was refused, like the refusal of an order.
@@ -82,15 +83,22 @@ func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
 	}
 }
 
-// recordBenefit buffers the rejection of one benefit: as a count for its budget, if the budget is known or can be looked
-// up, and as a row for its customer, if the command names one.
+// recordBenefit buffers the rejection of one benefit, unless it is for an invalid request or an error of the server.
 func (b *refusalBuffer) recordBenefit(c *ledger.Command, rej *ledger.Rejection, now time.Time) {
-	if !rej.Code.Info().Recorded && rej.Code != ledger.TooManyGuesses { // skip invalid requests and server errors
-		return
+	if rej.Code.Info().Recorded || rej.Code == ledger.TooManyGuesses {
+		b.keep(c, rej, now)
 	}
+}
+
+// keep buffers a rejection as a count for its budget, if the budget is known or can be looked up, and as a row for its
+// customer, if the command names one.
+func (b *refusalBuffer) keep(c *ledger.Command, rej *ledger.Rejection, now time.Time) {
 	k := refusalKey{RefusalKey: schema.RefusalKey{Budget: c.Budget, Reason: rej.Code, Cause: string(rej.CodeReason)}}
 	if k.Budget.Tenant = c.Key.Tenant; len(rej.Limits) > 0 {
 		k.Cause = rej.Limits[0].Limit
+	}
+	if missingAttribute(rej) == ledger.CustomerAttribute {
+		k.Cause = string(ledger.CodeNeedsCustomer)
 	}
 	if rej.CodeReason != ledger.CodeUnknown && rej.Code != ledger.TooManyGuesses {
 		k.code = c.Code
@@ -130,6 +138,8 @@ func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
 	switch {
 	case len(rej.Limits) > 0:
 		return calls.DescribeLimits(rej.Limits)
+	case rej.CodeReason != "" && codeClauses[rej.CodeReason] == "": // pricing has refused the code
+		return "code " + coupon.Mask(c.Code) + " was refused: " + rej.Message
 	case rej.CodeReason != "":
 		return rej.CodeReason.Describe(coupon.Mask(c.Code))
 	case rej.Code == ledger.InsufficientBudget && c.Currency != "": // a check has no amount

@@ -96,7 +96,7 @@ func (c *Calls) put(tx kv.Tx, ring *schema.CallRing, prev []byte, delta *schema.
 	k := c.keys.Call(ring.Generation, &delta.CallKey)
 	if len(prev) == 0 {
 		ring.Bytes += uint64(len(k))
-		if delta.ID != "" {
+		if delta.ID != "" && !isCartRefusal(&delta.CallKey) {
 			newIDs = append(newIDs, delta.ID)
 		}
 	}

@@ -5,6 +5,8 @@
 // Package shard/record calls Add about once a second, with one row per command and response. Package views builds
 // order timelines with Of, and package lists searches by ID with Orders.
 //
+// The benefits that a HoldCart was refused have such rows too; see [CartRefusal].
+//
 // AddRefusals also records rejected orders by customer, and counts them by budget and reason. The counts are stored
 // outside the ring buffer and never expire.
 //

@@ -3,17 +3,23 @@ package views
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	amounts "github.com/coffer-ledger/coffer/ledger/money"
+	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // addCallEvents appends duplicate and rejected commands to the timeline, each at the time of its first occurrence.
-func addCallEvents(ex *Explanation, calls []schema.Calls) {
-	for i := range calls {
-		c := &calls[i]
+func addCallEvents(ex *Explanation, callLog []schema.Calls) {
+	for i := range callLog {
+		c := &callLog[i]
+		if refusal, ok := calls.CartRefusalOf(&c.CallKey); ok {
+			ex.Timeline = append(ex.Timeline, cartRefusalEvent(c, &refusal))
+			continue
+		}
 		if hasReceipt(ex, c) {
 			continue
 		}
@@ -22,6 +28,18 @@ func addCallEvents(ex *Explanation, calls []schema.Calls) {
 			codeRefused: c.Reason == ledger.CodeRefused,
 		})
 	}
+}
+
+// cartRefusalEvent describes the calls of HoldCart that were refused a benefit for one reason.
+func cartRefusalEvent(c *schema.Calls, refusal *calls.CartRefusal) TimelineEvent {
+	ev := TimelineEvent{Time: c.First, Benefit: c.Benefit, Op: c.Op, Text: c.Detail, Calls: c, About: "refusal", AboutID: refusal.CodeID}
+	if c.Count > 1 {
+		ev.Text += fmt.Sprintf("; %d times until %s", c.Count, FormatExpiry(&ledger.Outcome{Expires: c.Last}))
+	}
+
+	// Of the other reasons, HoldCart has told its caller.
+	ev.codeRefused = slices.Contains(ledger.CodeReasons(), refusal.Cause)
+	return ev
 }
 
 // currencyOf returns a benefit's currency, taken from the latest attempt that has a currency. It returns "" if no

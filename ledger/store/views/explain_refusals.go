@@ -18,6 +18,7 @@ func (ex *Explanation) HideCodeReasons() {
 	for i := range ex.Timeline {
 		if ev := &ex.Timeline[i]; ev.codeRefused {
 			ev.Text = fmt.Sprintf("refused: %s, %s", ledger.CodeRefused, ledger.RefuseCode("").Reason())
+			ev.AboutID = ""
 		}
 	}
 }
