@@ -42,6 +42,12 @@ func newGate(cfg Config, deps *Deps) *gate {
 	if deps.Keys != nil {
 		g.keys = apikeys.New(deps.Keys)
 	}
+
+	g.expiries = newExpiryWatch(g.tokens, g.keys, deps.Log)
+	if deps.Registerer != nil {
+		deps.Registerer.MustRegister(g.expiries)
+	}
+
 	if deps.Tokens != nil && deps.Reports != nil {
 		g.activity = newActivityLog(deps, cfg.DefaultTenant)
 	}

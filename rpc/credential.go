@@ -52,6 +52,7 @@ type authenticator struct {
 	provider access.Provider
 	sessions Sessions
 	aliases  aliasRecorder
+	expiries *expiryWatch
 }
 
 // authenticate verifies the values of the Authorization header. Rejections never echo the header.
@@ -76,11 +77,30 @@ func (a *authenticator) authenticate(ctx context.Context, values []string) (cred
 	}
 
 	id, sum := access.Hash(token)
-	return a.lookUp(ctx, id, sum)
+	c, r := a.find(ctx, id, sum)
+	if r != nil {
+		return c, r
+	}
+
+	// Only a new call counts. A stream or a console session ends with its token, and its caller may have the next.
+	valid, r := c.unlessExpired()
+	if r != nil {
+		a.expiries.recordRefusal(c)
+	}
+	return valid, r
 }
 
-// lookUp returns the token of the file or the API key with an ID and the hash of a secret.
+// lookUp returns the token of the file or the API key with an ID and the hash of a secret, unless it has expired.
 func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (credential, *ledger.Rejection) {
+	c, r := a.find(ctx, id, sum)
+	if r != nil {
+		return c, r
+	}
+	return c.unlessExpired()
+}
+
+// find is lookUp without the check of the expiry.
+func (a *authenticator) find(ctx context.Context, id string, sum access.Sum) (credential, *ledger.Rejection) {
 	c := credential{Entry: a.tokens().Holder(id, sum)}
 	if c.Entry == nil {
 		var err error
@@ -91,7 +111,7 @@ func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (
 	if c.Entry == nil {
 		return c, unauthenticated("as sent", "does not contain a known token")
 	}
-	return c.unlessExpired()
+	return c, nil
 }
 
 // current returns c as it is now, or a rejection if it has ended since it was verified.

@@ -104,6 +104,7 @@ func (s *keyService) RotateKey(ctx context.Context, m *cofferv1.RotateKeyRequest
 	}
 	k, token, err := s.keys.Rotate(ctx, apikeys.Rotation{
 		Tenant: by.tenant, Name: m.GetName(), Person: by.Person, ID: m.GetIdempotencyKey(), Overlap: m.GetOverlap().AsDuration(),
+		TTL: m.GetTtl().AsDuration(),
 	})
 	if err != nil {
 		return nil, err

@@ -189,6 +189,15 @@ func TestKeyLifecycle(t *testing.T) {
 	w.fails(ledger.Unauthenticated)(first.GetBudget(ctx, "SPRING"))
 	w.fails(ledger.Unauthenticated)(second.GetBudget(ctx, "SPRING"))
 
+	b.fill(b.open("rotate-key?id=bot"), "days", "soon").has(t, "up to 3650 days")
+	shown(b.fill(b.open("rotate-key?id=bot"), "days", "400"))
+	keys, err := ops.ListKeys(ctx)
+	w.must(nil, err)
+	bot := keys.GetKeys()[slices.IndexFunc(keys.GetKeys(), func(k *cofferv1.ApiKey) bool { return k.GetName() == "bot" })]
+	if days := bot.GetExpireTime().AsTime().Sub(bot.GetCreateTime().AsTime()) / (24 * time.Hour); days != 400 {
+		t.Errorf("the key is valid for %d days, want 400", days)
+	}
+
 	session := newBrowser(t, at)
 	session.login(w.tokens["bot"], "").has(t, "operator/bot")
 	b.fill(b.open("revoke-key?id=bot"), "reason", "leaked").has(t, "The key was revoked")

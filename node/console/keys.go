@@ -52,18 +52,24 @@ func (v *visit) listArg(name string) (items []string) {
 
 func (v *visit) createKey() (string, error) {
 	rate, rateErr := strconv.ParseUint(v.argOr("rate", "0"), 10, 32)
-	days, daysErr := strconv.ParseUint(v.argOr("days", "0"), 10, 16)
+	ttl, daysErr := v.keyTTL()
 	if rateErr != nil || daysErr != nil {
 		return "", formError("Enter whole numbers: up to 1000000 calls per second, and up to 3650 days.")
 	}
 	m := &cofferv1.CreateKeyRequest{
 		Name: v.arg("id"), Roles: v.listArg("roles"), Budgets: v.listArg("budgets"), Funders: v.listArg("funders"),
-		Rate: uint32(rate),
-	}
-	if v.arg("days") != "" {
-		m.Ttl = durationpb.New(time.Duration(days) * 24 * time.Hour)
+		Rate: uint32(rate), Ttl: ttl,
 	}
 	return v.showToken(v.keys.CreateKey(v.ctx, m))
+}
+
+// keyTTL returns the form's validity period, or nil if the field is empty.
+func (v *visit) keyTTL() (ttl *durationpb.Duration, err error) {
+	days, err := strconv.ParseUint(v.argOr("days", "0"), 10, 16)
+	if v.arg("days") != "" {
+		ttl = durationpb.New(time.Duration(days) * 24 * time.Hour)
+	}
+	return ttl, err
 }
 
 // showToken shows a new token in the response to the form, because it must not be part of a URL.
@@ -77,16 +83,18 @@ func (v *visit) showToken(res any, err error) (string, error) {
 func (v *visit) confirmRotateKey() (*confirmation, error) {
 	return v.keyForm("Rotate", "The key gets a new token, which acts in your name.",
 		field{Name: "hours", Label: "Hours until the old token ends", Hint: "0 ends it now", Kind: "number", Value: "1"},
+		field{Name: "days", Label: "Valid for days", Hint: "From now. Empty keeps the expiry; required if the key has expired", Kind: "number", Optional: true},
 	), nil
 }
 
 func (v *visit) rotateKey() (string, error) {
-	hours, err := strconv.ParseUint(v.arg("hours"), 10, 16)
-	if err != nil {
-		return "", formError("Enter a whole number of hours, up to 720.")
+	hours, hoursErr := strconv.ParseUint(v.arg("hours"), 10, 16)
+	ttl, daysErr := v.keyTTL()
+	if hoursErr != nil || daysErr != nil {
+		return "", formError("Enter whole numbers: up to 720 hours, and up to 3650 days.")
 	}
 	return v.showToken(v.keys.RotateKey(v.ctx, &cofferv1.RotateKeyRequest{
-		Name: v.arg("id"), Overlap: durationpb.New(time.Duration(hours) * time.Hour), IdempotencyKey: v.key,
+		Name: v.arg("id"), Overlap: durationpb.New(time.Duration(hours) * time.Hour), Ttl: ttl, IdempotencyKey: v.key,
 	}))
 }
 

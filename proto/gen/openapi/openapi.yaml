@@ -8943,6 +8943,11 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        ttl:
+          description: How long the key is valid from now. By default it keeps its expiry. Required to rotate a key that has expired. An earlier token never outlasts its own expiry or the new one.
+          example: 900s
+          pattern: ^-?[0-9]+(\.[0-9]+)?s$
+          type: string
       required:
         - name
       type: object

@@ -13,8 +13,12 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// burst is the time for which a key can save up unused calls.
-const burst = 2 * time.Second
+const (
+	// burst is the time for which a key can save up unused calls.
+	burst = 2 * time.Second
+	// maxIdle is how long a key counts as in use after a call. It covers a monthly task.
+	maxIdle = 35 * 24 * time.Hour
+)
 
 // Key is an API key in memory. It is safe for concurrent use, and its fields are read-only.
 type Key struct {
@@ -85,6 +89,12 @@ func (k *Key) Restricted() bool { return k != nil && len(k.Budgets)+len(k.Funder
 // Covers reports whether a restricted key includes a budget.
 func (k *Key) Covers(id ledger.BudgetID) bool {
 	return slices.Contains(k.Funders, id.Funder) || slices.Contains(k.Budgets, id.String())
+}
+
+// InUse reports whether k had been used recently at a given time, or has been since, as far as this node knows.
+func (k *Key) InUse(at time.Time) bool {
+	last := ledger.Later(k.LastUsed, time.UnixMilli(k.usage.used.Load()))
+	return at.Sub(last) < maxIdle
 }
 
 // Use counts n calls, or rejects them if the key is over its rate. A batch larger than the burst is accepted, and

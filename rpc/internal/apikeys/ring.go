@@ -65,6 +65,20 @@ func (r *Ring) ByID(id string) *Key {
 	return r.current.Load().byID[id]
 }
 
+// Unrevoked returns the active and the expired keys of all tenants, in no order. A nil ring has no keys.
+func (r *Ring) Unrevoked() (keys []*Key) {
+	if r == nil {
+		return nil
+	}
+
+	for _, k := range r.current.Load().byID {
+		if k.Revoked.IsZero() {
+			keys = append(keys, k)
+		}
+	}
+	return keys
+}
+
 // Refresh makes the ring reflect all changes that committed before the call. Concurrent callers share a read.
 func (r *Ring) Refresh(ctx context.Context) error {
 	begun := r.polls.Load()

@@ -70,27 +70,49 @@ type Rotation struct {
 	Person, ID string
 	// Overlap is how long the earlier tokens remain valid.
 	Overlap time.Duration
+	// TTL is how long the key is valid from now. Zero keeps its expiry.
+	TTL time.Duration
 }
 
-// Rotate gives an active key a new token.
+// Rotate gives a key a new token. A key that has expired needs a TTL.
 func (r *Ring) Rotate(ctx context.Context, req Rotation) (rotated *schema.APIKey, token string, err error) {
 	issued := map[access.Sum]string{} // by earlier attempts of the transaction, which may have committed
 	rotated, err = r.update(ctx, req.Tenant, req.Name, func(k *schema.APIKey) error {
 		now := time.Now()
-		token = issued[k.Secrets[len(k.Secrets)-1].Sum]
+		current := k.Secrets[len(k.Secrets)-1]
+		expired := !k.Expires.IsZero() && !now.Before(k.Expires)
+
+		token = issued[current.Sum]
 		switch {
 		case token != "":
 			return nil
-		case !k.Revoked.IsZero(), !k.Expires.IsZero() && !now.Before(k.Expires):
-			return rejection(ledger.APIKeyNotFound, k.Name, "is revoked or has expired")
+		case !k.Revoked.IsZero():
+			return rejection(ledger.APIKeyNotFound, k.Name, "is revoked")
+		case expired && req.TTL == 0:
+			return &ledger.Rejection{
+				Code: ledger.APIKeyNotFound, Field: "name", Value: ledger.Excerpt(k.Name), Message: "has expired",
+				Instead: "rotate it with a new validity period, in ttl (coffer: --expires)",
+			}
 		case req.ID != "" && req.ID == k.Rotation:
 			return rejection(ledger.APIKeyExists, k.Name, "was already rotated by this request")
 		}
-		former, valid := endSecrets(k.Secrets, now, req.Overlap)
+
+		overlap := req.Overlap
+		if req.TTL != 0 {
+			k.Expires = now.Add(req.TTL).Truncate(time.Millisecond)
+			overlap = min(overlap, k.Expires.Sub(now))
+		}
+
+		former, valid := endSecrets(k.Secrets, now, overlap)
 		if len(valid) >= maxSecrets {
 			return ledger.Invalid("overlap", req.Overlap.String(), fmt.Sprint(maxSecrets, " tokens per key"),
 				"would leave too many tokens valid")
 		}
+		if expired {
+			// A service that still sends this token is refused as expired, so its alert lasts until it has the new one.
+			former[len(former)-1].Sum = current.Sum
+		}
+
 		fresh, sum, err := access.New(k.ID)
 		token, issued[sum], k.Rotation = fresh, fresh, req.ID
 		k.Secrets = slices.Concat(former, valid, []schema.APISecret{{Sum: sum, Person: req.Person, Ends: k.Expires}})

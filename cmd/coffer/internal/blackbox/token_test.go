@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
@@ -230,4 +231,23 @@ func TestServeRefusesBadTokens(t *testing.T) {
 	if code != exitUsage || !strings.Contains(errs, "cluster.ca_file is \"\" (allowed: the nodes' CA") {
 		t.Errorf("exit code %d: %s", code, errs)
 	}
+}
+
+func TestExpiredKeyIsRenewed(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	ops := newToken(t, file, "ops", "*", "operator")
+	s := serve(t, t.TempDir(), "--tokens", file)
+
+	old := strings.TrimSpace(s.may(t, ops, "key", "create", "web", "--role", "service", "--expires", "1s"))
+	until(t, "the key expires", func() bool { return strings.Contains(s.may(t, ops, "key", "list"), "EXPIRED") })
+	s.mayNot(t, ops, "--expires", "key", "rotate", "web", "--overlap", "1h")
+
+	_, renewed, notes := s.as(t, ops, "key", "rotate", "web", "--overlap", "1h", "--expires", "90d")
+	contains(t, notes, "the key expires at")
+	s.may(t, strings.TrimSpace(renewed), "budget", "list")
+
+	s.mayNot(t, old, "expired at", "budget", "list")
+	contains(t, s.log.String(), `"key":"web"`, "refusing calls with an expired token")
 }

@@ -59,12 +59,15 @@ func (k *keyCreate) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.Show(res, func() { printToken(c, k.Name, res.GetToken()) })
+	return c.Show(res, func() { printToken(c, res.GetKey(), res.GetToken()) })
 }
 
-func printToken(c *cli.Context, name, token string) {
+func printToken(c *cli.Context, k *cofferv1.ApiKey, token string) {
 	c.Printf("%s\n", token)
-	c.Notef("the token of key %s is shown only once\n", name)
+	c.Notef("the token of key %s is shown only once\n", k.GetName())
+	if k.GetExpireTime() != nil {
+		c.Notef("the key expires at %s\n", terminal.Timestamp(k.GetExpireTime()))
+	}
 }
 
 type keyList struct {
@@ -108,27 +111,34 @@ func keyTable(c *cli.Context, keys ...*cofferv1.ApiKey) {
 type keyRotate struct {
 	Name    string        `arg:"" help:"Name of the key."`
 	Overlap time.Duration `help:"How long the earlier tokens remain valid; 0s ends them now." required:"" placeholder:"TIME" range:"0s to 720h"`
+	Expires time.Duration `help:"New validity period from now, such as 90d (default: the key keeps its expiry)." placeholder:"TIME" range:"1s to 87600h"`
 }
 
 func (keyRotate) Help() string {
-	return `The key keeps its roles, limits and expiry. The new token acts as YOU/NAME.
+	return `The key keeps its roles and limits. The new token acts as YOU/NAME. With --expires, you can also
+renew a key that has expired. An earlier token never outlasts its own expiry.
 
 A key can repeat its calls after a rotation. For sales, replacements and generated codes, it
 remembers the last 16 people who have held it.
 
-Example:
-  coffer key rotate web --overlap 1h >web.token`
+Examples:
+  coffer key rotate web --overlap 1h >web.token
+  coffer key rotate web --overlap 1d --expires 90d >web.token`
 }
 
 func (k *keyRotate) Run(c *cli.Context) error {
 	req := &cofferv1.RotateKeyRequest{Name: k.Name, Overlap: durationpb.New(k.Overlap), IdempotencyKey: rand.Text()}
+	if k.Expires != 0 {
+		req.Ttl = durationpb.New(k.Expires)
+	}
+
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.RotateKeyResponse, error) {
 		return s.RotateKey(ctx, req)
 	})
 	if err != nil {
 		return err
 	}
-	return c.Show(res, func() { printToken(c, k.Name, res.GetToken()) })
+	return c.Show(res, func() { printToken(c, res.GetKey(), res.GetToken()) })
 }
 
 type keyRevoke struct {

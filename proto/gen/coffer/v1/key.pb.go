@@ -442,8 +442,11 @@ type RotateKeyRequest struct {
 	Overlap *durationpb.Duration `protobuf:"bytes,2,opt,name=overlap,proto3" json:"overlap,omitempty"`
 	// If set, repeating the latest rotation changes nothing and is rejected with API_KEY_EXISTS.
 	IdempotencyKey string `protobuf:"bytes,3,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// How long the key is valid from now. By default it keeps its expiry. Required to rotate a key that has expired. An
+	// earlier token never outlasts its own expiry or the new one.
+	Ttl           *durationpb.Duration `protobuf:"bytes,4,opt,name=ttl,proto3" json:"ttl,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RotateKeyRequest) Reset() {
@@ -495,6 +498,13 @@ func (x *RotateKeyRequest) GetIdempotencyKey() string {
 		return x.IdempotencyKey
 	}
 	return ""
+}
+
+func (x *RotateKeyRequest) GetTtl() *durationpb.Duration {
+	if x != nil {
+		return x.Ttl
+	}
+	return nil
 }
 
 type RotateKeyResponse struct {
@@ -681,11 +691,12 @@ const file_coffer_v1_key_proto_rawDesc = "" +
 	"\x05token\x18\x02 \x01(\tR\x05token\"\x11\n" +
 	"\x0fListKeysRequest\"9\n" +
 	"\x10ListKeysResponse\x12%\n" +
-	"\x04keys\x18\x01 \x03(\v2\x11.coffer.v1.ApiKeyR\x04keys\"\xaa\x01\n" +
+	"\x04keys\x18\x01 \x03(\v2\x11.coffer.v1.ApiKeyR\x04keys\"\xeb\x01\n" +
 	"\x10RotateKeyRequest\x12\x1d\n" +
 	"\x04name\x18\x01 \x01(\tB\t\xbaH\x06r\x04\x10\x01(0R\x04name\x12D\n" +
 	"\aoverlap\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\x9a\x9e\x012\x00R\aoverlap\x121\n" +
-	"\x0fidempotency_key\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0eidempotencyKey\"N\n" +
+	"\x0fidempotency_key\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0eidempotencyKey\x12?\n" +
+	"\x03ttl\x18\x04 \x01(\v2\x19.google.protobuf.DurationB\x12\xbaH\x0f\xaa\x01\f\"\x06\b\x80\x86\xb0\x96\x012\x02\b\x01R\x03ttl\"N\n" +
 	"\x11RotateKeyResponse\x12#\n" +
 	"\x03key\x18\x01 \x01(\v2\x11.coffer.v1.ApiKeyR\x03key\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\tR\x05token\"S\n" +
@@ -744,21 +755,22 @@ var file_coffer_v1_key_proto_depIdxs = []int32{
 	1,  // 6: coffer.v1.CreateKeyResponse.key:type_name -> coffer.v1.ApiKey
 	1,  // 7: coffer.v1.ListKeysResponse.keys:type_name -> coffer.v1.ApiKey
 	11, // 8: coffer.v1.RotateKeyRequest.overlap:type_name -> google.protobuf.Duration
-	1,  // 9: coffer.v1.RotateKeyResponse.key:type_name -> coffer.v1.ApiKey
-	1,  // 10: coffer.v1.RevokeKeyResponse.key:type_name -> coffer.v1.ApiKey
-	2,  // 11: coffer.v1.KeyService.CreateKey:input_type -> coffer.v1.CreateKeyRequest
-	4,  // 12: coffer.v1.KeyService.ListKeys:input_type -> coffer.v1.ListKeysRequest
-	6,  // 13: coffer.v1.KeyService.RotateKey:input_type -> coffer.v1.RotateKeyRequest
-	8,  // 14: coffer.v1.KeyService.RevokeKey:input_type -> coffer.v1.RevokeKeyRequest
-	3,  // 15: coffer.v1.KeyService.CreateKey:output_type -> coffer.v1.CreateKeyResponse
-	5,  // 16: coffer.v1.KeyService.ListKeys:output_type -> coffer.v1.ListKeysResponse
-	7,  // 17: coffer.v1.KeyService.RotateKey:output_type -> coffer.v1.RotateKeyResponse
-	9,  // 18: coffer.v1.KeyService.RevokeKey:output_type -> coffer.v1.RevokeKeyResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	11, // 9: coffer.v1.RotateKeyRequest.ttl:type_name -> google.protobuf.Duration
+	1,  // 10: coffer.v1.RotateKeyResponse.key:type_name -> coffer.v1.ApiKey
+	1,  // 11: coffer.v1.RevokeKeyResponse.key:type_name -> coffer.v1.ApiKey
+	2,  // 12: coffer.v1.KeyService.CreateKey:input_type -> coffer.v1.CreateKeyRequest
+	4,  // 13: coffer.v1.KeyService.ListKeys:input_type -> coffer.v1.ListKeysRequest
+	6,  // 14: coffer.v1.KeyService.RotateKey:input_type -> coffer.v1.RotateKeyRequest
+	8,  // 15: coffer.v1.KeyService.RevokeKey:input_type -> coffer.v1.RevokeKeyRequest
+	3,  // 16: coffer.v1.KeyService.CreateKey:output_type -> coffer.v1.CreateKeyResponse
+	5,  // 17: coffer.v1.KeyService.ListKeys:output_type -> coffer.v1.ListKeysResponse
+	7,  // 18: coffer.v1.KeyService.RotateKey:output_type -> coffer.v1.RotateKeyResponse
+	9,  // 19: coffer.v1.KeyService.RevokeKey:output_type -> coffer.v1.RevokeKeyResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_key_proto_init() }

@@ -4305,17 +4305,22 @@ class KeyService(AsyncService):
         name: str,
         overlap: Duration | None = None,
         idempotency_key: str | None = None,
+        ttl: Duration | None = None,
     ) -> messages.RotateKeyResponse:
         """RotateKey gives a key a new token and returns it once.
 
         overlap: How long the earlier tokens remain valid. By default they end immediately.
 
         idempotency_key: If set, repeating the latest rotation changes nothing and is rejected with API_KEY_EXISTS.
+
+        ttl: How long the key is valid from now. By default it keeps its expiry. Required to rotate a key that has
+        expired. An earlier token never outlasts its own expiry or the new one.
         """
         return await self._unary("KeyService/RotateKey", messages.RotateKeyResponse, {
             "name": name,
             "overlap": overlap,
             "idempotency_key": idempotency_key,
+            "ttl": ttl,
         })
 
     async def revoke_key(
