@@ -35,7 +35,8 @@ type storeRestore struct {
 func (storeRestore) Help() string {
 	return `Creates a store from a backup. Given a location, the command chooses the newest snapshot of the
 store that owns the location. If the owner is in doubt, it lists the stores and creates
-nothing; repeat it with one of the listed snapshots.
+nothing; repeat it with one of the listed snapshots. It warns if a named snapshot is not the
+owner's.
 
 If the location has the commits of a continuous backup, the command replays them to the end,
 or to --until. It prints the moment that it has reached. If a file is missing or modified, it
@@ -72,6 +73,7 @@ func (s *storeRestore) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	isNamed := !isLocation(s.Snapshot)
 	if s.Snapshot, err = chooseSnapshot(c, s.Snapshot, s.Until); err != nil {
 		return err
 	}
@@ -98,6 +100,10 @@ func (s *storeRestore) Run(c *cli.Context) error {
 	}
 	if err != nil {
 		return loc.Explain(err)
+	}
+
+	if isNamed {
+		s.warnUnlessOwner(c)
 	}
 
 	incomplete := r.lacksEnd && s.Until.IsZero()
@@ -220,6 +226,28 @@ func (s *storeRestore) origin() (location, store string, err error) {
 
 	location, name := path.Split(filepath.ToSlash(snapshot))
 	return location, storeOf(name), err
+}
+
+// warnUnlessOwner warns about a snapshot that a restore of its location would not choose. A rehearsal's backup is recent
+// and passes the audit, but lacks the real sales.
+func (s *storeRestore) warnUnlessOwner(c *cli.Context) {
+	location, store, err := s.origin()
+	if err != nil || store == "" {
+		return
+	}
+
+	var problem string
+	switch storeRoles(c, location)[store] {
+	case "contender":
+		problem = "may not be the owner of its location; unless that store served your customers last, this ledger lacks their calls"
+	case "replaced":
+		problem = "is no longer the owner of its location; this ledger lacks the calls of the store that replaced it"
+	case "other":
+		problem = "is not the owner of its location; if that store is a rehearsal, this ledger lacks the real calls since the rehearsal began"
+	default:
+		return
+	}
+	c.NoteWarnings([]string{fmt.Sprintf("the snapshot is of store %s, which %s (see coffer store snapshots %s)", store, problem, location)})
 }
 
 func (s *storeRestore) audit(c *cli.Context, loc storage.Location) error {

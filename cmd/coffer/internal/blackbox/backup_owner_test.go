@@ -33,6 +33,37 @@ func TestRehearsalLeavesTheBackupToItsOwner(t *testing.T) {
 	})
 }
 
+func TestRestoreWarnsAboutAnotherStoresSnapshot(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	onBackupSite(t, func(original *siteNode) {
+		wantWarning := func(snapshot, want string) {
+			original.Helper()
+			code, out, warnings := coffer(original.T, "store", "restore", snapshot, original.newNode().dir, "--audit")
+			contains(original.T, out, "audit: ok")
+			contains(original.T, warnings, want)
+			if code != exitOK || want == "" && strings.Contains(warnings, "warning") {
+				original.Errorf("exit code %d, and the warnings %q", code, warnings)
+			}
+		}
+
+		original.start()
+		own := original.snapshots()[0].Path
+		rehearsal := original.rehearse()
+		original.sell(claimTime)
+		wantWarning(own, "")
+		wantWarning(original.snapshots()[0].Path, "is not the owner of its location")
+		rehearsal.stop()
+
+		next := original.recoverFromLoss()
+		wantWarning(own, "may not be the owner")
+
+		next.goLive()
+		next.sell(claimTime)
+		wantWarning(own, "is no longer the owner")
+	})
+}
+
 func TestNodeWithoutItsStoreRefusesToServe(t *testing.T) {
 	t.Parallel()
 	onBackupSite(t, func(n *siteNode) {
