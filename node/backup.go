@@ -27,6 +27,8 @@ type Backup struct {
 	Keep int `yaml:"keep"`
 	// Continuous also uploads the commits between snapshots, about once a second.
 	Continuous bool `yaml:"continuous"`
+	// External says that the store's disk is backed up by other means, which ends the warnings about a missing backup.
+	External bool `yaml:"external"`
 }
 
 // Restore configures a store of any engine between its restore and coffer cluster live.
@@ -46,6 +48,15 @@ func (b Backup) validate() error {
 		bounds.Check("interval", b.Interval, time.Second, 30*24*time.Hour),
 		bounds.Check("keep", b.Keep, 1, 10_000),
 	)
+}
+
+// noBackupWarning is logged at the start, and shown in the cluster's status.
+const noBackupWarning = "the embedded store has no backup, so a lost disk loses the ledger; " +
+	"set backup.files, or backup.external if the disk is backed up elsewhere"
+
+// lacksBackup reports whether the ledger exists only on this node's disk. A database has its own backups.
+func (n *Node) lacksBackup() bool {
+	return n.deps.StoreKind == embeddedKind && n.cfg.Backup.Files == "" && !n.cfg.Backup.External
 }
 
 // followCommits collects the commits of an engine that has just been opened. It returns nil without a continuous backup.
@@ -130,18 +141,16 @@ var backupStats = stats[backupCollector]{
 			return c.Stream.LagSeconds()
 		}),
 	gauge("coffer_backup_not_owner", "1 if the store is live, but a restore of backup.files would choose another store or ask.",
-		func(c *backupCollector) float64 {
-			if c.presence.Warning() == "" {
-				return 0
-			}
-			return 1
-		}),
+		func(c *backupCollector) float64 { return oneIf(c.presence.Warning() != "") }),
+	gauge("coffer_backup_missing", "1 if the store is embedded, and neither backup.files nor backup.external is set.",
+		func(c *backupCollector) float64 { return oneIf(c.missing) }),
 }
 
 // backupCollector exports the metrics of scheduled snapshots.
 type backupCollector struct {
 	*backup.Schedule
 	presence *backup.Presence
+	missing  bool
 }
 
 // Describe implements prometheus.Collector.

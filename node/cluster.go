@@ -215,6 +215,9 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	if warning := v.p.presence.Warning(); warning != "" {
 		st.Warnings = append(st.Warnings, warning)
 	}
+	if v.n.lacksBackup() {
+		st.Warnings = append(st.Warnings, noBackupWarning)
+	}
 
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
 	st.RefusesSpending = st.Quiet && v.n.cfg.Restore.Wait

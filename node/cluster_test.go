@@ -145,6 +145,7 @@ func TestNobodyLeads(t *testing.T) {
 	cfg := testConfig()
 	cfg.Cluster.Peers, cfg.Cluster.ElectionTimeout = "test=127.0.0.1:1,n2=127.0.0.1:2,n3=127.0.0.1:3", 50*time.Millisecond
 	cfg.Expiry.StallAfter = 200 * time.Millisecond
+	cfg.Backup.External = true
 	log := make(lines, 1<<10)
 	deps := testDeps(t, nil)
 	deps.Log = zerolog.New(log).Level(zerolog.WarnLevel)

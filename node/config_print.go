@@ -56,6 +56,7 @@ var settingDocs = map[string]string{
 	"backup.files":      "Location for scheduled snapshots of an embedded store: a directory on another disk, or s3://BUCKET/PREFIX. Each is a full copy, staged in the directory of the snapshots setting. Empty: none are scheduled.",
 	"backup.interval":   "Time between scheduled snapshots (duration).",
 	"backup.continuous": "Also upload the commits between snapshots, about once a second, so that a restore loses only seconds.",
+	"backup.external":   "The embedded store's disk is backed up by other means, such as volume snapshots. Ends the warnings and the alert about a missing backup.",
 	"backup.keep":       "Scheduled snapshots to retain. A node deletes only those of its own store, and none from before a restore (snapshots).",
 
 	"restore.wait": "After a restore, refuse new spending until coffer cluster live, except in calls that are marked as resent. Set it on every node.",

@@ -145,6 +145,10 @@ func (n *Node) startClusterWork(g *partGroup, p *components, url string) {
 // announceServing tells the log and the program that the node is serving.
 func (n *Node) announceServing(url string) {
 	n.warnIfUnauthenticated()
+	if n.lacksBackup() {
+		n.log.Warn().Msg(noBackupWarning)
+	}
+
 	n.log.Info().
 		Str("url", url).
 		Str("store", redact.Store(n.cfg.Store)).

@@ -113,6 +113,7 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", d.opt.Store.String(), n.id
 	cfg.Expiry.Interval = 100 * time.Millisecond
 	cfg.Relay.PrivateWebhooks = true
+	cfg.Backup.External = true // the demo's store needs no backup
 	timeout := electionTimeout(d.share)
 	cfg.Cluster.Advertise, cfg.Cluster.ElectionTimeout = "auto", timeout
 	cfg.Cluster.Heartbeat, cfg.Cluster.DeadAfter, cfg.Cluster.ForwardTimeout = timeout/10, timeout, timeout/2

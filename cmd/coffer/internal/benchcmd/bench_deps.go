@@ -79,6 +79,7 @@ func benchNodeConfig(location string) node.Config {
 func benchNode(ctx context.Context, l *benchLoad, loc storage.Location, version string, log zerolog.Logger) (url string, stop func() error, err error) {
 	cfg := benchNodeConfig(loc.String())
 	cfg.Relay.PrivateWebhooks = l.Webhook
+	cfg.Backup.External = true // a benchmark's store needs no backup
 	if l.Scanners {
 		cfg.Reconcile.Grace, cfg.Reconcile.Interval = reconcileAfter, reconcileAfter
 	}

@@ -2,14 +2,17 @@ package blackbox
 
 import (
 	"encoding/json"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -73,13 +76,8 @@ func dashboardQueries(t *testing.T) (all []query) {
 // exposed returns a node's metrics and their labels, as Prometheus stores them.
 func exposed(t *testing.T, url string) map[string]map[string]bool {
 	t.Helper()
-	res, err := http.Get(url + "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
 	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(res.Body)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(get(t, url+"/metrics")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,6 +119,27 @@ type healthyPostgres struct{ kv.Store }
 func (healthyPostgres) Stats() pgkv.Stats { return pgkv.Stats{} }
 func (healthyPostgres) Blocked() error    { return nil }
 
+// exposedAboutAnExpiredKey returns the metrics of a node that has refused a service's expired token.
+func exposedAboutAnExpiredKey(t *testing.T) map[string]map[string]bool {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "tokens.yaml")
+	monitor := newToken(t, file, "prometheus", "*", "monitor")
+	expired := newToken(t, file, "web", "shop", "service")
+	if err := os.WriteFile(file, []byte(readFile(t, file)+"    not_after: 2020-01-01T00:00:00Z\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	s := serve(t, t.TempDir(), "--tokens", file)
+	s.mayNot(t, expired, "expired at", "budget", "list")
+
+	scraper := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.Out.URL.Scheme, r.Out.URL.Host = "http", strings.TrimPrefix(s.url, "http://")
+		r.Out.Header.Set("Authorization", "Bearer "+monitor)
+	}})
+	defer scraper.Close()
+	return exposed(t, scraper.URL)
+}
+
 // A node exports every metric and label that the alerts and the dashboard use.
 func TestDeployQueries(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_REGIONS_INTERVAL=100ms"})
@@ -142,6 +161,7 @@ func TestDeployQueries(t *testing.T) {
 		t.Cleanup(cluster.Close)
 		maps.Copy(metrics, exposed(t, cluster.URL))
 	}
+	maps.Copy(metrics, exposedAboutAnExpiredKey(t))
 	// These metrics exist only with shared budgets.
 	optional := regexp.MustCompile(`^coffer_share_(in_transit_minor|heard_timestamp_seconds)$`)
 	for page, text := range markdownPages(t) {
@@ -236,4 +256,87 @@ func TestDeployRulesWithPromtool(t *testing.T) {
 	if err != nil {
 		t.Errorf("promtool: %v\n%s", err, out)
 	}
+}
+
+func TestMissingBackupIsReported(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		start func(*testing.T) *served
+		want  int
+	}{
+		"by default": {func(t *testing.T) *served { return serve(t, t.TempDir()) }, 1},
+		"in dev":     {func(t *testing.T) *served { return dev(t, io.Discard, "--temp") }, 0},
+		"with files": {func(t *testing.T) *served {
+			return serveEnv(t, t.TempDir(), []string{"COFFER_BACKUP_FILES=" + t.TempDir()})
+		}, 0},
+		"external": {func(t *testing.T) *served { return serveEnv(t, t.TempDir(), []string{"COFFER_BACKUP_EXTERNAL=true"}) }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := c.start(t)
+			for where, got := range map[string]int{
+				"log":    strings.Count(s.log.String(), "has no backup"),
+				"status": strings.Count(s.cli(t, "cluster", "status"), "warning  the embedded store has no backup"),
+				"metric": int(metricValue(t, s.url, "coffer_backup_missing")),
+			} {
+				if got != c.want {
+					t.Errorf("the %s has %d warnings, want %d", where, got, c.want)
+				}
+			}
+		})
+	}
+}
+
+// The metrics of a sink tell events that wait for a person from those that are still retried.
+func TestSinkWaitsForAPerson(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	var gone atomic.Bool
+	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		switch {
+		case gone.Load():
+			w.WriteHeader(http.StatusGone)
+		case strings.Contains(string(body), "o-rejected"):
+			w.WriteHeader(http.StatusBadRequest)
+		case strings.Contains(string(body), "o-failing"):
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}))
+	defer hook.Close()
+
+	dir, env := newLedger(t), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_RELAY_TRIES=1", "COFFER_RELAY_FAILING_TRIES=10000"}
+	s := serveEnv(t, dir, env)
+	s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--type", "coffer.reservation.*")
+
+	reserve := func(order string) { s.cli(t, "order", "reserve", order, "coupon", "--budget", "B", "--amount", "1.00") }
+	metric := func(name string) float64 { return metricValue(t, s.url, name+`\{sink="shop",tenant="default"\}`) }
+	wantGivenUp := func(when string, want float64) {
+		t.Helper()
+		if got := metric("coffer_sink_given_up"); got != want {
+			t.Errorf("%s, coffer_sink_given_up is %v, want %v", when, got, want)
+		}
+	}
+
+	reserve("o-failing")
+	reserve("o-accepted")
+	until(t, "a parked key", func() bool { return strings.Contains(s.cli(t, "events", "parked", "list", "shop"), "o-failing") })
+	wantGivenUp("while an event is retried", 0)
+
+	reserve("o-rejected")
+	until(t, "the relay gives up", func() bool { return metric("coffer_sink_given_up") == 1 })
+
+	s.end(t)
+	s = serveEnv(t, dir, env)
+	wantGivenUp("after a restart", 1)
+
+	s.cli(t, "events", "parked", "skip", "shop", "default/reservations/o-rejected/coupon", "--all", "--reason", "a test")
+	wantGivenUp("when only the retried event is left", 0)
+
+	gone.Store(true)
+	reserve("o-late")
+	until(t, "the sink is paused", func() bool { return metric("coffer_sink_paused") == 1 })
+
+	gone.Store(false)
+	s.cli(t, "events", "sinks", "resume", "shop")
+	until(t, "the sink runs", func() bool { return metric("coffer_sink_paused") == 0 })
 }

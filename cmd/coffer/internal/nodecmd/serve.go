@@ -257,6 +257,7 @@ func (d *Dev) Run(c *cli.Context) (err error) {
 	cfg.Tokens = d.Tokens
 	cfg.Expiry.Interval = 500 * time.Millisecond
 	cfg.Relay.PrivateWebhooks = true // allow webhooks to local addresses
+	cfg.Backup.External = true       // a development store needs no backup
 	cfg.Shutdown.Timeout = 10 * time.Second
 	if d.Debug {
 		cfg.Log.Level = "debug"
