@@ -31,7 +31,7 @@ is_fresh() {
 
 scripts() {
   need shellcheck
-  shellcheck --external-sources --severity warning deploy/{local-cluster,release,fdb/download} .ci/{run,compat,check-release,install,test-deploy,test-s3} .ci/deploy/{alerts,chart,compose,install,*.sh}
+  shellcheck --external-sources --severity warning deploy/{local-cluster,release,fdb/download} .ci/{run,compat,check-release,install,test-deploy,test-s3} .ci/deploy/{alerts,chart,compose,install,one-node,*.sh}
   shellcheck --shell bash --severity warning --exclude SC2154,SC2164 .ci/steps.sh .ci/stages/*.sh # .ci/run sets their variables, and a step sets -e
 }
 

@@ -52,12 +52,35 @@ groups:
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferdiskfilling
 
       - alert: CofferCertificateExpires
-        expr: coffer_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: coffer_certificate_expiry_timestamp_seconds - time() > 0 < 14 * 86400
         for: 5m
         labels: {severity: ticket}
         annotations:
           summary: The certificate of {{ $labels.instance }}, or its CA, has less than 14 days left.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercertificateexpires
+
+      # Prometheus rejects the certificate too, so the rule uses the last value that it has scraped from a current target.
+      - alert: CofferCertificateExpired
+        expr: last_over_time(coffer_certificate_expiry_timestamp_seconds[7d]) <= time() and on (job, instance) up
+        labels: {severity: page}
+        annotations:
+          summary: The certificate of {{ $labels.instance }}, or its CA, has expired.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffercertificateexpired
+
+      - alert: CofferKeyExpires
+        expr: max by (job, tenant, key, source) (coffer_key_expiry_timestamp_seconds) - time() > 0 < 14 * 86400
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: Key {{ $labels.key }} of tenant {{ $labels.tenant }} is in use, and expires in {{ $value | humanizeDuration }}.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferkeyexpires
+
+      - alert: CofferKeyExpired
+        expr: time() - max by (job, tenant, key, source) (coffer_key_refused_timestamp_seconds) < 600
+        labels: {severity: page}
+        annotations:
+          summary: Calls with key {{ $labels.key }} of tenant {{ $labels.tenant }} are refused, because their token has expired.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferkeyexpired
 
       - alert: CofferNoLeader
         expr: sum by (job) (coffer_leader) == 0 unless min by (job) (coffer_store_unreachable) == 1
@@ -198,11 +221,19 @@ groups:
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersinkbehind
 
       - alert: CofferEventsParked
-        expr: sum by (job, tenant, sink) (increase(coffer_sink_parked_total[1h])) > 0
+        expr: max by (job, tenant, sink) (coffer_sink_given_up) == 1
         labels: {severity: ticket}
         annotations:
-          summary: The receiver of sink {{ $labels.sink }} of tenant {{ $labels.tenant }} is rejecting events.
+          summary: Sink {{ $labels.sink }} of tenant {{ $labels.tenant }} has events that wait for a person to retry or skip them.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffereventsparked
+
+      - alert: CofferSinkPaused
+        expr: max by (job, tenant, sink) (coffer_sink_paused) == 1
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: Sink {{ $labels.sink }} of tenant {{ $labels.tenant }} is paused, so its events wait for a person to resume it.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffersinkpaused
 
       - alert: CofferMoneyWrong
         expr: max by (job, kind) (coffer_cases_open{severity="critical"}) > 0
@@ -265,6 +296,14 @@ groups:
         annotations:
           summary: No command succeeds, because PostgreSQL's synchronous standby does not confirm commits.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstandbyblockscommits
+
+      - alert: CofferNoBackup
+        expr: coffer_backup_missing == 1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has no backup, so a lost disk would lose the ledger."
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernobackup
 
       - alert: CofferSnapshotOld
         expr: coffer_snapshot_age_seconds > 2 * (coffer_snapshot_interval_seconds > 0)

@@ -96,6 +96,143 @@ tests:
         eval_time: 21m
         exp_samples: []
 
+  - name: a certificate expires after ten minutes, so that scrapes fail, and is renewed three hours later
+    interval: 1m
+    input_series:
+      - {series: 'coffer_certificate_expiry_timestamp_seconds{job="j", instance="a"}', values: 600x9 stale _x179 9000000x5}
+      - {series: 'up{job="j", instance="a"}', values: 1x9 0x179 1x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="CofferCertificateExpires", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{labels: '{alertname="CofferCertificateExpired", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 185m
+        exp_samples: [{labels: '{alertname="CofferCertificateExpired", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 191m
+        exp_samples: []
+
+  - name: a pod with an expired certificate is replaced
+    interval: 1m
+    input_series:
+      - {series: 'coffer_certificate_expiry_timestamp_seconds{job="j", instance="a"}', values: 0x5 stale}
+      - {series: 'up{job="j", instance="a"}', values: 1x5 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="CofferCertificateExpired", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 7m
+        exp_samples: []
+
+  - name: a key has 14 days and 10 minutes left, and is renewed after three hours
+    interval: 1m
+    input_series:
+      - {series: 'coffer_key_expiry_timestamp_seconds{job="j", instance="a", tenant="t", key="web", source="api"}', values: 1210200x180 9000000}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="CofferKeyExpires"}', value: 1}]
+      - expr: *firing
+        eval_time: 180m
+        exp_samples: [{labels: '{alertname="CofferKeyExpires"}', value: 1}]
+      - expr: *firing
+        eval_time: 181m
+        exp_samples: []
+
+  - name: a key expires after ten minutes, and its service calls for three more hours
+    interval: 1m
+    input_series:
+      - {series: 'coffer_key_expiry_timestamp_seconds{job="j", instance="a", tenant="t", key="web", source="api"}', values: 600x210}
+      - {series: 'coffer_key_refused_timestamp_seconds{job="j", instance="a", tenant="t", key="web", source="api"}', values: _x10 600+60x180 11400x19}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 9m
+        exp_samples: [{labels: '{alertname="CofferKeyExpires"}', value: 1}]
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: [{labels: '{alertname="CofferKeyExpired"}', value: 1}]
+      - expr: *firing
+        eval_time: 190m
+        exp_samples: [{labels: '{alertname="CofferKeyExpired"}', value: 1}]
+      - expr: *firing
+        eval_time: 201m
+        exp_samples: []
+
+  - name: a refused key is revoked
+    interval: 1m
+    input_series:
+      - {series: 'coffer_key_refused_timestamp_seconds{job="j", instance="a", tenant="t", key="web", source="api"}', values: 0+60x5 stale}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{labels: '{alertname="CofferKeyExpired"}', value: 1}]
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+
+  - name: an outage parks events that heal, and later events are given up and retried after three hours
+    interval: 1m
+    input_series:
+      - {series: 'coffer_sink_parked_total{job="j", instance="a", tenant="t", sink="shop"}', values: 0+5x10 50x9 54x200}
+      - {series: 'coffer_sink_given_up{job="j", instance="a", tenant="t", sink="shop"}', values: 0x29 1x180 0x5}
+      - {series: 'coffer_sink_given_up{job="j", instance="b", tenant="t", sink="shop"}', values: 0x29 1x180 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 15m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="CofferEventsParked"}', value: 1}]
+      - expr: *firing
+        eval_time: 210m
+        exp_samples: [{labels: '{alertname="CofferEventsParked"}', value: 1}]
+      - expr: *firing
+        eval_time: 211m
+        exp_samples: []
+
+  - name: a sink is paused for a short maintenance, and later for three hours
+    interval: 1m
+    input_series:
+      - {series: 'coffer_sink_paused{job="j", instance="a", tenant="t", sink="shop"}', values: 1x29 0x9 1x180 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 29m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 101m
+        exp_samples: [{labels: '{alertname="CofferSinkPaused"}', value: 1}]
+      - expr: *firing
+        eval_time: 220m
+        exp_samples: [{labels: '{alertname="CofferSinkPaused"}', value: 1}]
+      - expr: *firing
+        eval_time: 221m
+        exp_samples: []
+
+  - name: a node gets its backup after three hours
+    interval: 1m
+    input_series:
+      - {series: 'coffer_backup_missing{job="j", instance="a"}', values: 1x180 0x5}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 16m
+        exp_samples: [{labels: '{alertname="CofferNoBackup", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 180m
+        exp_samples: [{labels: '{alertname="CofferNoBackup", instance="a"}', value: 1}]
+      - expr: *firing
+        eval_time: 181m
+        exp_samples: []
+
   - name: hourly snapshots are uploaded, but three times the old ones cannot be deleted
     interval: 1m
     input_series:

@@ -49,9 +49,10 @@ var (
 // The configuration files load unmodified and contain only known settings.
 func TestDeployConfigs(t *testing.T) {
 	for file, store := range map[string]string{
-		"compose/coffer.yaml": "fdb:/var/lib/coffer/fdb.cluster",
-		"systemd/coffer.yaml": "fdb:/var/lib/coffer/fdb.cluster",
-		"container.yaml":      "embedded:/var/lib/coffer/store",
+		"compose/coffer.yaml":          "fdb:/var/lib/coffer/fdb.cluster",
+		"systemd/coffer.yaml":          "fdb:/var/lib/coffer/fdb.cluster",
+		"systemd/one-node/coffer.yaml": "embedded:/var/lib/coffer/store",
+		"container.yaml":               "embedded:/var/lib/coffer/store",
 	} {
 		cfg := node.DefaultConfig()
 		cfg.NodeID = "coffer1" // normally the host name, or set by the environment
@@ -76,7 +77,7 @@ func TestDeployConfigs(t *testing.T) {
 
 // Without restore.wait, a card that a lost order has spent can pay a second order.
 func TestDeployWaitsAfterARestore(t *testing.T) {
-	for _, dir := range []string{"compose", "systemd", "kubernetes/base", "kubernetes/fdb"} {
+	for _, dir := range []string{"compose", "systemd", "systemd/one-node", "kubernetes/base", "kubernetes/fdb"} {
 		cfg := node.DefaultConfig()
 		if err := cfg.LoadFile(filepath.Join(deployDir, dir, "coffer.yaml")); err != nil {
 			t.Fatal(err)
@@ -169,7 +170,9 @@ func TestDeployCompose(t *testing.T) {
 
 func TestDeployUnits(t *testing.T) {
 	units, err := filepath.Glob(filepath.Join(deployDir, "systemd", "*.service"))
-	if err != nil || len(units) < 2 {
+	ofOneNode, _ := filepath.Glob(filepath.Join(deployDir, "systemd", "one-node", "*.service"))
+	units = append(units, ofOneNode...)
+	if err != nil || len(units) < 4 {
 		t.Fatalf("units %v, %v", units, err)
 	}
 	for _, u := range units {
@@ -226,7 +229,7 @@ func TestDeployImages(t *testing.T) {
 // All docs and deployment files use the same path for the embedded store.
 func TestDeployPlace(t *testing.T) {
 	place := regexp.MustCompile(`(?:store[":,]* "?|embedded:)(/var/lib/[\w/.-]*)`)
-	for _, name := range []string{"../docs/operate/node.md", "../docs/operate/embedded-backup.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
+	for _, name := range []string{"systemd/one-node/coffer.yaml", "../docs/operate/embedded-backup.md", "container.yaml", "kubernetes/base/coffer.yaml"} {
 		found := place.FindAllStringSubmatch(readDeploy(t, name), -1)
 		for _, m := range found {
 			if m[1] != "/var/lib/coffer/store" {
