@@ -51,7 +51,8 @@ func LowersGoods(d *cofferv1.Discount) bool {
 
 // Check rejects terms that a campaign cannot have.
 func Check(d *cofferv1.Discount) *ledger.Rejection {
-	_, validPercent := coupon.PartsPerMillion(d.GetPercent())
+	rate, inRange := coupon.PartsPerMillion(d.GetPercent())
+	validPercent := inRange && (rate > 0 || d.GetPercent() == 0)
 	hasAmount := d.GetAmountMinor() != 0
 
 	switch {

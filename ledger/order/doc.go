@@ -32,12 +32,16 @@
 //   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, cost)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)
 //   - total: A total caps the up-to benefits, and cannot fall below the others and the payments. (findRoom)
-//   - cart-prices: HoldCart applies discounts, one coupon, tax, and then gift cards. (package pricing, leaveMinimumCharge)
+//   - cart-prices: HoldCart applies discounts, coupons, tax, and then gift cards. (package pricing, leaveMinimumCharge)
 //   - cart-refusals: HoldCart leaves out what is refused, but fails on what will pass. (package pricing)
 //   - cart-imports: HoldCart prices the coupons that an import has translated. (package importer)
 //   - cart-revisions: An unchanged cart keeps its revision, which is safe to pay. (keepsRevision, checkUnpaid, checkCartCommit)
 //   - cart-reloads: An unchanged cart writes nothing, unless it renews its holds. (isReload, RenewedEnd)
 //   - cart-terms: A change of a code applies at once, although nodes remember its terms. The store sees to that.
+//   - promotion-terms: A code without a payload gives its campaign's discount, for the goods that tags select. (package pricing)
+//   - promotion-choice: All discounts that combine apply, and one other. (package pricing)
+//   - promotion-automatic: An automatic campaign that cannot pay is left out, but not for the order that holds it.
+//   - promotion-upgrade: Below store format 9, a launch gives its code a payload.
 //   - order-customer: An order without a benefit keeps its attributes in its row. (keepAttributes, CurrentAttributes)
 //   - order-history: Each refund and undo keeps its time, actor and reason. (attribute, attributeUndo)
 //   - paid-orders: A paid order is listed under its first payment. (Stamp)

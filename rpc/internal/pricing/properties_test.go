@@ -91,36 +91,37 @@ func exactPart(amount int64, percent float64) *big.Rat {
 func floor(r *big.Rat) int64 { return new(big.Int).Quo(r.Num(), r.Denom()).Int64() }
 
 func TestAnyCartAddsUp(t *testing.T) {
-	forAnyBasket(t, func(t *rapid.T, b basket) {
-		p := b.cart(t).Price()
+	forAnyBasket(t, func(t *rapid.T, b basket) { checkSums(t, b.lines, b.cart(t).Price()) })
+}
 
-		quoted := map[string]int64{}
-		for _, benefit := range p.Hold.GetBenefits() {
-			shares := benefit.GetQuote().GetLines()
-			for _, share := range shares {
-				quoted[share.GetLineId()] += share.GetAmountMinor()
-			}
-			if !benefit.GetUpTo() {
-				expect(t, "the shares of "+benefit.GetBenefitKey(), sum(each(shares, (*cofferv1.QuoteLine).GetAmountMinor)), benefit.GetAmountMinor())
-			}
+// checkSums checks that no line is negative, and that the shares, the taxes and the total add up.
+func checkSums(t *rapid.T, all lines, p *Priced) {
+	quoted := map[string]int64{}
+	for _, benefit := range p.Hold.GetBenefits() {
+		shares := benefit.GetQuote().GetLines()
+		for _, share := range shares {
+			quoted[share.GetLineId()] += share.GetAmountMinor()
+		}
+		if !benefit.GetUpTo() {
+			expect(t, "the shares of "+benefit.GetBenefitKey(), sum(each(shares, (*cofferv1.QuoteLine).GetAmountMinor)), benefit.GetAmountMinor())
+		}
+	}
+
+	var total int64
+	for i, l := range all {
+		discount := quoted[l.GetLineId()]
+		expect(t, "the discount of "+l.GetLineId(), p.prices[i].GetDiscountMinor(), discount)
+		if isClosed := l.GetNoDiscount() || l.GetGiftCard(); discount < 0 || discount > l.GetPriceMinor() || isClosed && discount > 0 {
+			t.Fatalf("the line %v has a discount of %d", l, discount)
 		}
 
-		var total int64
-		for i, l := range b.lines {
-			discount := quoted[l.GetLineId()]
-			expect(t, "the discount of "+l.GetLineId(), p.prices[i].GetDiscountMinor(), discount)
-			if isClosed := l.GetNoDiscount() || l.GetGiftCard(); discount < 0 || discount > l.GetPriceMinor() || isClosed && discount > 0 {
-				t.Fatalf("the line %v has a discount of %d", l, discount)
-			}
-
-			exact := exactPart(l.GetPriceMinor()-discount, l.GetTaxPercent())
-			tax := floor(exact.Add(exact, big.NewRat(1, 2)))
-			expect(t, "the tax of "+l.GetLineId(), p.prices[i].GetTaxMinor(), tax)
-			expect(t, "the price of "+l.GetLineId(), p.Hold.GetLines()[i].GetPriceMinor(), l.GetPriceMinor()+tax)
-			total += l.GetPriceMinor() + tax
-		}
-		expect(t, "the total", p.Hold.GetTotalMinor(), total)
-	})
+		exact := exactPart(l.GetPriceMinor()-discount, l.GetTaxPercent())
+		tax := floor(exact.Add(exact, big.NewRat(1, 2)))
+		expect(t, "the tax of "+l.GetLineId(), p.prices[i].GetTaxMinor(), tax)
+		expect(t, "the price of "+l.GetLineId(), p.Hold.GetLines()[i].GetPriceMinor(), l.GetPriceMinor()+tax)
+		total += l.GetPriceMinor() + tax
+	}
+	expect(t, "the total", p.Hold.GetTotalMinor(), total)
 }
 
 func TestAnyBenefitIsAppliedOrRefused(t *testing.T) {

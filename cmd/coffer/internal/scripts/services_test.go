@@ -49,6 +49,19 @@ type services struct {
 	expiry *scan.Expiry
 	// lateExpiry finds what is due but indexed for later.
 	lateExpiry *scan.Expiry
+
+	// swaps counts how often the engine has got the rows of a node.
+	swaps uint64
+}
+
+// swappedStore makes the API forget the automatic campaigns between steps, because the next step may be another node's.
+type swappedStore struct {
+	*store.Store
+	services *services
+}
+
+func (s swappedStore) AutomaticChanges(tenant string) uint64 {
+	return s.Store.AutomaticChanges(tenant) + s.services.swaps
 }
 
 func (s *services) open(format uint64) (err error) {
@@ -83,7 +96,7 @@ func (s *services) openAPI(registered *payments.Payments) (err error) {
 		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
 		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
-		Coupons: st.Coupons, CodeChecker: st, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
+		Coupons: st.Coupons, CodeChecker: swappedStore{st, s}, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
 		Status:    func(context.Context) rpc.Status { return rpc.Status{} },
 		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
 	}
