@@ -277,6 +277,16 @@ func TestRestrictedKeys(t *testing.T) {
 		wantAccess(t, call, post(node, call, w.tokens["acme"], tenant, request), false)
 	}
 
+	for _, automatic := range []bool{true, false} {
+		terms := fmt.Sprintf(`"discount":{"percent":10,"automatic":%t}`, automatic)
+		for call, request := range map[string]string{
+			"BudgetService/CreateBudget": `{"budget":"acme/NEW","currency":"BRL",` + terms + `}`,
+			"BudgetService/UpdateBudget": `{"budget":"acme/SALE","idempotency_key":"d",` + terms + `}`,
+		} {
+			wantAccess(t, call, post(node, call, w.tokens["acme"], tenant, request), !automatic)
+		}
+	}
+
 	both := w.key(at, &cofferv1.CreateKeyRequest{Name: "both", Roles: []string{"finance"}, Funders: []string{"acme"}, Budgets: []string{"SPRING", "NONE", "acme/SALE"}})
 	var listed []string
 	for m, more := (&cofferv1.ListBudgetsRequest{PageSize: 1}), true; more; more = m.GetPageToken() != "" {

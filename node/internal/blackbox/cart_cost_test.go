@@ -33,6 +33,7 @@ type farShop struct {
 	far    *distant.Store
 	engine *keyCounter
 
+	budgets cofferv1connect.BudgetServiceClient
 	carts   cofferv1connect.ReservationServiceClient
 	credits cofferv1connect.CreditServiceClient
 	coupons cofferv1connect.CouponServiceClient
@@ -64,10 +65,9 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 		s.carts = cofferv1connect.NewReservationServiceClient(api)
 		s.credits = cofferv1connect.NewCreditServiceClient(api)
 		s.coupons = cofferv1connect.NewCouponServiceClient(api)
+		s.budgets = cofferv1connect.NewBudgetServiceClient(api)
 
-		budgets := cofferv1connect.NewBudgetServiceClient(api)
-		s.must(budgets.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "TEN", Currency: "BRL", Buckets: 1}))
-		s.must(budgets.FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "TEN", Currency: "BRL", AmountMinor: 1000, IdempotencyKey: "TEN"}))
+		s.launch("TEN", 1000, nil)
 		terms := &cofferv1.CodeTerms{Payload: `{"percent":10}`, UsesPerCustomer: 1}
 		s.must(s.coupons.CreateCode(t.Context(), &cofferv1.CreateCodeRequest{Budget: "TEN", Code: "SAVE10", Terms: terms}))
 

@@ -95,6 +95,15 @@ func randomShopEvent(random *rand.Rand) shopEvent {
 		cart := randomCart(random, order, shopper)
 		return func(w *world) (proto.Message, error) { return w.client.HoldCart(w.Context(), cart) }
 
+	case n < 76:
+		update := &cofferv1.UpdateBudgetRequest{
+			Budget: "TEN", IdempotencyKey: fmt.Sprint(random.Int()), Discount: &cofferv1.Discount{Percent: float64(5 * random.IntN(4))},
+		}
+		return func(w *world) (proto.Message, error) {
+			_, err := w.client.UpdateBudget(w.Context(), update)
+			return nil, err
+		}
+
 	case n < 84:
 		update := randomCodeUpdate(random)
 		return func(w *world) (proto.Message, error) {
@@ -143,7 +152,7 @@ func randomCart(random *rand.Rand, order, shopper string) *cofferv1.HoldCartRequ
 }
 
 func randomCodeUpdate(random *rand.Rand) *cofferv1.UpdateCodeRequest {
-	payloads := []string{`{"percent":10}`, `{"percent":20}`, `{"amount_minor":300}`, `{"percent":10,"minimum_minor":2000}`}
+	payloads := []string{`{"percent":10}`, `{"percent":20}`, `{"amount_minor":300}`, `{"percent":10,"minimum_minor":2000}`, "", ""}
 
 	m := &cofferv1.UpdateCodeRequest{Code: "SAVE"}
 	switch random.IntN(4) {

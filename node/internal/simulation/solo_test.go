@@ -84,6 +84,7 @@ var solos = map[string]func(*solo){
 	"webhooks lost":          loseWebhooks,
 	"won disputes":           winDisputes,
 	"yearly usage":           totalUsage,
+	"promotions sold out":    sellOutPromotions,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The
