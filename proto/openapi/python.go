@@ -16,8 +16,9 @@ const (
 	pythonWidth  = 116 // maximum line length of wrapped text
 )
 
-// pythonKeywords are the reserved words that are plausible field names.
-var pythonKeywords = strings.Fields("and as async class continue def for from global if import in is not or pass raise return try while with yield")
+// pythonKeywords are the reserved words in lower case.
+var pythonKeywords = strings.Fields(`and as assert async await break class continue def del elif else except finally for from
+	global if import in is lambda nonlocal not or pass raise return try while with yield`)
 
 // pythonModules generates the Python client's typed layer: a TypedDict for each message and a blocking and an
 // asyncio class for each service.

@@ -31,7 +31,7 @@ from __future__ import annotations
 
 from typing import Dict, List, TypedDict
 
-from .._codec import AsyncService, Duration, NotRequired, Service
+from .._codec import AsyncService, Duration, NotRequired, Service, check_prices
 from . import messages
 ` + o.items.String() + `
 
@@ -53,9 +53,14 @@ func (o *pythonOrders) method(m *protogen.Method) {
 		result, key = o.modules.fieldType(fields[0], "messages."), fmt.Sprintf("[%q]", fields[0].Desc.Name())
 	}
 
+	check := ""
+	if m.GoName == "HoldCart" {
+		check = "check_prices(lines)\n        "
+	}
+
 	ending := "        return response" + key + "\n"
-	o.methods.WriteString(call.text("def", result, "response = self._unary") + ending)
-	o.asyncMethods.WriteString(call.text("async def", result, "response = await self._unary") + ending)
+	o.methods.WriteString(call.text("def", result, check+"response = self._unary") + ending)
+	o.asyncMethods.WriteString(call.text("async def", result, check+"response = await self._unary") + ending)
 }
 
 // fieldType returns the annotation of a request's field, and declares the items of a list with their required keys.

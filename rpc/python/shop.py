@@ -22,11 +22,12 @@ orders = coffer.orders
 MAX_TRIES = 10  # how often a shopper tries a busy shop
 
 
-def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str]) -> HoldCartResponse:
+def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str], automatic: bool) -> HoldCartResponse:
     """Returns the priced cart. During a flood, the shopper keeps the codes, and is asked to try again."""
     for tries in range(1, MAX_TRIES + 1):
         try:
-            cart = orders.hold_cart(order_id=order, currency="BRL", lines=lines, codes=codes, customer=customer, address="203.0.113.7")
+            cart = orders.hold_cart(order_id=order, currency="BRL", lines=lines, codes=codes, automatic=automatic,
+                                    customer=customer, address="203.0.113.7")
             break
         except CofferError as error:
             if error.reason != "OVERLOADED" or tries == MAX_TRIES:
@@ -63,11 +64,11 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     """Processes one order. Its number decides what the simulated customer does."""
     lines: list[CartLine] = [{"line_id": "socks", "price_minor": 2000}, {"line_id": "shoes", "price_minor": 3000 + 250 * (number % 10)}]
     try:
-        cart = hold_cart(order, f"c-{number}", lines, [code])
+        cart = hold_cart(order, f"c-{number}", lines, [code], automatic=True)
     except CofferError as error:
         if error.reason == "OVERLOADED" or not error.unanswered:
             raise
-        cart = hold_cart(order, f"c-{number}", lines, [])  # sold at the full price
+        cart = hold_cart(order, f"c-{number}", lines, [], automatic=False)  # sold at the full price
 
     if number % 8 == 0:  # the customer closes the payment page, and may come back
         own["reserved"] += cart["discount_minor"]

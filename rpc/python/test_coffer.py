@@ -151,6 +151,20 @@ class Calls(unittest.TestCase):
         with self.assertRaisesRegex(TypeError, "99.5 is not an integer"):
             orders.hold_cart(order_id="o-1", currency="USD", lines=[{**line, "price_minor": 99.5}])
 
+    def test_a_price_of_none_is_not_sent(self) -> None:
+        client = self.server((200, {}))
+        with self.assertRaisesRegex(TypeError, r"lines\[1\].price_minor is None"):
+            client.orders.hold_cart(order_id="o-1", currency="USD", lines=[{"line_id": "gift"}, {"line_id": "shoes", "price_minor": None}])
+        self.assertEqual(self.seen, [])
+
+        client.orders.hold_cart(order_id="o-1", currency="USD", lines=[{"line_id": "gift"}])
+        self.assertEqual(self.seen[0][1]["lines"], [{"line_id": "gift"}])
+
+    def test_a_discount_may_have_a_fractional_percentage(self) -> None:
+        discount = {"percent": 12.5, "except": ["sale"]}
+        self.server((200, {})).budgets.create_budget(budget="SALE", currency="USD", discount=discount)
+        self.assertEqual(self.seen[0][1]["discount"], discount)
+
     def test_a_paid_order_names_its_revision(self) -> None:
         orders = self.server(rejection(400, "failed_precondition", "ORDER_PAID")).orders
         with self.assertRaises(CofferError) as raised:

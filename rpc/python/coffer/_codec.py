@@ -78,6 +78,13 @@ def encode(fields: Mapping[str, Any]) -> bytes:
     return body.encode()
 
 
+def check_prices(lines: object) -> None:
+    """Rejects a line whose price is None, as after a failed lookup. The API would read it as 0, and sell the line for nothing."""
+    for index, line in enumerate(lines if isinstance(lines, (list, tuple)) else []):
+        if isinstance(line, Mapping) and any(line.get(name, 0) is None for name in ("price_minor", "priceMinor")):
+            raise TypeError(f"lines[{index}].price_minor is None (allowed: an int, in minor units)")
+
+
 def _encode_object(value: object) -> str:
     if isinstance(value, datetime):
         if value.utcoffset() is None:
@@ -91,7 +98,7 @@ def _encode_object(value: object) -> str:
 def _check_floats(message: dict[str, Any]) -> None:
     for name, value in message.items():
         for item in value if isinstance(value, list) else [value]:
-            if isinstance(item, float) and name != "tax_percent":
+            if isinstance(item, float) and name not in ("tax_percent", "percent"):
                 _reject_float(str(item))
 
 

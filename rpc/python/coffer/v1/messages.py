@@ -244,38 +244,38 @@ class BudgetAlerts(TypedDict, total=False):
     dry_within: Duration
 
 
-class Discount(TypedDict, total=False):
-    """Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free
-    shipping, and free shipping can accompany each of the others.
-
-    A tag has up to 64 bytes, and its case is ignored.
-    """
+#: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free
+#: shipping, and free shipping can accompany each of the others.
+#:
+#: A tag has up to 64 bytes, and its case is ignored.
+Discount = TypedDict("Discount", {
     #: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the
     #: units that would otherwise be free.
-    percent: float
+    "percent": "float",
     #: The amount off the selected goods.
-    amount_minor: int
+    "amount_minor": "int",
     #: Pays for the shipping lines.
-    free_shipping: bool
+    "free_shipping": "bool",
     #: The least that the selected goods must cost, after the shop's own discounts and before all others.
-    minimum_minor: int
+    "minimum_minor": "int",
     #: The most that is taken off the goods, or off the shipping if the discount is only for shipping. 0 means no
     #: cap.
-    cap_minor: int
+    "cap_minor": "int",
     #: A bundle: for every buy + get selected units, the cheapest get units are free. Three for two is buy 2, get 1.
-    buy: int
-    get: int
+    "buy": "int",
+    "get": "int",
     #: Selects the goods that have any of these tags. By default, all goods are selected.
-    only: List[str]
+    "only": "List[str]",
     #: Excludes the lines that have any of these tags, including shipping.
-    except: List[str]
+    "except": "List[str]",
     #: The tags that the cart itself must have, such as first-order.
-    requires: List[str]
+    "requires": "List[str]",
     #: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
-    combines: bool
+    "combines": "bool",
     #: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such
     #: campaigns that have not ended.
-    automatic: bool
+    "automatic": "bool",
+}, total=False)
 
 
 #: BudgetState is the lifecycle state of a budget.

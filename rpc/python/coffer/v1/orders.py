@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Dict, List, TypedDict
 
-from .._codec import AsyncService, Duration, NotRequired, Service
+from .._codec import AsyncService, Duration, NotRequired, Service, check_prices
 from . import messages
 
 
@@ -119,6 +119,7 @@ class Orders(Service):
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
         """
+        check_prices(lines)
         response = self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
             "currency": currency,
@@ -547,6 +548,7 @@ class AsyncOrders(AsyncService):
         correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
         renews a hold.
         """
+        check_prices(lines)
         response = await self._unary("ReservationService/HoldCart", messages.HoldCartResponse, {
             "order_id": order_id,
             "currency": currency,
