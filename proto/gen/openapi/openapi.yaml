@@ -7804,7 +7804,7 @@ components:
           description: Empty if the order named no budget and its code was not found.
           type: string
         cause:
-          description: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+          description: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED or BELOW_MINIMUM; do not show it to shoppers.
           type: string
         code_id:
           description: The code that was refused, if it exists.
@@ -10243,7 +10243,7 @@ components:
       description: 'TimelineEvent is one item in an order''s history: a command that took effect, a group of duplicate commands, a group of commands rejected for the same reason, or another event such as a payment report.'
       properties:
         about:
-          description: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the subject's id.
+          description: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its about_id is the code's id, if the code exists.
           type: string
         about_id:
           type: string

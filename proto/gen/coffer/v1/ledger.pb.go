@@ -874,7 +874,8 @@ type Refusal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The reason code, such as LIMIT_REACHED.
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+	// The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED or BELOW_MINIMUM; do not
+	// show it to shoppers.
 	Cause    string                 `protobuf:"bytes,2,opt,name=cause,proto3" json:"cause,omitempty"`
 	Count    uint64                 `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
 	LastTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=last_time,json=lastTime,proto3" json:"last_time,omitempty"`

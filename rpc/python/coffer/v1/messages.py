@@ -1353,7 +1353,8 @@ class TimelineEvent(TypedDict):
     #: The most recent correlation ids of the group's commands, newest first.
     correlation_ids: List[str]
     #: For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
-    #: subject's id.
+    #: subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact
+    #: reason. Its about_id is the code's id, if the code exists.
     about: str
     about_id: str
 
@@ -4526,8 +4527,8 @@ class Refusal(TypedDict):
     """
     #: The reason code, such as LIMIT_REACHED.
     reason: str
-    #: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to
-    #: shoppers.
+    #: The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED or BELOW_MINIMUM; do
+    #: not show it to shoppers.
     cause: str
     count: int
     last_time: NotRequired[str]

@@ -424,7 +424,8 @@ export type Refusal = Message<"coffer.v1.Refusal"> & {
   reason: string;
 
   /**
-   * The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED; do not show it to shoppers.
+   * The limit's name for LIMIT_REACHED. For CODE_REFUSED, the true reason, such as EXPIRED or BELOW_MINIMUM; do not
+   * show it to shoppers.
    *
    * @generated from field: string cause = 2;
    */

@@ -764,7 +764,8 @@ export type TimelineEvent = Message<"coffer.v1.TimelineEvent"> & {
 
   /**
    * For events other than commands on a benefit, the type of their subject, such as "payment". about_id is the
-   * subject's id.
+   * subject's id. A "refusal" is a code or a discount that HoldCart has left out, with one event for each exact reason. Its
+   * about_id is the code's id, if the code exists.
    *
    * @generated from field: string about = 11;
    */
