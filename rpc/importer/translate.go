@@ -33,7 +33,8 @@ var (
 type rules struct {
 	row *row
 	// budget is the code's campaign, in whose currency the amounts are.
-	budget string
+	budget    string
+	budgetErr error
 	// cells has the filled cells that no method has taken yet, by their folded headings.
 	cells    map[string]ruleCell
 	obstacle error
@@ -52,6 +53,9 @@ func (f *File) translator() func(*rules) coupon.Discount {
 func (r *row) translate(c *cofferv1.CodeRecord) bool {
 	in := r.rulesOf(c.GetBudget())
 	discount := r.translator()(in)
+	if in.budgetErr != nil {
+		r.failf("the currency of budget %.60q is needed for the discount: %w", in.budget, in.budgetErr)
+	}
 
 	// A rule that is left out would widen the discount: 50 % off socks must not become 50 % off everything.
 	for _, key := range slices.Sorted(maps.Keys(in.cells)) {
@@ -119,7 +123,7 @@ func (in *rules) amount(text string) int64 {
 
 	campaign, err := in.row.campaign(in.budget)
 	if err != nil {
-		in.row.failf("the currency of budget %.60q is needed for the discount: %w", in.budget, err)
+		in.budgetErr = err
 		return 0
 	}
 
