@@ -3,6 +3,8 @@ import type { CallOptions, Transport } from "@connectrpc/connect";
 
 import type { CartDiscount, CartLine, HoldCartRequest } from "../gen/coffer/v1/cart_pb.js";
 import * as api from "../gen/coffer/v1/reservation_pb.js";
+import { invalidArgument } from "./arguments.js";
+import { CofferError } from "./error.js";
 import { fromPlain, type Plain, toPlain } from "./plain.js";
 
 /** The default is short because a shopper is waiting. */
@@ -53,6 +55,7 @@ export class Orders {
    * changes, and keep `revision` with the payment. `hold` has the text of the codes: store it, but neither show nor log it.
    */
   async holdCart(request: HoldCartInput, options?: Options): Promise<HeldCart> {
+    checkPrices(request.lines);
     return (await this.call(methods.holdCart, request, options)) as HeldCart;
   }
 
@@ -88,6 +91,18 @@ export class Orders {
   ): Promise<Plain<MessageShape<Output>>> {
     const { message } = await this.transport.unary(method, signal, timeoutMs, headers, fromPlain(method.input, request));
     return toPlain(method.output, message);
+  }
+}
+
+/** Rejects a line whose price is null or undefined, as after a failed lookup. The API would read it as 0, and sell the line for nothing. */
+function checkPrices(lines: unknown): void {
+  for (const [index, line] of (Array.isArray(lines) ? lines : []).entries()) {
+    for (const [name, price] of Object.entries(line ?? {})) {
+      const isPrice = name === "priceMinor" || name === "price_minor";
+      if (isPrice && (price === null || price === undefined)) {
+        throw new CofferError(invalidArgument(`lines[${index}].${name} is ${price} (allowed: an integer, in minor units)`), 0, false);
+      }
+    }
   }
 }
 

@@ -277,7 +277,9 @@ export class StripeCheckout {
     }
 
     try {
-      const offer = await holdCart(this.coffer, this.shop, await this.shop.draftOf(draftId!));
+      // The shopper has paid the full 100.00, so an automatic 20 % would leave the order overpaid.
+      const draft = { ...(await this.shop.draftOf(draftId!)), automatic: false };
+      const offer = await holdCart(this.coffer, this.shop, draft);
       return offer.revision;
     } catch (error) {
       if (error instanceof CofferError && error.reason === "ORDER_PAID") {

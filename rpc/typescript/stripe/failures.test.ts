@@ -127,6 +127,23 @@ test("a second outage interrupts the webhook of a sale at full price", async () 
   }
 });
 
+test("a sale at full price gets no automatic discount afterwards", async () => {
+  const { budgets } = dev.coffer;
+  await budgets.createBudget({ budget: "MEMBERS", currency: "USD", discount: { percent: 20, automatic: true, requires: ["member"] } });
+  await budgets.fundBudget({ budget: "MEMBERS", currency: "USD", amountMinor: 10_000n, idempotencyKey: "members" });
+
+  const p = await start("automatic");
+  const cart = { ...(await p.cartOf([{ lineId: "socks", quantity: 3, priceMinor: 3000 }])), tags: ["member"] };
+  const offer = () => p.checkout.setCart(p.intent.id, cart);
+  assert.equal((await offer()).dueMinor, 2400);
+  assert.equal((await link.losing(/HoldCart/, offer)).dueMinor, 3000);
+
+  p.payment("succeeded");
+  await p.deliver();
+  await assertPaid(p, 3000);
+  assert.equal((await budgets.getBudget({ budget: "MEMBERS" })).budget?.balances?.availableMinor, 10_000n);
+});
+
 test("a cart that is refused in a flood gets no offer, and keeps its codes for the next try", async () => {
   const p = await start("busy");
   await p.cart(2);

@@ -72,6 +72,19 @@ test("an inexact amount is neither sent nor returned", async () => {
   assert.equal(largest.dueMinor, Number.MAX_SAFE_INTEGER);
 });
 
+test("a price that is null or undefined is not sent, and an omitted one is", async () => {
+  const { orders, sent } = answering({});
+  const hold = (line: object) => orders.holdCart({ ...cart, lines: [{ lineId: "shoes", ...line }] as typeof cart.lines });
+
+  for (const priceMinor of [null, undefined]) {
+    await assert.rejects(hold({ priceMinor }), { name: "CofferError", attempts: 0, unanswered: false, message: /lines\[0\].priceMinor is/ });
+  }
+  assert.equal(sent.length, 0);
+
+  await hold({});
+  assert.equal(sent.length, 1);
+});
+
 /** The fields that have no type, as an enum would whose file plain.ts does not import. */
 type Untyped<T> = T extends (infer Item)[] ? Untyped<Item>
   : T extends object ? { [Field in keyof T]-?: [T[Field]] extends [undefined] ? Field : Untyped<T[Field]> }[keyof T]
