@@ -45,7 +45,7 @@ func OwnPayload(terms *cofferv1.CodeTerms) string {
 // Unpriced returns a warning if HoldCart refuses a coupon for its terms, and otherwise "". The arguments are the coupon's
 // payload, and the discount of the coupon or of its campaign.
 func Unpriced(payload string, d *cofferv1.Discount) string {
-	const consequence = "so HoldCart refuses it, and only a checkout that prices it itself can accept it"
+	const consequence = "so HoldCart refuses the code; a checkout can still price it and call HoldOrder"
 
 	switch {
 	case payload == "" && d == nil:

@@ -25,7 +25,8 @@
                 {"line_id": "shoes", "price_minor": "6000"},
                 {"line_id": "socks", "price_minor": "4000"}
               ],
-              "codes": ["SAVE10", "GIFT-3C5V-8W2Z-K7PA"]
+              "codes": ["SAVE10", "GIFT-3C5V-8W2Z-K7PA"],
+              "automatic": true
             }
           status: 200
           response: |-
@@ -690,8 +691,13 @@
   calls:
     - path: /coffer.v1.BudgetService/CreateBudget
       examples:
-        - text: A campaign for the summer sale.
-          request: '{"budget": "SUMMER", "currency": "USD"}'
+        - text: A campaign whose codes give 10% off, except on goods with the tag sale.
+          request: |-
+            {
+              "budget": "SUMMER",
+              "currency": "USD",
+              "discount": {"percent": 10, "except": ["sale"]}
+            }
           status: 200
           response: |-
             {
@@ -719,7 +725,16 @@
                 },
                 "kind": "BUDGET_KIND_PROMOTION",
                 "alerts": {"spent_percent": 0, "dry_within": "0s"},
-                "version": "0"
+                "version": "0",
+                "discount": {
+                  "percent": 10,
+                  "amount_minor": "0",
+                  "minimum_minor": "0",
+                  "cap_minor": "0",
+                  "buy": 0,
+                  "get": 0,
+                  "except": ["sale"]
+                }
               }
             }
         - text: The name is taken by a campaign in another currency.
@@ -728,14 +743,14 @@
           response: |-
             {
               "code": "already_exists",
-              "message": "IDEMPOTENCY_CONFLICT: budget SUMMER exists with different values for currency (USD); send the same values, or use another key, name or attempt",
+              "message": "IDEMPOTENCY_CONFLICT: budget SUMMER exists with different values for currency, discount; send the same values, or use another key, name or attempt",
               "reason": "IDEMPOTENCY_CONFLICT",
               "next": "send the same values, or use another key, name or attempt",
               "field": "budget",
               "value": "SUMMER",
               "state": "OPEN",
               "retry_after_ms": 0,
-              "differing_fields": ["currency"]
+              "differing_fields": ["currency", "discount"]
             }
     - path: /coffer.v1.BudgetService/FundBudget
       examples:
@@ -774,7 +789,16 @@
                 },
                 "kind": "BUDGET_KIND_PROMOTION",
                 "alerts": {"spent_percent": 0, "dry_within": "0s"},
-                "version": "0"
+                "version": "0",
+                "discount": {
+                  "percent": 10,
+                  "amount_minor": "0",
+                  "minimum_minor": "0",
+                  "cap_minor": "0",
+                  "buy": 0,
+                  "get": 0,
+                  "except": ["sale"]
+                }
               }
             }
         - text: A second funding reuses the key of the first.
@@ -799,15 +823,12 @@
             }
     - path: /coffer.v1.CouponService/CreateCode
       examples:
-        - text: A code for 10% off, which each customer can use once.
+        - text: A code for the campaign's discount, which each customer can use once.
           request: |-
             {
               "budget": "SUMMER",
               "code": "SAVE10",
-              "terms": {
-                "payload": "{\"percent\":10}",
-                "uses_per_customer": "1"
-              }
+              "terms": {"uses_per_customer": "1"}
             }
           status: 200
           response: |-
@@ -821,11 +842,19 @@
                 "terms": {
                   "uses": "-1",
                   "uses_per_customer": "1",
-                  "claims_per_customer": "1",
-                  "payload": "{\"percent\":10}"
+                  "claims_per_customer": "1"
                 },
                 "used": "0",
-                "create_time": "2030-01-01T12:00:00Z"
+                "create_time": "2030-01-01T12:00:00Z",
+                "discount": {
+                  "percent": 10,
+                  "amount_minor": "0",
+                  "minimum_minor": "0",
+                  "cap_minor": "0",
+                  "buy": 0,
+                  "get": 0,
+                  "except": ["sale"]
+                }
               }
             }
         - text: The code exists with another discount.

@@ -65,7 +65,7 @@ func sellOutPromotions(s *solo) {
 
 	s.until("all shoppers", func() bool { return done == shoppers })
 	for name, funds := range sale.funds {
-		if b := s.balances(name); b.GetAvailableMinor() < 0 || b.GetCommittedMinor() > funds || b.GetCommittedMinor() == 0 {
+		if b := s.balances(name); b.GetAvailableMinor() < 0 || b.GetCommittedMinor()-b.GetReversedMinor() > funds || b.GetCommittedMinor() == 0 {
 			s.abort("%s has %v, want that it has paid some of its %d", name, b, funds)
 		}
 	}
