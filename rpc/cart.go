@@ -53,7 +53,7 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 		regions: locator{deps.Locator},
 		offers:  offerMemory{source: optional[automaticReader](deps.CodeChecker)},
 
-		recordRefusal: deps.RefusedInCart,
+		recordRefusal: refusalRecorder(deps),
 		requireLive:   deps.RequireLive,
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/internal/pricing"
 )
@@ -17,6 +18,18 @@ const unheldCodeKey = "code"
 type cartRefusals struct {
 	record   func(*ledger.Command, *ledger.Rejection) // may be nil
 	rejected []rejectedBenefit
+}
+
+// refusalRecorder returns the function that records the refusals of carts, or nil. A program that sets only RefusedCheck
+// gets them there.
+func refusalRecorder(deps *Deps) func(*ledger.Command, *ledger.Rejection) {
+	if deps.RefusedInCart != nil || deps.RefusedCheck == nil {
+		return deps.RefusedInCart
+	}
+
+	return func(c *ledger.Command, r *ledger.Rejection) {
+		deps.RefusedCheck(store.CodeQuery{Tenant: c.Key.Tenant, Order: c.Key.Order, Budget: c.Budget, Code: c.Code, Attributes: c.Attributes}, r)
+	}
 }
 
 // rejectedBenefit is a benefit as a reserve, with its latest rejection.

@@ -103,6 +103,7 @@ type Deps struct {
 	// RefusedCheck, if set, records a refused check of a code for support staff. It must not block.
 	RefusedCheck func(store.CodeQuery, *ledger.Rejection)
 	// RefusedInCart, if set, records a code or another benefit that HoldCart was refused, given as a reserve. It must not block.
+	// If it is nil, RefusedCheck gets those refusals.
 	RefusedInCart func(*ledger.Command, *ledger.Rejection)
 	// Imports serves ImportService and the calls on gift cards. Nil disables them.
 	Imports *store.Store

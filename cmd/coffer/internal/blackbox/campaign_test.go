@@ -137,15 +137,16 @@ func TestInvalidCampaignCreatesNothing(t *testing.T) {
 	s := serve(t, t.TempDir())
 
 	for flags, want := range map[string]string{
-		"--code A --percent 10":                          "pass --funds",
-		"--funds 0":                                      "--funds",
-		"--funds 1.001":                                  "--funds",
-		"--funds 5 --region eu":                          "--region",
-		"--funds 5 --code A":                             "together with a discount",
-		"--funds 5 --percent 10":                         "together with a discount",
-		"--funds 5 --code A --percent 101":               "0 to 100",
-		"--funds 5 --code A --percent 5 --cap 0":         "--cap",
-		"--funds 5 --code A --percent 5 --free-shipping": "exactly one",
+		"--code A --percent 10":                         "pass --funds",
+		"--funds 0":                                     "--funds",
+		"--funds 1.001":                                 "--funds",
+		"--funds 5 --region eu":                         "--region",
+		"--funds 5 --code A":                            "together with a discount",
+		"--funds 5 --automatic":                         "takes nothing off",
+		"--funds 5 --buy 2":                             "is not a bundle",
+		"--funds 5 --code A --percent 101":              "0 to 100",
+		"--funds 5 --code A --percent 5 --cap 0":        "--cap",
+		"--funds 5 --code A --percent 5 --amount-off 1": "cannot be combined",
 	} {
 		fails(t, exitUsage, want, words("campaign create SPRING --currency BRL --server "+s.url+" "+flags)...)
 	}

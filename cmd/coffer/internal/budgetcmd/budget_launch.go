@@ -48,7 +48,12 @@ func (b *budgetCreate) discount() (*cofferv1.Discount, error) {
 	if !hasTerms {
 		return nil, nil
 	}
-	return b.applyTo(nil, b.Currency)
+
+	d, err := b.applyTo(nil, b.Currency)
+	if err == nil && b.given["cap"] && d.GetCapMinor() == 0 { // it could mean no cap, or no discount
+		return nil, cli.Usagef("--cap is 0 (allowed: more than 0); leave it out for no cap")
+	}
+	return d, err
 }
 
 func (f *launchFlags) launch(c *cli.Context, budget *cofferv1.CreateBudgetRequest) error {
