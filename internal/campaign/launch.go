@@ -157,6 +157,11 @@ func (l *Launch) payload() string {
 	return discount.Payload(l.Budget.GetDiscount())
 }
 
+// NeedsStoredDiscount reports whether the launch fails below store format 9, because no payload can give its discount.
+func (l *Launch) NeedsStoredDiscount() bool {
+	return l.Budget.GetDiscount() != nil && l.payload() == ""
+}
+
 // Run launches a campaign that has passed Check. If the funding needs an approval, it returns that rejection.
 func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse, error) {
 	for _, limit := range l.Limits {

@@ -103,7 +103,7 @@ func (b *browser) crawlOffers() (forms []*page) {
 // submitAnything takes a form through its preview and its submission. The values may be invalid.
 func (b *browser) submitAnything(p *page) *page {
 	samples := map[string]string{"amount": "1", "reason": "asked for", "currency": "BRL", "id": "new", "max": "9", "code": "NEW", "to": "c-17"}
-	for range 2 {
+	for range 3 {
 		m := asked.FindStringSubmatch(p.body)
 		if m == nil {
 			break

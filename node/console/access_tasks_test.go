@@ -36,9 +36,10 @@ func TestTasksOfMarketing(t *testing.T) {
 	b := newOffice(t).browserOf(t, "marketing")
 	const campaign, limit = "budget?id=SPRING", "limit?id=daily"
 
-	b.perform("budgets", "create-campaign", "id", "SPRING", "amount", "100", "currency", "BRL", "uses", "500", "each", "1", "code", "SAVE20")
+	b.perform("budgets", "create-campaign", "offer", "percent", "via", "shared", "percent", "20", "id", "SPRING", "amount", "100", "currency", "BRL", "uses", "500", "each", "1", "code", "SAVE20")
 	b.open(campaign).has(t, "Redemptions", "Refusals", "SAVE20")
 	b.perform(campaign, "update", "name", "Spring sale")
+	b.perform(campaign, "change-discount", "percent", "25")
 	b.perform(campaign, "fund", "amount", "5")
 	b.perform(campaign, "defund", "amount", "5")
 	b.perform(campaign, "add-codes", "code", "RADIO")

@@ -43,6 +43,8 @@ var actions = map[string]action{
 	"set-exception":    {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmSetException, (*visit).setException, "The exception was set."},
 	"remove-exception": {cofferv1connect.LimitServiceUpdateLimitProcedure, (*visit).confirmRemoveException, (*visit).removeException, "The exception was removed."},
 
+	"change-discount": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmChangeDiscount, (*visit).changeDiscount, "The discount was saved."},
+
 	"attach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmAttachLimit, (*visit).attachLimit, "The limit was attached."},
 	"detach-limit": {cofferv1connect.BudgetServiceUpdateBudgetProcedure, (*visit).confirmDetachLimit, (*visit).detachLimit, "The limit was detached."},
 
@@ -148,6 +150,10 @@ var actions = map[string]action{
 type confirmation struct {
 	// Title is the heading, Area is the navigation section, and Text explains the action.
 	Title, Area, Text string
+	// Notes lists what the user should know before submitting the form.
+	Notes []string
+	// Chosen names the choices of the form's first step, if it has one, and leads back to that step.
+	Chosen *link
 	// Changes lists the values that the command would change.
 	Changes []change
 	// Summary describes what the action would create or affect. If it is set, the page shows it instead of the values
@@ -156,6 +162,8 @@ type confirmation struct {
 	Fields  []field
 	// NeedsPreview is true if submitting the form shows a preview instead of performing the action.
 	NeedsPreview bool
+	// Continues is true if it shows the form's next step instead of the preview.
+	Continues bool
 	// Editable is true if the page is a preview, which leads back to the form.
 	Editable bool
 	// Button is the label of the submit button. If it is empty, the action is not available.
@@ -170,31 +178,12 @@ type confirmation struct {
 
 	// order, if set, is the order whose figures the preview compares with those after the action.
 	order *cofferv1.Order
+	// needsApproval is true if the preview has found that the action will wait for an approval.
+	needsApproval bool
 }
 
 // change is a named value, as it is now and as it would be after an action.
 type change struct{ Name, Now, After string }
-
-// field is a form input. A Hidden field carries a value from an earlier step.
-type field struct {
-	Name, Label, Hint, Value string
-	Kind                     string   // input type; empty for text
-	Group                    string   // if set, the field starts a new group with this heading
-	Options                  []string // the only values allowed
-	Suggestions              []string
-	Hidden, Optional         bool
-	Wide                     bool // spans both columns of a grouped form
-	Max                      int  // maximum length
-}
-
-// restoreValues fills fields with the values in the request, where present.
-func (v *visit) restoreValues(fields []field) {
-	for i := range fields {
-		if f := &fields[i]; v.r.Form.Has(f.Name) {
-			f.Value = v.arg(f.Name)
-		}
-	}
-}
 
 // confirm serves an action's confirmation page.
 func (v *visit) confirm(a action) {

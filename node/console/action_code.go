@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -47,31 +48,42 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: c.GetBudget()})
+	b, err := v.getCampaign(c.GetBudget())
 	if err != nil {
 		return nil, err
 	}
 	form.Text = "Its uses so far still count. The campaign's limits and dates also apply"
-	if end := res.GetBudget().GetEndTime(); end != nil {
+	if end := b.GetEndTime(); end != nil {
 		form.Text += "; it ends on " + displayTime(end, v.zone)
 	}
 	form.Text += "."
-	if res.GetBudget().GetPolicy().GetRegion() != "" {
+	if b.GetPolicy().GetRegion() != "" {
 		form.Text += " The form shows this region's part of the uses; a new number is the total of all regions."
 	}
-	currency := res.GetBudget().GetCurrency()
-	form.Fields = append(v.withShownValues(v.termFields(c, currency)), v.zoneField("For the end"))
-	return v.withTwoSteps(form, func() (err error) {
-		_, form.Changes, err = v.codeChange(c, currency)
-		if err == nil {
-			form.Summary = []labeledText{{"Campaign", c.GetBudget()}, {"Uses so far", fmt.Sprint(c.GetUsed())}}
+
+	payload := campaign.OwnPayload(c.GetTerms())
+	if payload == "" && b.GetDiscount() != nil {
+		form.Text += " Its discount is " + codeDiscountText("", b) + "."
+	}
+	form.Notes = unpricedNotes(payload, b.GetDiscount())
+	form.Fields = append(v.withShownValues(v.termFields(c, b)), v.zoneField("For the end"))
+
+	return v.withTwoSteps(form, func() error {
+		m, changes, err := v.codeChange(c, b)
+		if err != nil {
+			return err
 		}
-		return err
+
+		form.Changes, form.Summary = changes, []labeledText{{"Campaign", c.GetBudget()}, {"Uses so far", fmt.Sprint(c.GetUsed())}}
+		if m.Payload != nil {
+			form.Notes = unpricedNotes(m.GetPayload(), b.GetDiscount())
+		}
+		return nil
 	}), nil
 }
 
 // termFields returns the fields of the terms that can change, with the values of c.
-func (v *visit) termFields(c *cofferv1.Coupon, currency string) []field {
+func (v *visit) termFields(c *cofferv1.Coupon, b *cofferv1.Budget) []field {
 	uses := field{Name: "uses", Label: "Total uses", Hint: "Empty: no limit", Kind: "number", Optional: true}
 	each := field{Name: "each", Label: "Uses per customer", Hint: "Empty: no limit", Kind: "number", Optional: true}
 	until := field{Name: "until", Label: "Ends", Hint: "Empty: never", Kind: "datetime-local", Optional: true}
@@ -85,11 +97,14 @@ func (v *visit) termFields(c *cofferv1.Coupon, currency string) []field {
 	if end := c.GetExpireTime(); end != nil {
 		until.Value = end.AsTime().In(v.zone).Format("2006-01-02T15:04")
 	}
-	return append([]field{uses, each, until, discountVersion(t.GetPayload())}, v.discountFields(t.GetPayload(), currency)...)
+
+	payload := campaign.OwnPayload(t)
+	return append([]field{uses, each, until, discountVersion(payload)}, v.discountFields(payload, b)...)
 }
 
-// codeChange builds the request from the edited fields, and describes it. c is the code as it is now.
-func (v *visit) codeChange(c *cofferv1.Coupon, currency string) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
+// codeChange builds the request from the edited fields, and describes it. c is the code as it is now, and b
+// its campaign.
+func (v *visit) codeChange(c *cofferv1.Coupon, b *cofferv1.Budget) (m *cofferv1.UpdateCodeRequest, changes []change, _ error) {
 	m = &cofferv1.UpdateCodeRequest{}
 	var errs []error
 	describe := func(name, label, empty string, err error) {
@@ -114,10 +129,10 @@ func (v *visit) codeChange(c *cofferv1.Coupon, currency string) (m *cofferv1.Upd
 		errs = append(errs, err)
 	}
 	if v.editedDiscount() {
-		payload, err := v.changedPayload(c.GetTerms().GetPayload(), currency)
+		own := campaign.OwnPayload(c.GetTerms())
+		payload, err := v.changedPayload(own, b.GetCurrency())
 		m.Payload = &payload
-		before, after := discountText(c.GetTerms().GetPayload(), currency), discountText(payload, currency)
-		changes = append(changes, change{"Discount", cmp.Or(before, "none"), cmp.Or(after, "none")})
+		changes = append(changes, change{"Discount", codeDiscountText(own, b), codeDiscountText(payload, b)})
 		errs = append(errs, err)
 	}
 	if len(changes) == 0 {
@@ -134,12 +149,12 @@ func (v *visit) changeCode() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	currency, err := v.campaignCurrency(res.GetCoupon().GetBudget())
+	b, err := v.getCampaign(res.GetCoupon().GetBudget())
 	if err != nil {
 		return "", err
 	}
 
-	m, _, err := v.codeChange(res.GetCoupon(), currency)
+	m, _, err := v.codeChange(res.GetCoupon(), b)
 	if err != nil {
 		return "", err
 	}

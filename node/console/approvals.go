@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -47,6 +48,8 @@ func approvalSummary(r *cofferv1.Approval) string {
 	switch {
 	case r.GetPolicy() != nil:
 		return "Change the approval policy"
+	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_UPDATE && changesDiscount(r):
+		return "Change the discount of " + r.GetBudget()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return capitalize(operation) + " " + cmp.Or(r.GetBudget(), r.GetId())
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
@@ -91,8 +94,15 @@ func (v *visit) approval() (*page, error) {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
 	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", displayReason(r.GetId())})
+	if changesDiscount(r) {
+		offer, err := v.requestedOffer(r)
+		if err != nil {
+			return nil, err
+		}
+		d.Terms = append(d.Terms, labeledText{"Discount", offer})
+	}
 	for _, f := range r.GetValues() {
-		if f.GetField() != "amount_minor" && f.GetField() != "currency" {
+		if !slices.Contains([]string{"amount_minor", "currency", storedDiscount, storedAutomatic}, f.GetField()) {
 			label, text := money.Field(f.GetField(), displayReason(f.GetValue()), cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))
 			d.Terms = append(d.Terms, labeledText{capitalize(strings.ReplaceAll(label, "_", " ")), text})
 		}

@@ -66,6 +66,17 @@ func (u *user) fill(pairs ...string) {
 	}
 }
 
+// choose clicks radio buttons and checkboxes.
+func (u *user) choose(labels ...string) {
+	u.Helper()
+	const toggle = `(l => l ? (l.click(), 'set') : '')([...document.querySelectorAll('label.choice')].find(l => l.childNodes[1].data === %q))`
+	for _, label := range labels {
+		if u.eval(toggle, label) == "" {
+			u.Fatalf("the page has no choice %q:\n%s", label, u.text())
+		}
+	}
+}
+
 func (u *user) text() string { return u.eval(`document.body.innerText.replace(/\s+/g, ' ')`) }
 
 // sees checks that the page shows all phrases.
@@ -131,15 +142,29 @@ func launchCampaign(u *user) {
 
 	u.login("operator")
 	u.click("Create a campaign…")
-	u.fill("ID", "SPRING", "Amount", "10000", "Currency", "BRL", "Total uses", "500", "Uses per customer", "1", "Shared code", "SAVE20",
+	u.choose("A percentage", "A shared code")
+	u.click("Continue")
+	u.fill("Percent off", "20")
+	u.choose("Combines with other discounts")
+	u.fill("ID", "SPRING", "Budget", "10000", "Currency", "BRL", "Total uses", "500", "Uses per customer", "1", "Shared code", "SAVE20",
 		"Ends", "2099-06-01T00:00", "Time zone", "America/Sao_Paulo")
 	u.click("Preview")
+	u.sees("20% off, with the code SAVE20.", "it combines with all of them")
 	u.sees("10,000.00 BRL", "500 uses in total, 1 use for each customer", "SAVE20, shared by all customers", "1 Jun 2099, 00:00:00 -03")
 	if _, err := u.shop.GetBudget(u.ctx, "SPRING"); client.ReasonOf(err) != ledger.BudgetNotFound {
 		u.Errorf("after the preview, reading the budget gives %v", err)
 	}
 	u.click("Launch campaign")
 	u.sees("The campaign was launched.", "Available 10,000.00 BRL", "500 uses left", "SAVE20", "1 Jun 2099, 03:00:00 UTC")
+
+	u.click("Change the discount…")
+	u.choose("Combines with other discounts")
+	u.fill("Reason", "too generous")
+	u.click("Preview")
+	u.click("Edit")
+	u.click("Preview")
+	u.click("Save discount")
+	u.sees("The discount was saved.", "20% off With a code")
 
 	wantReason(u.T, "", redeem(u.ctx, u.shop, "o-1", "c-1", "save20"))
 	wantReason(u.T, ledger.LimitReachedCode, redeem(u.ctx, u.shop, "o-2", "c-1", "SAVE20"))

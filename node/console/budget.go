@@ -142,11 +142,11 @@ func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
 	return nil
 }
 
-// Discounts groups the most used shared codes and the batches by the description of their discount.
+// Discounts groups the most used shared codes and the batches by the description of their own discount.
 func (d *campaignPage) Discounts() map[string][]string {
 	all := map[string][]string{}
 	add := func(name string, terms *cofferv1.CodeTerms) {
-		if text := discountText(terms.GetPayload(), d.GetCurrency()); text != "" {
+		if text := discountText(campaign.OwnPayload(terms), d.GetCurrency()); text != "" {
 			all[text] = append(all[text], name)
 		}
 	}

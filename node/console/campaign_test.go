@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
-// sale is the preview of a campaign with a budget of 100 BRL, 2 uses and the code SAVE20.
-const sale = "create-campaign?id=SALE&amount=100&currency=brl&uses=2&each=1&code=SAVE20"
+// sale is the preview of a campaign with a budget of 100 BRL, 2 uses and the code SAVE20 for 20%.
+const sale = "create-campaign?id=SALE&amount=100&currency=brl&uses=2&each=1&percent=20&code=SAVE20"
 
 // A campaign with a mistake is explained and creates nothing, whether previewed or posted.
 func TestInvalidCampaignCreatesNothing(t *testing.T) {
@@ -62,7 +62,7 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 		t.Errorf("funded %d", got)
 	}
 	b.open(sale).has(t, "already exists")
-	other := b.open("create-campaign?id=OTHER&amount=5&currency=BRL&codes=30")
+	other := b.open("create-campaign?id=OTHER&amount=5&currency=BRL&off=1&codes=30")
 	if !strings.Contains(other.body, "Launch campaign") {
 		t.Fatalf("a second campaign is rejected:\n%s", other.body)
 	}

@@ -93,8 +93,9 @@ type codeData struct {
 	PerCustomer string
 	Orders      *listPage[orderRow]
 	Archived    bool
-	// Discount describes the payload, if that is a discount of the forms.
-	Discount string
+	// Discount describes what HoldCart takes off, and Notes warns if it finds no discount. Payload is the code's own.
+	Discount, Payload string
+	Notes             []string
 }
 
 func (v *visit) code() (*page, error) {
@@ -102,7 +103,7 @@ func (v *visit) code() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &codeData{Coupon: res.GetCoupon()}
+	d := &codeData{Coupon: res.GetCoupon(), Payload: campaign.OwnPayload(res.GetCoupon().GetTerms())}
 	d.PerCustomer = limitText(customerLimit(d.Coupon))
 	if v.May(cofferv1connect.ReservationServiceListReservationsProcedure) {
 		orders, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{
@@ -120,13 +121,12 @@ func (v *visit) code() (*page, error) {
 		return p, err
 	}
 
-	payload := d.GetTerms().GetPayload()
-	if _, err := coupon.ParseDiscount(payload); err == nil {
-		currency, err := v.campaignCurrency(d.GetBudget())
-		d.Discount = discountText(payload, currency)
-		return p, err
+	b, err := v.getCampaign(d.GetBudget())
+	d.Notes = unpricedNotes(d.Payload, b.GetDiscount())
+	if d.Notes == nil {
+		d.Discount = codeDiscountText(d.Payload, b)
 	}
-	return p, nil
+	return p, err
 }
 
 // codesText describes new codes, or returns "" if there are none.
@@ -141,18 +141,22 @@ func codesText(c campaign.Codes) string {
 	return strings.Join(parts, "; ")
 }
 
-// codeFields returns the form fields that parseCodes reads beside the discount.
+// The fields that parseCodes reads.
+var (
+	sharedCodeField = field{Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Max: 64}
+	singleUseField  = field{Name: "codes", Label: "Single-use codes", Hint: "The number of random codes to generate", Kind: "number"}
+)
+
+// codeFields asks for a shared code, single-use codes or both.
 func codeFields() []field {
-	return []field{
-		{Group: "Codes", Name: "code", Label: "Shared code", Hint: "One code for everyone, such as SAVE20", Optional: true, Max: 64},
-		{Name: "codes", Label: "Single-use codes", Hint: "The number of random codes to generate", Kind: "number", Optional: true},
-	}
+	shared, singleUse := sharedCodeField, singleUseField
+	shared.Group, shared.Optional, singleUse.Optional = "Codes", true, true
+	return []field{shared, singleUse}
 }
 
-func (v *visit) parseCodes(currency string) (campaign.Codes, error) {
-	n, countErr := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
-	payload, payloadErr := v.payloadArg(currency)
-	return campaign.Codes{Shared: v.arg("code"), Unique: n, Payload: payload}, cmp.Or(countErr, payloadErr)
+func (v *visit) parseCodes() (campaign.Codes, error) {
+	n, err := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
+	return campaign.Codes{Shared: v.arg("code"), Unique: n}, err
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
@@ -161,40 +165,67 @@ func (v *visit) confirmAddCodes() (*confirmation, error) {
 		return nil, err
 	}
 	form.Button, form.Text, form.Fields = "Add codes", "The codes draw on the campaign's budget, and its limits and dates apply to them.", codeFields()
-
-	suggested, err := v.suggestedDiscount(budget)
-	form.Fields = append(form.Fields, suggested...)
-	v.restoreValues(form.Fields)
-	return form, err
+	return form, v.askDiscountOfNewCodes(form, budget)
 }
 
-// suggestedDiscount returns the discount fields, with the values of one of the campaign's codes.
-func (v *visit) suggestedDiscount(budget *cofferv1.Budget) ([]field, error) {
+// askDiscountOfNewCodes adds the discount fields to form. If the campaign has no discount, they have the values of one
+// of its codes.
+func (v *visit) askDiscountOfNewCodes(form *confirmation, b *cofferv1.Budget) (err error) {
 	var payload string
-	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget.GetBudget(), PageSize: pageSize})
+	if b.GetDiscount() == nil {
+		payload, err = v.suggestedPayload(b.GetBudget())
+	} else {
+		form.Text += " The discount is " + codeDiscountText("", b) + "."
+	}
+
+	form.Notes = unpricedNotes(payload, b.GetDiscount())
+	if payload == "" && b.GetDiscount() == nil {
+		form.Notes = []string{"The campaign has no discount. Enter one below, unless your checkout prices codes itself: HoldCart refuses a code without one."}
+	}
+
+	form.Fields = append(form.Fields, v.discountFields(payload, b)...)
+	v.restoreValues(form.Fields)
+	return err
+}
+
+func (v *visit) suggestedPayload(budget string) (payload string, _ error) {
+	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget, PageSize: pageSize})
 	for _, c := range res.GetCoupons() {
 		if c.GetState() != cofferv1.CodeState_CODE_STATE_REVOKED { // its discount may have been the mistake
-			payload = cmp.Or(payload, c.GetTerms().GetPayload())
+			payload = cmp.Or(payload, campaign.OwnPayload(c.GetTerms()))
 		}
 	}
-	return v.discountFields(payload, budget.GetCurrency()), err
+	return payload, err
 }
 
-func (v *visit) campaignCurrency(budget string) (string, error) {
-	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: budget})
-	return res.GetBudget().GetCurrency(), err
+func (v *visit) getCampaign(id string) (*cofferv1.Budget, error) {
+	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: id})
+	return res.GetBudget(), err
+}
+
+// unpriced returns the URL parameter that adds a warning to the success message, if HoldCart finds no discount for a new
+// code of the campaign.
+func unpriced(payload string, b *cofferv1.Budget) string {
+	if campaign.Unpriced(payload, b.GetDiscount()) == "" {
+		return ""
+	}
+	return checkedValue
 }
 
 func (v *visit) addCodes() (string, error) {
-	currency, err := v.campaignCurrency(v.arg("id"))
+	b, err := v.getCampaign(v.arg("id"))
 	if err != nil {
 		return "", err
 	}
-	c, err := v.parseCodes(currency)
-	switch {
-	case err != nil:
+
+	c, err := v.parseCodes()
+	if err != nil {
 		return "", err
-	case codesText(c) == "":
+	}
+	if c.Payload, err = v.payloadArg(b.GetCurrency()); err != nil {
+		return "", err
+	}
+	if codesText(c) == "" {
 		return "", formError("Enter a shared code or a number of single-use codes.")
 	}
 
@@ -202,7 +233,7 @@ func (v *visit) addCodes() (string, error) {
 		return "", err
 	}
 	err = c.Create(v.ctx, v.launchAPI(), v.arg("id"), "console-"+v.key)
-	return v.successURL(err, "budget", "id", v.arg("id"))
+	return v.successURL(err, "budget", "id", v.arg("id"), "unpriced", unpriced(c.Payload, b))
 }
 
 func (v *visit) confirmIssueCode() (*confirmation, error) {
@@ -213,27 +244,26 @@ func (v *visit) confirmIssueCode() (*confirmation, error) {
 	customer := v.arg("customer")
 	form.Area, form.Button, form.Back = "Customers", "Issue code", v.To("customer", "id", customer)
 	form.Text = "Customer " + customer + " gets a new single-use code that only they can redeem. The campaign's limits and dates still apply."
-	form.Fields, err = v.suggestedDiscount(budget)
-	v.restoreValues(form.Fields)
-	return form, err
+	form.Fields = nil
+	return form, v.askDiscountOfNewCodes(form, budget)
 }
 
 func (v *visit) issueCode() (string, error) {
 	if v.arg("customer") == "" {
 		return "", formError("The form names no customer. Open it from the customer's page.")
 	}
-	currency, err := v.campaignCurrency(v.arg("id"))
+	b, err := v.getCampaign(v.arg("id"))
 	if err != nil {
 		return "", err
 	}
-	payload, err := v.payloadArg(currency)
+	payload, err := v.payloadArg(b.GetCurrency())
 	if err != nil {
 		return "", err
 	}
 	_, err = v.coupons.CreateCode(v.ctx, &cofferv1.CreateCodeRequest{
 		Budget: v.arg("id"), Customer: v.arg("customer"), IdempotencyKey: "console-" + v.key, Terms: &cofferv1.CodeTerms{Payload: payload},
 	})
-	return v.successURL(err, "customer", "id", v.arg("customer"))
+	return v.successURL(err, "customer", "id", v.arg("customer"), "unpriced", unpriced(payload, b))
 }
 
 func (v *visit) confirmRevokeCode() (*confirmation, error) {

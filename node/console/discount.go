@@ -10,63 +10,52 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
-	"github.com/coffer-ledger/coffer/ledger/money"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // shippingLabels has the choices of the field for free shipping.
 var shippingLabels = map[bool]string{false: "no", true: "yes"}
 
-// discountText describes a payload, such as "20 % off, up to 30.00 BRL". It returns any other payload unchanged.
+// discountText describes a payload, such as "20% off, up to 30.00 BRL". It returns any other payload unchanged.
 func discountText(payload, currency string) string {
-	d, err := coupon.ParseDiscount(payload)
-	if err != nil {
-		return payload
-	}
-
-	text := money.Text(d.Amount, currency) + " off"
-	if d.Percent > 0 {
-		text = fmt.Sprint(d.Percent, " % off")
-	} else if d.FreeShipping {
-		text = "free shipping"
-	}
-
-	if d.Cap > 0 {
-		text += ", up to " + money.Text(d.Cap, currency)
-	}
-	if d.Minimum > 0 {
-		text += ", on goods of at least " + money.Text(d.Minimum, currency)
-	}
-	return text
+	return cmp.Or(discount.Describe(discount.OfCode(payload, ""), currency), payload)
 }
 
-// discountFields returns the fields for payloadArg, with the values of a payload. A shop's own payload is edited as JSON.
-func (v *visit) discountFields(payload, currency string) []field {
+// codeDiscountText describes what a code of a campaign gives, if it has the given payload of its own.
+func codeDiscountText(payload string, b *cofferv1.Budget) string {
+	if payload == "" && b.GetDiscount() != nil {
+		return "the campaign's: " + discount.Describe(b.GetDiscount(), b.GetCurrency())
+	}
+	return cmp.Or(discountText(payload, b.GetCurrency()), "none")
+}
+
+// payloadField edits a shop's own payload as JSON.
+func payloadField(payload string) field {
+	payload = strings.NewReplacer("\r", "", "\n", "").Replace(payload) // as an input does
+	return field{Name: "payload", Label: "Discount data", Hint: `JSON for your own checkout. Coffer computes only discounts such as {"percent": 20}`, Value: payload, Optional: true, Max: 1024, Wide: true}
+}
+
+// discountFields returns the fields for payloadArg, with the values of a code's own payload. They are folded away if
+// the code's campaign, which may be nil, has a discount.
+func (v *visit) discountFields(payload string, b *cofferv1.Budget) []field {
 	d, err := coupon.ParseDiscount(payload)
-	if err != nil && payload != "" || v.r.Form.Has("payload") {
-		payload = strings.NewReplacer("\r", "", "\n", "").Replace(payload) // as an input does
-		return []field{{Name: "payload", Label: "Discount data", Hint: `JSON for your own checkout. Coffer computes only discounts such as {"percent": 20}`, Value: payload, Optional: true, Max: 1024, Wide: true}}
-	}
-
-	amount := func(name, label, hint string, minor int64) field {
-		f := field{Name: name, Label: label, Hint: hint, Optional: true, Max: 30}
-		if minor > 0 {
-			f.Value = inputAmount(minor, currency)
-		}
-		return f
-	}
-
-	percentage := field{Name: "percent", Label: "Percent off", Hint: "Such as 10 or 12.5", Optional: true, Max: 30}
-	if d.Percent > 0 {
-		percentage.Value = fmt.Sprint(d.Percent)
-	}
-	return []field{
-		percentage,
-		amount("off", "Or a fixed amount off", "Such as 10.00", d.Amount),
+	fields := []field{
+		{Name: "percent", Label: "Percent off", Hint: "Such as 10 or 12.5", Value: numberInput(d.Percent), Optional: true, Max: 30},
+		amountInput("off", "Or a fixed amount off", "Such as 10.00", d.Amount, b.GetCurrency()),
 		{Name: "shipping", Label: "Or free shipping", Options: []string{"no", "yes"}, Value: shippingLabels[d.FreeShipping], Optional: true},
-		amount("minimum", "Minimum purchase", "The price of the goods. Empty: none", d.Minimum),
-		amount("cap", "Cap", "The most that a percentage or free shipping takes off. Empty: none", d.Cap),
+		amountInput("minimum", "Minimum purchase", "The price of the goods. Empty: none", d.Minimum, b.GetCurrency()),
+		amountInput("cap", "Cap", "The most that a percentage or free shipping takes off. Empty: none", d.Cap, b.GetCurrency()),
 	}
+	if err != nil && payload != "" || v.r.Form.Has("payload") {
+		fields = []field{payloadField(payload)}
+	}
+
+	if b.GetDiscount() != nil {
+		return folded("Another discount instead of the campaign's", fields...)
+	}
+	return fields
 }
 
 // payloadArg returns the payload that the form's discount fields describe, or "" if they are empty.
@@ -113,7 +102,7 @@ func (v *visit) optionalAmountArg(name, label, currency string) (int64, error) {
 }
 
 func (v *visit) editedDiscount() bool {
-	return slices.ContainsFunc(v.discountFields("", ""), func(f field) bool { return v.edited(f.Name) })
+	return slices.ContainsFunc(v.discountFields("", nil), func(f field) bool { return v.edited(f.Name) })
 }
 
 // discountVersion returns the hidden field that identifies the payload which a form has shown.

@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -26,6 +27,8 @@ var templateFuncs = template.FuncMap{
 	"case":          caseLabel,
 	"subject":       caseSubject,
 	"uses":          codeUses,
+	"offer":         discount.Describe,
+	"traits":        offerTraits,
 	"allows":        limitText,
 	"count":         count,
 	"state":         stateBadge,

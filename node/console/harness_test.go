@@ -270,37 +270,51 @@ func (b *browser) login(token, to string) *page {
 var (
 	asked  = regexp.MustCompile(`(?s)<form class="ask" method="(\w+)" action="([^"]*)">(.*?)</form>`)
 	filled = regexp.MustCompile(`name="([\w.]+)" value="([^"]*)"`)
+
+	unchecked = regexp.MustCompile(`<input type="(radio|checkbox)" name="\w+" value="[^"]*"( required)?>`)
 )
 
-// fill fills in and submits the page's form, including any preview step.
-func (b *browser) fill(p *page, values ...string) *page {
+// formOf returns the method and the target of the page's form, and what a browser would send after entering the values.
+func (b *browser) formOf(p *page, values ...string) (method, action string, form url.Values) {
 	b.Helper()
 	m := asked.FindStringSubmatch(p.body)
 	if m == nil {
 		b.Fatalf("%s (status %d) asks nothing:\n%s", p.url, p.status, p.body)
 	}
-	form := url.Values{}
-	for _, in := range filled.FindAllStringSubmatch(m[3], -1) {
-		form.Set(in[1], html.UnescapeString(in[2]))
+
+	form = url.Values{}
+	for _, in := range filled.FindAllStringSubmatch(unchecked.ReplaceAllString(m[3], ""), -1) {
+		if !form.Has(in[1]) {
+			form.Set(in[1], html.UnescapeString(in[2]))
+		}
 	}
 	for i := 0; i < len(values); i += 2 {
 		form.Set(values[i], values[i+1])
 	}
-	if strings.HasPrefix(m[2], "show?") {
-		next := b.answer(b.PostForm(b.at+"/"+html.UnescapeString(m[2]), form))
-		if strings.Contains(next.body, ">Preview<") {
+	return m[1], html.UnescapeString(m[2]), form
+}
+
+// fill fills in and submits the page's form, including any further steps.
+func (b *browser) fill(p *page, values ...string) *page {
+	b.Helper()
+	method, action, form := b.formOf(p, values...)
+
+	if strings.HasPrefix(action, "show?") {
+		next := b.answer(b.PostForm(b.at+"/"+action, form))
+		advanced := strings.Contains(p.body, ">Continue<") && !strings.Contains(next.body, ">Continue<")
+		if !advanced && (strings.Contains(next.body, ">Preview<") || strings.Contains(next.body, ">Continue<")) {
 			b.Fatalf("%s has no preview: %s", p.url, regexp.MustCompile(`role="alert".*`).FindString(next.body))
 		}
 		return b.fill(next)
 	}
-	if m[1] == "get" {
-		next := b.open(m[2] + "?" + form.Encode())
+	if method == "get" {
+		next := b.open(action + "?" + form.Encode())
 		if *next.url == *p.url {
 			b.Fatalf("%s has no preview: %s", p.url, regexp.MustCompile(`role="alert".*`).FindString(next.body))
 		}
 		return b.fill(next)
 	}
-	return b.answer(b.PostForm(b.at+"/"+m[2], form))
+	return b.answer(b.PostForm(b.at+"/"+action, form))
 }
 
 // field returns the value of a form input.

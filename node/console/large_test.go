@@ -24,7 +24,7 @@ func TestPagesWithManyOrders(t *testing.T) {
 	at := serve(t, w.node(t))
 	w.populate(at)
 	b := newBrowser(t, at)
-	b.fill(b.open(fmt.Sprintf("create-campaign?id=SALE&amount=%d&currency=BRL&uses=%d&each=100&code=SAVE20", orders, orders)))
+	b.fill(b.open(fmt.Sprintf("create-campaign?id=SALE&amount=%d&currency=BRL&uses=%d&each=100&offer=shop&code=SAVE20", orders, orders)))
 	const batch, linksPerRoute = 200, 3
 	for first := 0; first < orders; first += batch {
 		var cmds []ledger.Command

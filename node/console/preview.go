@@ -92,6 +92,7 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 		form.Text = resolutions[s.GetResolution()]
 	}
 	if n := res.GetApprovalsRequired(); n > 0 && req.GetApprovalId() == "" {
+		form.needsApproval = true
 		form.Text = strings.TrimSpace(form.Text + " This will wait for " + count(int64(n), "approval", "approvals") + ".")
 	}
 	var before, after []labeledText

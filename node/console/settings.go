@@ -38,6 +38,7 @@ func (v *visit) budgetValues(b *cofferv1.Budget) []labeledText {
 		{"State", v.budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
 		{"Limits", cmp.Or(strings.Join(b.GetLimits(), ", "), "none")},
+		{"Discount", cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")},
 	}, budgetSettings(b, v.zone)...)
 }
 
@@ -102,6 +103,7 @@ type historyRow struct {
 var settingLabels = map[string]string{
 	"display_name": "Name", "start_time": "New orders from", "end_time": "New orders until", "late_commit": "A payment after the hold expires",
 	"alert_spent_percent": "Alert at percent spent or held", "alert_dry_within": "Alert before funds run out",
+	storedAutomatic: "Automatic",
 }
 
 func historyRows(changes []*cofferv1.BudgetChange, currency string) []historyRow {
@@ -125,6 +127,10 @@ func formatSetting(name, value, currency string) string {
 	switch {
 	case value == "" || value == "0":
 		return "none"
+	case name == storedDiscount:
+		return storedOfferText(value, currency)
+	case name == storedAutomatic:
+		return map[string]string{"true": "yes", "false": "no"}[value]
 	case name == "state":
 		return lowerWords(value)
 	case name == "late_commit":

@@ -184,8 +184,8 @@ type frame struct {
 
 // Restricted reports whether the user has a key that covers only some campaigns and wallets. Everybody else who may list
 // campaigns may also list limits.
-func (f frame) Restricted() bool {
-	return f.May(cofferv1connect.BudgetServiceListBudgetsProcedure) && !f.May(cofferv1connect.LimitServiceListLimitsProcedure)
+func (v *visit) Restricted() bool {
+	return v.May(cofferv1connect.BudgetServiceListBudgetsProcedure) && !v.May(cofferv1connect.LimitServiceListLimitsProcedure)
 }
 
 // Flash returns the flash message: the success message of the action that redirected to this page.
@@ -194,6 +194,9 @@ func (f frame) Flash() string {
 	msg := actions[q.Get("done")].flash
 	if names := q.Get("unconfirmed"); msg != "" && regionList.MatchString(names) {
 		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
+	}
+	if msg != "" && q.Has("unpriced") {
+		msg += " HoldCart finds no discount for such a code, so only a checkout that prices it itself can accept it."
 	}
 	return msg
 }

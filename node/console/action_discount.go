@@ -1,0 +1,206 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/internal/discount"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	// askKind is the value of the field "offer" in a link to the choice of another kind.
+	askKind = "choose"
+	// maxNamedOverrides is the number of codes, and of batches, that a preview names.
+	maxNamedOverrides = 10
+)
+
+// chosenOfferKind returns the kind of discount that the form edits, or "" if the user has yet to choose one.
+func (v *visit) chosenOfferKind(b *cofferv1.Budget) string {
+	if kind := v.argOr("offer", offerKindOf(b.GetDiscount())); hasChoice(offerKinds, kind) {
+		return kind
+	}
+	return ""
+}
+
+func (v *visit) confirmChangeDiscount() (*confirmation, error) {
+	form, b, err := v.budgetForm("Change the discount of")
+	if err != nil {
+		return nil, err
+	}
+	current, kind := b.GetDiscount(), v.chosenOfferKind(b)
+
+	// A restricted key may not keep a discount automatic, and must not end a sale by changing its minimum.
+	if err := v.checkDiscountAllowed(b.GetBudget(), cmp.Or(current, &cofferv1.Discount{FreeShipping: true})); err != nil {
+		form.Button, form.Fields, form.Error = "", nil, new(userErrorOf(err))
+		return form, nil
+	}
+	if kind == "" {
+		return asFirstStep(form, offerKindField(offerKindOf(current))), nil
+	}
+
+	fields := offerFields(kind, current, b.GetCurrency())
+	if kind != offerByShop && !v.Restricted() {
+		automatic := checkbox("automatic", "Automatic", "Every cart that fits gets the discount, without a code", current.GetAutomatic())
+		automatic.Wide = true
+		fields = append(fields, automatic)
+	}
+	version := field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true}
+	form.Fields = slices.Concat(fields, form.Fields, []field{version})
+	v.restoreValues(form.Fields)
+
+	form.Button, form.Text = "Save discount", "The change applies to carts from now on. Paid orders keep their discount."
+	form.Chosen = &link{To: v.To("change-discount", "id", b.GetBudget(), "offer", askKind), Name: choiceLabel(offerKinds, kind)}
+	if b.GetPolicy().GetRegion() != "" {
+		form.Notes = []string{"This sets the discount only in this region. Set it in the console of each other region too."}
+	}
+
+	var offered []field
+	v.withTwoSteps(form, func() (err error) {
+		offered, err = v.previewDiscount(form, b)
+		return err
+	})
+	form.Fields = append(form.Fields, offered...)
+	return form, nil
+}
+
+// discountRequest builds the request from the form. b is the campaign as it is now.
+func (v *visit) discountRequest(b *cofferv1.Budget) (*cofferv1.UpdateBudgetRequest, error) {
+	kind := v.chosenOfferKind(b)
+	if kind == "" {
+		return nil, formError("Choose a kind of discount.")
+	}
+
+	d, err := v.offerArg(kind, b.GetCurrency())
+	if err != nil {
+		return nil, err
+	}
+	if d != nil {
+		d.Automatic = v.checked("automatic")
+	}
+
+	m := &cofferv1.UpdateBudgetRequest{Budget: b.GetBudget(), Discount: cmp.Or(d, &cofferv1.Discount{})}
+	if m.Version, err = v.versionArg(); err != nil {
+		return nil, err
+	}
+
+	// A discount is saved as a whole, so an old form would undo a newer change. The server does not compare version 0.
+	if m.GetVersion() != b.GetVersion() && !keepsDiscount(m, b) {
+		now := cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")
+		return nil, formError("Somebody has changed the campaign since you opened this form. Its discount is now: " + now + ". Cancel, and open the form again.")
+	}
+
+	m.IdempotencyKey, err = v.attributedReason()
+	return m, err
+}
+
+func keepsDiscount(m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) bool {
+	return proto.Equal(m.GetDiscount(), cmp.Or(b.GetDiscount(), &cofferv1.Discount{}))
+}
+
+// previewDiscount adds the change to form, and names the codes that it does not reach. It returns the field that offers
+// to clear their payloads, if they can be cleared.
+func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field, error) {
+	m, err := v.discountRequest(b)
+	if err != nil {
+		return nil, err
+	}
+	overrides, err := campaign.FindOverrides(v.ctx, v.coupons, b.GetBudget())
+	if err != nil {
+		return nil, err
+	}
+	removes := discount.IsEmpty(m.GetDiscount())
+	canClear := len(overrides.Shared) > 0 && !removes
+
+	// The same discount again only clears payloads, which then needs no second approval of the discount.
+	switch {
+	case !keepsDiscount(m, b):
+		err = v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}})
+	case canClear:
+		form.Text = "The campaign's discount stays as it is: " + offerText(b.GetDiscount(), b.GetCurrency()) + "."
+	default:
+		err = formError("Change at least one value.")
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	form.Summary = append(overrideSummary(overrides, b.GetCurrency()), labeledText{"Reason", v.arg("reason")})
+	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
+	if removes {
+		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. Only a checkout that prices them itself can accept them.")
+	}
+
+	switch {
+	case !canClear:
+		return nil, nil
+	case form.needsApproval: // until the approval, the cleared codes would give the old discount, or none
+		form.Notes = append(form.Notes, "To give the shared codes the new discount too, submit this form again after the approval.")
+		return nil, nil
+	}
+
+	hint := "Removes their own discounts. Single-use codes keep theirs"
+	if b.GetPolicy().GetRegion() != "" {
+		hint += ". Shared codes change in all regions, so do this only once every region has the discount"
+	}
+	return []field{checkbox("clear", "Give the shared codes the campaign's discount", hint, v.checked("clear"))}, nil
+}
+
+// overrideSummary names the codes that do not follow their campaign's discount.
+func overrideSummary(o campaign.Overrides, currency string) []labeledText {
+	var shared, batches []string
+	for _, c := range o.Shared {
+		shared = append(shared, c.GetCode()+" ("+discountText(c.GetTerms().GetPayload(), currency)+")")
+	}
+	for _, b := range o.Batches {
+		batches = append(batches, b.GetBatchId()+" ("+discountText(b.GetTerms().GetPayload(), currency)+")")
+	}
+	return []labeledText{{"Shared codes with their own discount", firstNames(shared)}, {"Batches that keep their own discount", firstNames(batches)}}
+}
+
+func firstNames(names []string) string {
+	if rest := len(names) - maxNamedOverrides; rest > 0 {
+		names = append(names[:maxNamedOverrides], fmt.Sprintf("and %d more", rest))
+	}
+	return strings.Join(names, "; ")
+}
+
+func (v *visit) changeDiscount() (string, error) {
+	b, err := v.getCampaign(v.arg("id"))
+	if err != nil {
+		return "", err
+	}
+	m, err := v.discountRequest(b)
+	if err != nil {
+		return "", err
+	}
+
+	if !keepsDiscount(m, b) {
+		res, err := v.budgets.UpdateBudget(v.ctx, m)
+		if err != nil {
+			return "", err
+		}
+		if campaign.CheckStored(m.GetDiscount(), res.GetBudget()) != nil {
+			return "", errDiscountNeedsUpgrade
+		}
+	}
+
+	if v.checked("clear") && !discount.IsEmpty(m.GetDiscount()) {
+		err = v.clearSharedPayloads(b.GetBudget())
+	}
+	return v.successURL(err, "budget", "id", b.GetBudget())
+}
+
+func (v *visit) clearSharedPayloads(id string) error {
+	overrides, err := campaign.FindOverrides(v.ctx, v.coupons, id)
+	if err != nil {
+		return err
+	}
+	return overrides.ClearShared(v.ctx, v.coupons)
+}

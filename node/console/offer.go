@@ -1,0 +1,98 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/internal/discount"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// offerText describes a campaign's discount, and says if it is automatic or combines. It returns "" for nil.
+func offerText(d *cofferv1.Discount, currency string) string {
+	text := discount.Describe(d, currency)
+	if traits := offerTraits(d); traits != "" {
+		text += " (" + traits + ")"
+	}
+	return text
+}
+
+// offerTraits returns what discount.Describe leaves out.
+func offerTraits(d *cofferv1.Discount) string {
+	var traits []string
+	if d.GetAutomatic() {
+		traits = append(traits, "automatic")
+	}
+	if d.GetCombines() {
+		traits = append(traits, "combines with other discounts")
+	}
+	return strings.Join(traits, ", ")
+}
+
+// checkoutNotes says what the checkout must send for a discount to work. d may be nil.
+func checkoutNotes(d *cofferv1.Discount) (notes []string) {
+	if d.GetAutomatic() {
+		notes = append(notes, "Your checkout must opt in to automatic campaigns, by setting automatic in HoldCart. Until it does, no cart gets this discount.")
+	}
+	if tags := d.GetOnly(); len(tags) > 0 {
+		notes = append(notes, "Your checkout must tag the goods with "+strings.Join(tags, " or ")+". Without tags, no goods get this discount.")
+	}
+	if tags := d.GetExcept(); len(tags) > 0 {
+		notes = append(notes, "Your checkout must tag the excluded goods with "+strings.Join(tags, " or ")+". Without tags, nothing is excluded.")
+	}
+	if tags := d.GetRequires(); len(tags) > 0 {
+		notes = append(notes, "Your checkout must tag the cart with "+strings.Join(tags, " and ")+". Without tags, no cart gets this discount.")
+	}
+	return notes
+}
+
+// unpricedNotes warns if HoldCart finds no discount for a code with the given payload. d is its campaign's discount.
+func unpricedNotes(payload string, d *cofferv1.Discount) []string {
+	if warning := campaign.Unpriced(payload, d); warning != "" {
+		return []string{capitalize(warning) + "."}
+	}
+	return nil
+}
+
+// The fields in which a campaign's history and an approval request have a discount.
+const (
+	storedDiscount  = "discount"
+	storedAutomatic = "discount.automatic"
+)
+
+// storedOfferText describes the value of the field storedDiscount.
+func storedOfferText(value, currency string) string {
+	return cmp.Or(offerText(discount.Parse(value), currency), value, "none")
+}
+
+// changesDiscount reports whether an approval request sets or removes a campaign's discount.
+func changesDiscount(r *cofferv1.Approval) bool {
+	return slices.ContainsFunc(r.GetValues(), func(f *cofferv1.ApprovalValue) bool { return f.GetField() == storedDiscount })
+}
+
+// requestedOffer describes the discount that an approval request gives a campaign.
+func (v *visit) requestedOffer(r *cofferv1.Approval) (string, error) {
+	values := map[string]string{}
+	for _, f := range r.GetValues() {
+		unquoted, err := strconv.Unquote(f.GetValue()) // only an update quotes its values
+		if err != nil {
+			unquoted = f.GetValue()
+		}
+		values[f.GetField()] = unquoted
+	}
+
+	d := discount.Parse(values[storedDiscount])
+	if d == nil {
+		return cmp.Or(values[storedDiscount], "none"), nil
+	}
+	d.Automatic = values[storedAutomatic] == "true"
+
+	if currency := values["currency"]; currency != "" { // the request creates the campaign
+		return offerText(d, currency), nil
+	}
+	b, err := v.getCampaign(r.GetBudget())
+	return offerText(d, b.GetCurrency()), err
+}

@@ -1,0 +1,357 @@
+package console_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+const (
+	newSpring    = "create-campaign?id=SPRING&amount=1000&currency=BRL&"
+	springPage   = "budget?id=SPRING"
+	changeSpring = "change-discount?id=SPRING"
+)
+
+// wantDue holds shoes for 80.00, four socks on sale for 20.00 and shipping of 5.00, as a first order.
+func (o *office) wantDue(want int64, codes ...string) {
+	o.Helper()
+	order := fmt.Sprint("cart-", len(o.rows()))
+	response := o.do("operator", fmt.Sprintf(`ReservationService/HoldCart {"order_id":%q,"currency":"BRL","automatic":true,"tags":["first-order"],"codes":%q,"lines":[`+
+		`{"line_id":"shoes","quantity":1,"price_minor":8000,"tags":["shoes"]},{"line_id":"socks","quantity":4,"price_minor":2000,"tags":["sale"]},`+
+		`{"line_id":"post","quantity":1,"price_minor":500,"shipping":true}]}`, order, codes))
+
+	if got := o.valueOf("due_minor", response); got != fmt.Sprint(want) {
+		o.Errorf("with the codes %q, %s are due, want %d", codes, got, want)
+	}
+}
+
+// previewOf submits a form with some values changed, and returns the next step.
+func (b *browser) previewOf(p *page, values ...string) *page {
+	b.Helper()
+	_, action, form := b.formOf(p, values...)
+	return b.answer(b.PostForm(b.at+"/"+action, form))
+}
+
+func TestLaunchEachKind(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		offer, via     string
+		values         []string
+		sentence, note string
+		lacks          []string
+		due            int64
+	}{
+		{
+			"percent", "automatic",
+			[]string{"percent", "10", "except", "sale, tobacco,"},
+			"10% off goods not tagged sale or tobacco, automatically and without a code.", "Without tags, nothing is excluded.",
+			[]string{"off", "buy", "code", "codes"},
+			9700,
+		},
+		{
+			"percent", "shared",
+			[]string{"percent", "25", "only", "shoes", "cap", "15", "shipping", "yes", "code", "SAVE"},
+			"25% off goods tagged shoes, up to 15.00 BRL, and free shipping, with the code SAVE.", "must tag the goods with shoes",
+			[]string{"off", "buy", "codes"},
+			8500,
+		},
+		{
+			"amount", "shared",
+			[]string{"off", "7", "requires", "first-order", "code", "SAVE"},
+			"7.00 BRL off, for carts tagged first-order, with the code SAVE.", "must tag the cart with first-order",
+			[]string{"percent", "cap"},
+			9800,
+		},
+		{
+			"shipping", "automatic",
+			[]string{"minimum", "100", "combines", "yes"},
+			"Free shipping, from 100.00 BRL, automatically and without a code.", "must opt in to automatic campaigns",
+			[]string{"percent", "off", "shipping"},
+			10000,
+		},
+		{
+			"bundle", "shared",
+			[]string{"buy", "2", "get", "1", "code", "SAVE"},
+			"Buy 2, get 1 free, with the code SAVE.", "only beside those that combine",
+			[]string{"off"},
+			10000,
+		},
+		{
+			"amount", "single-use",
+			[]string{"off", "5", "codes", "3"},
+			"5.00 BRL off, with a single-use code.", "3 random single-use codes",
+			[]string{"code"},
+			10500,
+		},
+		{
+			"shop", "shared",
+			[]string{"code", "SAVE"},
+			"A discount that your shop prices, with the code SAVE.", "so HoldCart refuses it",
+			[]string{"percent", "minimum", "combines"},
+			10500,
+		},
+	} {
+		t.Run(tc.offer+"/"+tc.via, func(t *testing.T) {
+			t.Parallel()
+			o := newOffice(t)
+			b := o.browserOf(t, "marketing")
+
+			form := b.previewOf(b.open("create-campaign"), "offer", tc.offer, "via", tc.via)
+			form.lacks(t, `role="alert"`, "<details open")
+			for _, name := range tc.lacks {
+				form.lacks(t, `name="`+name+`"`)
+			}
+
+			preview := b.previewOf(form, append(tc.values, "id", "SPRING", "amount", "1000", "currency", "BRL")...)
+			preview.has(t, tc.sentence, tc.note)
+			b.fill(b.edit(preview)).has(t, "The campaign was launched.")
+
+			if tc.via == "shared" {
+				o.wantDue(tc.due, "SAVE")
+			} else {
+				o.wantDue(tc.due)
+			}
+		})
+	}
+}
+
+func TestLaunchNeedsADiscount(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	token := b.open(newSpring + "percent=5&code=SAVE").field("form")
+	before := len(o.rows())
+
+	for query, want := range map[string]string{
+		"code=SAVE":                                       `Choose a discount, or "Priced by the shop"`,
+		"codes=5":                                         `Choose a discount, or "Priced by the shop"`,
+		"offer=other&code=SAVE":                           `Choose a discount, or "Priced by the shop"`,
+		"offer=shop&via=automatic":                        "if the shop prices it",
+		"offer=percent&code=SAVE&shipping=yes":            `Fill in the field "Percent off"`,
+		"offer=bundle&code=SAVE&buy=2":                    `Fill in the field "Get"`,
+		"offer=bundle&code=SAVE&buy=1001&get=1":           "from 1 to 1000",
+		"offer=shipping&via=shared":                       "Enter the shared code",
+		"offer=shipping&via=single-use":                   "Enter the number of single-use codes",
+		"offer=shipping&only=a&except=A":                  `The tag "a" would select nothing`,
+		"offer=shipping&only=" + strings.Repeat("a,", 17): "16",
+	} {
+		p := b.send(newSpring+query, "form", token)
+		if p.has(t, want); p.status != http.StatusBadRequest {
+			t.Errorf("%s: status %d", query, p.status)
+		}
+	}
+	if after := len(o.rows()); after != before {
+		t.Errorf("the store had %d rows and has %d", before, after)
+	}
+}
+
+func TestLaunchOffersTheUsualCurrency(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	for id, currency := range map[string]string{"A": "BRL", "B": "EUR", "C": "EUR", "D": "USD"} {
+		o.do("operator", fmt.Sprintf(`BudgetService/CreateBudget {"budget":%q,"currency":%q}`, id, currency))
+	}
+
+	o.browserOf(t, "marketing").open("create-campaign?offer=percent&via=shared").
+		has(t, `name="currency" value="EUR"`, `<option value="BRL">`, `<option value="USD">`, ">Preview<")
+}
+
+func TestChangeEachKind(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	b.fill(b.open(newSpring + "code=SAVE&percent=10&except=sale&combines=yes"))
+	change := func(kind string, values ...string) *page {
+		form := b.previewOf(b.open(changeSpring+"&offer=choose"), "offer", kind)
+		return b.fill(form, append(values, "reason", "asked for")...)
+	}
+
+	b.perform(springPage, "change-discount", "percent", "15").has(t, "<b>15% off goods not tagged sale</b>", "Combines with other discounts",
+		"Discount: 10% off goods not tagged sale (combines with other discounts) → 15% off goods not tagged sale (combines")
+	o.wantDue(9300, "SAVE")
+	b.previewOf(b.open(changeSpring), "reason", "r").has(t, "Change at least one value.")
+
+	change("bundle", "buy", "1", "get", "1", "except", "", "combines", "").has(t, "<b>Buy 1, get 1 free</b>")
+	o.wantDue(9500, "SAVE")
+	change("shipping")
+	o.wantDue(10000, "SAVE")
+
+	change("amount", "off", "3", "automatic", "yes").has(t, "Automatic: no → yes")
+	o.wantDue(10200)
+	b.open("budgets").has(t, "3.00 BRL off · automatic")
+
+	b.previewOf(b.open(changeSpring+"&offer=shop"), "reason", "r").has(t, "HoldCart will refuse the codes")
+	change("shop").has(t, "Priced by the shop", "Set the discount…")
+	o.wantDue(10500, "SAVE")
+}
+
+func TestStaleFormKeepsACampaignsDiscount(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	b.fill(b.open(newSpring + "code=SAVE&percent=20"))
+
+	stale := b.previewOf(b.open(changeSpring), "minimum", "50", "reason", "r")
+	lower := b.previewOf(b.open(changeSpring), "percent", "5", "reason", "r")
+	for range 2 {
+		b.fill(lower).has(t, "The discount was saved.")
+	}
+
+	b.fill(stale).has(t, "Somebody has changed the campaign", "now: 5% off")
+	o.wantDue(10000, "SAVE")
+}
+
+func TestChangeNamesAndClearsOwnDiscounts(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	b.fill(b.open(newSpring + "code=SAVE&percent=10"))
+	b.perform(springPage, "add-codes", "code", "VIP", "percent", "20")
+	o.do("operator", `CouponService/GenerateCodes {"budget":"SPRING","batch_id":"flyers","count":2,"terms":{"payload":"{\"amount_minor\":500}"}}`)
+
+	preview := b.previewOf(b.open(changeSpring), "percent", "15", "reason", "r")
+	preview.has(t, "<dd>VIP (20% off)</dd>", "<dd>flyers (5.00 BRL off)</dd>", `name="clear"`)
+	b.fill(preview).has(t, "Instead, with VIP")
+	o.wantDue(9000, "SAVE")
+	o.wantDue(8500, "VIP")
+
+	b.fill(b.previewOf(b.open(changeSpring), "percent", "12", "reason", "r"), "clear", "yes").lacks(t, "Instead, with VIP")
+	o.wantDue(9300, "VIP")
+}
+
+func TestChangeOfDiscountNeedsApproval(t *testing.T) {
+	t.Parallel()
+	for _, op := range []ledger.Op{ledger.OpUpdate, ledger.OpLimit} {
+		o := newOffice(t)
+		b, approver := o.browserOf(t, "marketing"), o.browserOf(t, "approver")
+		b.fill(b.open(newSpring + "offer=shop&code=SAVE&payload=%7B%22percent%22:10%7D"))
+		o.must(o.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: op}}}, ledger.Caller{Person: "ana"}))
+
+		preview := b.previewOf(b.open(changeSpring+"&offer=amount"), "off", "30", "except", "saldão", "combines", "yes", "reason", "r")
+		preview.has(t, "This will wait for 1 approval.", "submit this form again after the approval")
+		preview.lacks(t, `name="clear"`)
+		id := b.fill(preview).url.Query().Get("id")
+
+		const offer = "30.00 BRL off goods not tagged saldão (combines with other discounts)"
+		request := approver.open("approval?id=" + id)
+		request.has(t, "Change the discount of SPRING", offer)
+		request.lacks(t, "amount_minor")
+
+		confirmation := approver.open("approve?seen=1&id=" + id)
+		confirmation.has(t, offer)
+		approver.fill(confirmation).has(t, "You approved the request.")
+		o.wantDue(9500, "SAVE")
+
+		cleared := b.fill(b.previewOf(b.open(changeSpring), "reason", "r"), "clear", "yes")
+		if op == ledger.OpLimit { // that rule also covers the code
+			approver.perform("approval?"+cleared.url.RawQuery, "approve")
+		}
+		o.wantDue(7500, "SAVE")
+	}
+}
+
+func TestDiscountIsSetInEachRegion(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "marketing")
+	o.do("operator", `BudgetService/CreateBudget {"budget":"SPRING","currency":"BRL","policy":{"region":"eu"}}`,
+		`CouponService/CreateCode {"budget":"SPRING","code":"OLD","terms":{"payload":"{\"percent\":5}"}}`)
+
+	preview := b.previewOf(b.open(changeSpring+"&offer=shipping"), "reason", "r")
+	preview.has(t, "only in this region", "only once every region has the discount")
+	b.fill(preview).has(t, "<b>Free shipping</b>")
+}
+
+func TestRestrictedKeyIsOfferedNothingAutomatic(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	o.key(o.at, &cofferv1.CreateKeyRequest{Name: "brand", Roles: []string{"marketing"}, Budgets: []string{"SPRING"}})
+	b := o.browserOf(t, "brand")
+
+	b.open("create-campaign").lacks(t, `value="automatic"`)
+	b.open(newSpring+"offer=shipping&via=automatic").has(t, "may not make a discount automatic", ">Preview<")
+	b.fill(b.open(newSpring + "code=SAVE&percent=10&except=sale"))
+	b.open(changeSpring).lacks(t, `name="automatic"`)
+	b.perform(springPage, "change-discount", "percent", "20")
+	o.wantDue(8900, "SAVE")
+
+	o.browserOf(t, "marketing").perform(springPage, "change-discount", "automatic", "yes")
+	b.open(springPage).lacks(t, "Change the discount…")
+	b.open(changeSpring).lacks(t, ">Preview<")
+}
+
+func TestDiscountsBelowFormat9(t *testing.T) {
+	t.Parallel()
+	o := &office{world: &world{Store: storetest.NewAtFormat(t, schema.Format8)}}
+	o.mux = o.node(t)
+	o.at = serve(t, o.mux)
+	b := newBrowser(t, o.at)
+	const message = "only after an operator has upgraded the store to format 9"
+
+	for _, query := range []string{"offer=shipping&via=automatic", "offer=bundle&code=SAVE&buy=2&get=1", "code=SAVE&percent=10&except=sale"} {
+		b.open(newSpring+query).has(t, message, ">Preview<")
+	}
+
+	b.fill(b.open(newSpring+"offer=percent&via=shared&code=SAVE&percent=10")).has(t, "<b>10% off</b>")
+	b.perform(springPage, "add-codes", "code", "RADIO")
+	o.wantDue(9500, "SAVE")
+	o.wantDue(9500, "RADIO")
+	b.open(changeSpring).has(t, message)
+}
+
+func TestCodesFollowTheirCampaign(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "operator")
+	b.fill(b.open(newSpring + "code=SAVE&percent=10"))
+
+	form := b.open("add-codes?id=SPRING")
+	form.has(t, "The discount is the campaign's: 10% off.", `name="percent" value=""`)
+	b.fill(form, "code", "RADIO").lacks(t, "HoldCart")
+	b.fill(b.open("issue-code?id=SPRING&customer=c-1")).lacks(t, "HoldCart")
+	b.perform("search?q=SAVE", "change-code", "until", "2099-01-01T00:00").has(t, "The campaign's: 10% off")
+
+	b.perform(springPage, "change-discount", "percent", "15")
+	o.wantDue(9000, "SAVE")
+	o.wantDue(9000, "RADIO")
+	if codes := o.do("operator", `CouponService/ListCodes {"budget":"SPRING"}`); strings.Count(codes, "payload_inherited") != 3 {
+		t.Errorf("not all three codes inherit: %s", codes)
+	}
+
+	b.perform("search?q=SAVE", "change-code", "percent", "30")
+	o.wantDue(7500, "SAVE")
+	b.perform("search?q=SAVE", "change-code", "percent", "")
+	o.wantDue(9000, "SAVE")
+}
+
+func TestCodeWithoutADiscountWarns(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b := o.browserOf(t, "operator")
+	b.fill(b.open(newSpring + "offer=shop&via=shared&code=BARE"))
+	const none, unknown = "Neither the code nor its campaign has a discount", "not a discount that Coffer understands"
+
+	code := b.open("search?q=BARE")
+	code.has(t, none)
+	change := b.open("change-code?" + code.url.RawQuery)
+	b.previewOf(change, "uses", "5").has(t, none)
+	b.previewOf(change, "percent", "5").lacks(t, none)
+
+	for _, path := range []string{"add-codes?id=SPRING&code=MORE", "issue-code?id=SPRING&customer=c-1"} {
+		form := b.open(path)
+		form.has(t, "The campaign has no discount.")
+		b.fill(form).has(t, "HoldCart finds no discount")
+	}
+
+	b.fill(b.open(changeSpring+"&offer=shipping"), "reason", "r")
+	b.open("search?q=BARE").lacks(t, "HoldCart")
+	b.fill(b.open("add-codes?id=SPRING"), "code", "OLD", "payload", `{"category":7}`).has(t, "HoldCart finds no discount")
+	b.open("search?q=OLD").has(t, unknown)
+}
