@@ -283,7 +283,12 @@ func TestRestrictedKeys(t *testing.T) {
 			"BudgetService/CreateBudget": `{"budget":"acme/NEW","currency":"BRL",` + terms + `}`,
 			"BudgetService/UpdateBudget": `{"budget":"acme/SALE","idempotency_key":"d",` + terms + `}`,
 		} {
-			wantAccess(t, call, post(node, call, w.tokens["acme"], tenant, request), !automatic)
+			response := post(node, call, w.tokens["acme"], tenant, request)
+			if automatic {
+				wantAccess(t, call, response, false)
+			} else if failed(response) {
+				t.Errorf("%s: %s", call, response)
+			}
 		}
 	}
 
@@ -297,7 +302,7 @@ func TestRestrictedKeys(t *testing.T) {
 		}
 		m.PageToken = res.GetNextPageToken()
 	}
-	if fmt.Sprint(listed) != "[SPRING acme/SALE]" {
+	if fmt.Sprint(listed) != "[SPRING acme/NEW acme/SALE]" {
 		t.Errorf("listed %v", listed)
 	}
 }

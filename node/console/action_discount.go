@@ -134,7 +134,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 	form.Summary = append(overrideSummary(overrides, b.GetCurrency()), labeledText{"Reason", v.arg("reason")})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {
-		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. Only a checkout that prices them itself can accept them.")
+		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. A checkout can still price them and call HoldOrder.")
 	}
 
 	switch {

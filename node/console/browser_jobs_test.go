@@ -58,7 +58,7 @@ func (u *user) click(label string) {
 // fill sets fields, given as pairs of label and value.
 func (u *user) fill(pairs ...string) {
 	u.Helper()
-	const set = `(l => l ? (l.control.value = %q, 'set') : '')([...document.querySelectorAll('label')].find(l => l.firstChild.data.trim() === %q))`
+	const set = `(l => l ? (l.control.value = %q, 'set') : '')([...document.querySelectorAll('label')].find(l => l.firstChild.data?.trim() === %q))`
 	for i := 0; i < len(pairs); i += 2 {
 		if u.eval(set, pairs[i+1], pairs[i]) == "" {
 			u.Fatalf("the page has no field %q:\n%s", pairs[i], u.text())

@@ -127,8 +127,8 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 		"extra-use?id=once&customer=c-17", "search?q=c-17", "close-cases?kind=HELD_TWICE", "report", "report?from=2026-03&kind=campaigns", "report?from=2026-03&kind=wallets", "report?from=2026-03&kind=origins", "report?from=2026-03&kind=shares",
 		"report?from=2026-03&kind=revenue", "sell-card", "goodwill?id=c-17", "merge-wallet?id=acme", "move-credits?id=acme", "undo-void?id=acme", "redeem-code?id=acme", "replace-card?id=acme", "export", "zone",
 		"change-code?id=" + w.codeID, "search?q=HELLO",
-		"create-campaign?offer=bundle&via=shared", newSpring + "offer=shop&via=automatic", strings.Replace(promotion, "AUTUMN", "WINTER", 1), "budget?id=AUTUMN", "add-codes?id=AUTUMN",
-		"change-discount?id=AUTUMN", "change-discount?id=AUTUMN&offer=choose", "change-discount?id=AUTUMN&percent=15&except=sale&only=shoes&automatic=yes&version=1&reason=r",
+		"create-campaign?offer=bundle&via=shared", newSpring + "offer=shop&via=automatic", strings.Replace(promotion, "TENOFF", "WINTER", 1), "budget?id=TENOFF", "add-codes?id=TENOFF",
+		"change-discount?id=TENOFF", "change-discount?id=TENOFF&offer=choose", "change-discount?id=TENOFF&percent=15&except=sale&only=shoes&automatic=yes&version=1&reason=r",
 		"order?id=short", "order?id=basket", "refund-order?id=basket", "refund-order?id=basket&reason=r&" + sockUnits + "=1", "search?q=ana@example.com",
 		pricedPage, "refund-order?id=priced",
 		linedPage, "orders", "customer?id=c-55", "owing", "return?id=lined", "return?id=lined&reason=r&" + sockUnits + "=1", "payout?id=lined", "store-credit?order=lined",
@@ -162,13 +162,13 @@ func checkAccessibility(t *testing.T, ctx context.Context) { //nolint:revive // 
 	}
 }
 
-const promotion = "create-campaign?id=AUTUMN&amount=5000&currency=BRL&offer=percent&via=automatic&percent=10&except=sale&minimum=80&combines=yes"
+const promotion = "create-campaign?id=TENOFF&amount=5000&currency=BRL&offer=percent&via=automatic&percent=10&except=sale&minimum=80&combines=yes"
 
 // launchPromotion launches an automatic campaign, in which one code has its own discount.
 func (b *browser) launchPromotion() {
 	b.fill(b.open(promotion))
-	b.perform("budget?id=AUTUMN", "change-discount", "cap", "30")
-	b.perform("budget?id=AUTUMN", "add-codes", "code", "VIP", "percent", "20")
+	b.perform("budget?id=TENOFF", "change-discount", "cap", "30")
+	b.perform("budget?id=TENOFF", "add-codes", "code", "VIP", "percent", "20")
 }
 
 // manyTabs opens eight live tabs over HTTP/1.1, which allows six connections per server. No tab holds a connection,

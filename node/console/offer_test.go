@@ -93,7 +93,7 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"shop", "shared",
 			[]string{"code", "SAVE"},
-			"A discount that your shop prices, with the code SAVE.", "so HoldCart refuses it",
+			"A discount that your shop prices, with the code SAVE.", "so HoldCart refuses the code",
 			[]string{"percent", "minimum", "combines"},
 			10500,
 		},

@@ -196,7 +196,7 @@ func (f frame) Flash() string {
 		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
 	}
 	if msg != "" && q.Has("unpriced") {
-		msg += " HoldCart finds no discount for such a code, so only a checkout that prices it itself can accept it."
+		msg += " HoldCart finds no discount for such a code, and refuses it. A checkout can still price it and call HoldOrder."
 	}
 	return msg
 }
