@@ -47,9 +47,7 @@ func (v *visit) confirmChangeDiscount() (*confirmation, error) {
 
 	fields := offerFields(kind, current, b.GetCurrency())
 	if kind != offerByShop && !v.Restricted() {
-		automatic := checkbox("automatic", "Automatic", "Every cart that fits gets the discount, without a code", current.GetAutomatic())
-		automatic.Wide = true
-		fields = append(fields, automatic)
+		fields = append(fields, checkbox("automatic", "Automatic", "Every cart that fits gets the discount, without a code", current.GetAutomatic()))
 	}
 	version := field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true}
 	form.Fields = slices.Concat(fields, form.Fields, []field{version})
@@ -118,20 +116,14 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 	removes := discount.IsEmpty(m.GetDiscount())
 	canClear := len(overrides.Shared) > 0 && !removes
 
-	// The same discount again only clears payloads, which then needs no second approval of the discount.
-	switch {
-	case !keepsDiscount(m, b):
-		err = v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}})
-	case canClear:
-		form.Text = "The campaign's discount stays as it is: " + offerText(b.GetDiscount(), b.GetCurrency()) + "."
-	default:
-		err = formError("Change at least one value.")
+	if keepsDiscount(m, b) && !canClear {
+		return nil, formError("Change at least one value.")
 	}
-	if err != nil {
+	if err := v.previewOffer(form, m, b); err != nil {
 		return nil, err
 	}
 
-	form.Summary = append(overrideSummary(overrides, b.GetCurrency()), labeledText{"Reason", v.arg("reason")})
+	form.Summary = slices.Concat(form.Summary, overrideSummary(overrides, b.GetCurrency()), []labeledText{{"Reason", v.arg("reason")}})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {
 		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. A checkout can still price them and call HoldOrder.")
@@ -152,6 +144,27 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 	return []field{checkbox("clear", "Give the shared codes the campaign's discount", hint, v.checked("clear"))}, nil
 }
 
+// previewOffer states the new discount and the old one.
+func (v *visit) previewOffer(form *confirmation, m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) error {
+	current := cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")
+	if keepsDiscount(m, b) { // the form only clears payloads, so the discount needs no second approval
+		form.Text = "The campaign's discount stays as it is: " + current + "."
+		return nil
+	}
+
+	if err := v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}); err != nil {
+		return err
+	}
+
+	offer := "the campaign will have no discount of its own"
+	if !discount.IsEmpty(m.GetDiscount()) {
+		offer = offerText(m.GetDiscount(), b.GetCurrency())
+	}
+	form.Text = capitalize(offer) + ". " + form.Text
+	form.Changes, form.Summary = nil, []labeledText{{"Until now", current}} // the columns of a table are too narrow for sentences
+	return nil
+}
+
 // overrideSummary names the codes that do not follow their campaign's discount.
 func overrideSummary(o campaign.Overrides, currency string) []labeledText {
 	var shared, batches []string
@@ -161,7 +174,7 @@ func overrideSummary(o campaign.Overrides, currency string) []labeledText {
 	for _, b := range o.Batches {
 		batches = append(batches, b.GetBatchId()+" ("+discountText(b.GetTerms().GetPayload(), currency)+")")
 	}
-	return []labeledText{{"Shared codes with their own discount", firstNames(shared)}, {"Batches that keep their own discount", firstNames(batches)}}
+	return []labeledText{{"Codes with their own discount", firstNames(shared)}, {"Batches with their own discount", firstNames(batches)}}
 }
 
 func firstNames(names []string) string {

@@ -38,13 +38,13 @@ func checkoutNotes(d *cofferv1.Discount) (notes []string) {
 		notes = append(notes, "Your checkout must opt in to automatic campaigns, by setting automatic in HoldCart. Until it does, no cart gets this discount.")
 	}
 	if tags := d.GetOnly(); len(tags) > 0 {
-		notes = append(notes, "Your checkout must tag the goods with "+strings.Join(tags, " or ")+". Without tags, no goods get this discount.")
+		notes = append(notes, "Your checkout must tag the goods with “"+strings.Join(tags, "” or “")+"”. Without tags, no goods get this discount.")
 	}
 	if tags := d.GetExcept(); len(tags) > 0 {
-		notes = append(notes, "Your checkout must tag the excluded goods with "+strings.Join(tags, " or ")+". Without tags, nothing is excluded.")
+		notes = append(notes, "Your checkout must tag the excluded goods with “"+strings.Join(tags, "” or “")+"”. Without tags, nothing is excluded.")
 	}
 	if tags := d.GetRequires(); len(tags) > 0 {
-		notes = append(notes, "Your checkout must tag the cart with "+strings.Join(tags, " and ")+". Without tags, no cart gets this discount.")
+		notes = append(notes, "Your checkout must tag the cart with “"+strings.Join(tags, "” and “")+"”. Without tags, no cart gets this discount.")
 	}
 	return notes
 }

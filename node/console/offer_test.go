@@ -58,14 +58,14 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"percent", "shared",
 			[]string{"percent", "25", "only", "shoes", "cap", "15", "shipping", "yes", "code", "SAVE"},
-			"25% off goods tagged shoes, up to 15.00 BRL, and free shipping, with the code SAVE.", "must tag the goods with shoes",
+			"25% off goods tagged shoes, up to 15.00 BRL, and free shipping, with the code SAVE.", "must tag the goods with “shoes”",
 			[]string{"off", "buy", "codes"},
 			8500,
 		},
 		{
 			"amount", "shared",
 			[]string{"off", "7", "requires", "first-order", "code", "SAVE"},
-			"7.00 BRL off, for carts tagged first-order, with the code SAVE.", "must tag the cart with first-order",
+			"7.00 BRL off, for carts tagged first-order, with the code SAVE.", "must tag the cart with “first-order”",
 			[]string{"percent", "cap"},
 			9800,
 		},
@@ -217,7 +217,7 @@ func TestChangeNamesAndClearsOwnDiscounts(t *testing.T) {
 	o.do("operator", `CouponService/GenerateCodes {"budget":"SPRING","batch_id":"flyers","count":2,"terms":{"payload":"{\"amount_minor\":500}"}}`)
 
 	preview := b.previewOf(b.open(changeSpring), "percent", "15", "reason", "r")
-	preview.has(t, "<dd>VIP (20% off)</dd>", "<dd>flyers (5.00 BRL off)</dd>", `name="clear"`)
+	preview.has(t, ">15% off. ", "Until now</dt><dd>10% off<", "<dd>VIP (20% off)</dd>", "<dd>flyers (5.00 BRL off)</dd>", `name="clear"`)
 	b.fill(preview).has(t, "Instead, with VIP")
 	o.wantDue(9000, "SAVE")
 	o.wantDue(8500, "VIP")
