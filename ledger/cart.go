@@ -64,6 +64,8 @@ type Cart struct {
 	// a HoldOrder that HoldCart has made. Both require Total, and store format 8.
 	MinimumCharge int64
 	FromCart      bool
+	// CollectBy, if not zero, makes a CommitOrder name the date by which the rest is collected. It requires store format 9.
+	CollectBy time.Time
 
 	// The remaining fields are internal, and are not part of the request.
 
@@ -210,7 +212,7 @@ func (c *Command) validateCart() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if r := cmp.Or(c.Cart.checkLines(), c.Cart.checkAmounts(), c.checkChannel()); r != nil {
+	if r := cmp.Or(c.Cart.checkLines(), c.Cart.checkAmounts(), c.checkChannel(), c.checkCollectBy()); r != nil {
 		return r
 	}
 	field, benefits := "benefits", c.Cart.Benefits
@@ -308,6 +310,9 @@ func (c *Command) CartDigest() string {
 	}
 	if c.Cart.FromCart || c.Cart.MinimumCharge > 0 {
 		b = appendInt(appendField(b, flagValue(c.Cart.FromCart)), c.Cart.MinimumCharge)
+	}
+	if !c.Cart.CollectBy.IsZero() {
+		b = appendInt(b, c.Cart.CollectBy.UnixMilli())
 	}
 	return digest(c.Cart.appendLines(b))[:16]
 }

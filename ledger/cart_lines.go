@@ -12,6 +12,8 @@ type PricedLine struct {
 	// Price is that of all units together, before the cart's benefits.
 	Quantity, Price int64
 	Shipping        bool
+	// GiftCard marks a gift card that is being bought. Orders remember it from store format 9 on.
+	GiftCard bool
 }
 
 // LineScope lists priced lines by ID. CartBenefit holds it by pointer, and so stays comparable.

@@ -1,6 +1,10 @@
 package ledger
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
 
 // Verdict says whether to ship an order. It is zero below store format 6.
 type Verdict uint8
@@ -29,6 +33,9 @@ type Bill struct {
 	Difference int64
 	// Owed is what the customer has yet to get back for returns. It requires priced lines.
 	Owed int64
+	// ToCollect is what the customer has yet to pay by the date CollectBy, which is zero if that is nothing.
+	ToCollect int64
+	CollectBy time.Time
 }
 
 // CodeType is what a checkout takes a code for. The zero value accepts any code.
@@ -89,4 +96,26 @@ func (c *Command) checkChannel() *Rejection {
 		return Invalid("channel", Excerpt(c.Cart.Channel), "none", "requires payment_id")
 	}
 	return checkOptionalID("channel", c.Cart.Channel)
+}
+
+// checkCollectBy checks a CommitOrder that names a date. An older node drops the date, and then rejects the amount 0. Without
+// an amount, or with paid, that node would count the order as paid.
+func (c *Command) checkCollectBy() *Rejection {
+	const withDate = "is not allowed with collect_by_time; commit each collection by itself"
+
+	switch cart := c.Cart; {
+	case cart.CollectBy.IsZero():
+		return nil
+	case c.Op != OpCommitOrder || c.RepairsOrder() || cart.CollectBy.Unix() <= 0:
+		return Invalid("collect_by_time", cart.CollectBy.Format(time.RFC3339), "a time after 1970, in an ordinary CommitOrder", "is not valid here")
+	case cart.Paid:
+		return Invalid("paid", "true", "false", withDate)
+	case c.ID != "":
+		return Invalid("payment_id", Excerpt(c.ID), "none", withDate)
+	case cart.Amount == nil || *cart.Amount != 0:
+		return Invalid("amount_minor", cmp.Or(optionalValue(cart.Amount), "unset"), "0", "must be 0 with collect_by_time")
+	case cart.Revision == 0:
+		return Invalid("revision", "unset", "the revision that the customer has ordered", "is required with collect_by_time")
+	}
+	return nil
 }

@@ -43,6 +43,36 @@ func (s *reservationService) ListOwingOrders(
 	return res, nil
 }
 
+// collectionReader extends Reader likewise.
+type collectionReader interface {
+	Collections(ctx context.Context, tenant string, page db.Page) (open []fact.Row, next string, err error)
+}
+
+var _ collectionReader = (*views.Views)(nil)
+
+func (s *reservationService) ListOrdersToCollect(
+	ctx context.Context, m *cofferv1.ListOrdersToCollectRequest,
+) (*cofferv1.ListOrdersToCollectResponse, error) {
+	if s.collections == nil {
+		return nil, errors.New("list orders to collect: the server's reader has no collections")
+	}
+
+	open, next, err := s.collections.Collections(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.ListOrdersToCollectResponse{NextPageToken: next}
+	for i := range open {
+		f := &open[i]
+		res.Orders = append(res.Orders, &cofferv1.OrderToCollect{
+			OrderId: f.Order, ToCollectMinor: f.Stake.Amount, Currency: f.Stake.Currency,
+			StartTime: convert.Timestamp(f.Received), CollectByTime: convert.Timestamp(f.Deadline), Overdue: f.State == fact.Exception,
+		})
+	}
+	return res, nil
+}
+
 // paidOrderReader extends Reader likewise.
 type paidOrderReader interface {
 	PaidOrders(ctx context.Context, q views.OrderQuery, page db.Page) (views.OrderPage, error)

@@ -36,6 +36,7 @@ ReservationService RefundOrder service proposer
 ReservationService ReversePayment service proposer
 ReservationService GetOrder service auditor approver proposer
 ReservationService ListOwingOrders service auditor approver proposer
+ReservationService ListOrdersToCollect service auditor approver proposer
 ReservationService ListOrders service auditor approver proposer
 ReportService GetSales service auditor approver proposer
 ReservationService Reserve service
@@ -193,7 +194,7 @@ support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatche
 support CouponService CheckCode CheckCodes
 support ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 support LedgerService ListRefusals ExplainOrder
-support ReservationService GetOrder ListOrders ListOwingOrders GetReservation ListReservations FindReservations RefundOrder Refund
+support ReservationService GetOrder ListOrders ListOwingOrders ListOrdersToCollect GetReservation ListReservations FindReservations RefundOrder Refund
 support ReservationService Reverse ReversePayment Preview Execute
 support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
 support CreditService Refund ReleaseHold
@@ -210,7 +211,7 @@ finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatche
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval
 finance LedgerService ListRefusals ExplainOrder ListEntries Replay VerifyChain ListCases
 finance LedgerService Reconcile
-finance ReservationService GetOrder ListOrders ListOwingOrders GetReservation ListReservations FindReservations Preview Execute
+finance ReservationService GetOrder ListOrders ListOwingOrders ListOrdersToCollect GetReservation ListReservations FindReservations Preview Execute
 finance CreditService GetWallet ListWallets Statement GetJob
 finance PaymentService GetPayment ListPayments BookStatement CloseStatement ListStatements ResolveStatement
 finance PaymentService GetChannel ListChannels

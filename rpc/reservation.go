@@ -28,10 +28,11 @@ type reservationService struct {
 	regions   locator
 
 	// The optional methods of reads and lists. Each is nil if they are missing.
-	orders     orderReader
-	debts      debtReader
-	paidOrders paidOrderReader
-	attributes attributeFinder
+	orders      orderReader
+	debts       debtReader
+	collections collectionReader
+	paidOrders  paidOrderReader
+	attributes  attributeFinder
 }
 
 func newReservationService(deps *Deps, gated Executor, carts *cartService, m *metrics) *reservationService {
@@ -48,10 +49,11 @@ func newReservationService(deps *Deps, gated Executor, carts *cartService, m *me
 		metrics:   m,
 		regions:   locator{deps.Locator},
 
-		orders:     optional[orderReader](deps.Reader),
-		debts:      optional[debtReader](deps.Reader),
-		paidOrders: optional[paidOrderReader](deps.Reader),
-		attributes: optional[attributeFinder](deps.Lists),
+		orders:      optional[orderReader](deps.Reader),
+		debts:       optional[debtReader](deps.Reader),
+		collections: optional[collectionReader](deps.Reader),
+		paidOrders:  optional[paidOrderReader](deps.Reader),
+		attributes:  optional[attributeFinder](deps.Lists),
 	}
 }
 

@@ -98,18 +98,23 @@ const PaidTwice Kind = 104
 // Kinds of cases in which an order cannot be shipped as it is paid. Their subject is a fact too. They require store
 // format 6.
 const (
-	Underpaid    Kind = iota + 105 // the customer has given less than the total
-	Overpaid                       // the customer has given more
-	OrderUnclear                   // an amount is unknown, or a problem is outside the total
-	RefundOwed                     // the customer has been owed money for too long (store format 7)
+	Underpaid         Kind = iota + 105 // the customer has given less than the total
+	Overpaid                            // the customer has given more
+	OrderUnclear                        // an amount is unknown, or a problem is outside the total
+	RefundOwed                          // the customer has been owed money for too long (store format 7)
+	CollectionOverdue                   // money was not collected by its date (store format 9)
 )
 
 // RefundUnusable is the kind of case in which a refund has returned value that its customer cannot spend. It requires store
 // format 8.
 const RefundUnusable Kind = 120
 
+// SoldCardUnpaid is the kind of case in which a customer has bought a gift card, and has got its price back. It requires store
+// format 9.
+const SoldCardUnpaid Kind = 121
+
 // OfFact reports whether the subject of such a case is a fact.
-func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= RefundOwed }
+func (k Kind) OfFact() bool { return k == FactException || k >= PaidTwice && k <= CollectionOverdue }
 
 // Severity is the urgency of a case.
 type Severity uint8
@@ -174,7 +179,10 @@ var kinds = map[Kind]struct {
 	StoreRestored:   {"STORE_RESTORED", Critical, ""},
 	WalletHistory:   {"WALLET_HISTORY", Warning, ""},
 	RefundUnusable:  {"REFUND_UNUSABLE", Warning, ""},
-	TermsDiffer:     {"TERMS_DIFFER", Warning, ""},
+
+	CollectionOverdue: {"COLLECTION_OVERDUE", Warning, "coffer fact resolve"},
+	SoldCardUnpaid:    {"SOLD_CARD_UNPAID", Warning, ""},
+	TermsDiffer:       {"TERMS_DIFFER", Warning, ""},
 }
 
 // Kinds lists all kinds, most severe first.

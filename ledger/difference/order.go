@@ -93,7 +93,7 @@ func (o *Order) Changed() (last time.Time) {
 	for i := range o.Facts {
 		// The report of a verdict is no change. A statement may have caused it.
 		f := &o.Facts[i]
-		isReport := f.Kind == fact.OrderUnbalanced || f.Kind == fact.OrderOwes
+		isReport := f.Kind == fact.OrderUnbalanced || f.Kind.AwaitsDate()
 		if !isReport || !o.HasAccount() {
 			observe(f.Received)
 		}

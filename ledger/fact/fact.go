@@ -38,11 +38,12 @@ const (
 	PaymentReversed // the payment has gone back; this and later kinds require store format 6
 	OrderUnbalanced // only the ledger reports it; see OfGap
 	OrderOwes       // likewise; see OfDebt
+	OrderToCollect  // likewise; see OfCollection
 )
 
 var kindNames = [...]string{
 	"", "PAYMENT_SUCCEEDED", "PAYMENT_FAILED", "ORDER_CANCELLED", "REFUND_SUCCEEDED", "REFUND_CANCELLED", "JOB_SUCCEEDED", "JOB_FAILED",
-	"ORDER_COMPLETED", "PAYMENT_DECLINED", "PAYMENT_REVERSED", "ORDER_UNBALANCED", "ORDER_OWES",
+	"ORDER_COMPLETED", "PAYMENT_DECLINED", "PAYMENT_REVERSED", "ORDER_UNBALANCED", "ORDER_OWES", "ORDER_TO_COLLECT",
 }
 
 func (k Kind) String() string {
@@ -51,6 +52,10 @@ func (k Kind) String() string {
 	}
 	return "UNKNOWN"
 }
+
+// AwaitsDate reports whether such a fact stands for money that an order has yet to pay out or collect. Its order reports each
+// change itself, and it is normal for it to be pending until its deadline.
+func (k Kind) AwaitsDate() bool { return k == OrderOwes || k == OrderToCollect }
 
 // Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k > 0 && int(k) < len(kindNames) }

@@ -88,6 +88,8 @@ func Plan(v *View) []Verdict {
 		switch {
 		case f.Kind == OrderOwes:
 			verdict = p.planDebt(f)
+		case f.Kind == OrderToCollect:
+			verdict = p.planCollection(f)
 		case revising:
 			verdict = p.awaitRevision(f)
 		default:

@@ -94,6 +94,9 @@ func (r *Row) Cases() []casefile.Case {
 	case r.Kind == OrderOwes:
 		c.Kind = casefile.RefundOwed
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
+	case r.Kind == OrderToCollect:
+		c.Kind = casefile.CollectionOverdue
+		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	case strings.HasPrefix(r.Reason, mayBeRepeat):
 		c.Evidence = ledger.Truncate(r.Reason, casefile.MaxText)
 	case r.Code == revision.CodePaidTwice:
@@ -140,7 +143,7 @@ func DefaultSchedule() Schedule {
 
 // next returns the time of the next retry, capped at the deadline if that is still ahead.
 func (s Schedule) next(now time.Time, r *Row) time.Time {
-	if r.Kind == OrderOwes { // the order reports each change itself
+	if r.Kind.AwaitsDate() {
 		return r.Deadline
 	}
 

@@ -125,9 +125,10 @@ var rules = map[Kind]rule{
 			ledger.StateVoid:           failWith("has a cancelled refund, but its reserve was voided"),
 		},
 	},
-	// The order as a whole decides these two, and they do nothing to a single benefit.
+	// The order as a whole decides these, and they do nothing to a single benefit.
 	PaymentReversed: {rank: 3, ref: true, findEffect: findNothing, on: neverActs},
 	OrderOwes:       {rank: 7, findEffect: findNothing, on: neverActs},
+	OrderToCollect:  {rank: 7, findEffect: findNothing, on: neverActs},
 	OrderUnbalanced: {rank: 7, findEffect: findNothing, on: neverActs},
 	JobSucceeded: {
 		rank: 1, findEffect: findDelivery,

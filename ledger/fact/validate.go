@@ -36,7 +36,7 @@ func (f *Fact) Validate() *ledger.Rejection {
 	if !f.Kind.Valid() {
 		return invalid("kind", fmt.Sprint(uint8(f.Kind)), "a known kind", "is unknown")
 	}
-	if f.Kind == OrderUnbalanced || f.Kind == OrderOwes {
+	if f.Kind == OrderUnbalanced || f.Kind.AwaitsDate() {
 		return invalid("kind", f.Kind.String(), "another kind", "is reserved for the server")
 	}
 

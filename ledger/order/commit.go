@@ -60,6 +60,7 @@ func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
 	// A revision with nothing to spend is bought without a change.
 	if isPaid != wasPaid || after != before {
 		c.Fence++
+		recordDate(c.Order, c.command, after)
 		announcePaid(c.Order, c.command, after)
 	}
 	return r, rejection

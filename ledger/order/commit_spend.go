@@ -138,5 +138,6 @@ func endSpend(o *Order, refusals []ledger.Refusal) outcome {
 
 	o.settlement().RecordSpent(p.Command.ID, p.Revision, shortfall)
 	o.History.StateAmount(p.Command.ID, amountOf(&p.Command, p.Revision))
+	recordDate(o, &p.Command, p.Revision)
 	return passed
 }

@@ -96,6 +96,8 @@ func (c call) dispatch() (ledger.Result, error) {
 		return reportSuccess(c)
 	case op == ledger.OpHoldOrder:
 		return c.perform(beginHold)
+	case !c.command.Cart.CollectBy.IsZero():
+		return runDatedCommit(c)
 	case op == ledger.OpCommitOrder: // before the payment, or without one
 		return runCommit(c)
 	default:

@@ -16,6 +16,8 @@ type Sale struct {
 	// Gross is the total before any return. All other amounts are net of what has gone back.
 	Gross, Total, Owed, Difference            int64
 	Discounts, Wallets, Payments, StoreCredit int64
+	// ToCollect is the part of a negative Difference that has a date. The archive has no such order, and does not store it.
+	ToCollect int64
 }
 
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
@@ -33,7 +35,7 @@ func (o *Order) Sale() *Sale {
 	a := o.standing().Account
 	sale := &Sale{
 		Verdict: summary.Order.Bill.Verdict, Currency: a.Price.Currency,
-		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount,
+		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount - a.ToCollect, ToCollect: a.ToCollect,
 		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited,
 	}
 

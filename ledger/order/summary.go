@@ -86,6 +86,7 @@ func (o *Order) Summarize() (*Summary, error) {
 	if bill := &s.Order.Bill; movesMoney && len(s.Successes) > 0 {
 		bill.Verdict, bill.Difference = ledger.VerdictReview, 0
 		bill.Owed = min(bill.Owed, h.Owing.Reported)
+		bill.ToCollect, bill.CollectBy = h.Collecting.Amount, h.Collecting.By
 	}
 
 	for i := range h.Payments {

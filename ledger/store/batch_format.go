@@ -64,6 +64,10 @@ func (b *batch) checkBudgetFormat(c *ledger.Command) error {
 func (b *batch) checkCartFormat(c *ledger.Command) error {
 	cart, refund := c.Cart, c.Cart.Refund
 
+	if !cart.CollectBy.IsZero() {
+		return b.require(schema.Format9, "a date to collect by")
+	}
+
 	if cart.Paid || cart.Net || cart.UpToTotal > 0 {
 		if err := b.require(schema.Format4, "a cart with paid, net or up_to_total_minor"); err != nil {
 			return err
@@ -114,6 +118,7 @@ func (b *batch) setFormat(o *rows.Order) {
 	o.History.Format6 = b.format >= schema.Format6
 	o.History.Format7 = b.format >= schema.Format7
 	o.History.Format8 = b.format >= schema.Format8
+	o.History.Format9 = b.format >= schema.Format9
 }
 
 // actor returns the name that the entries and receipts of c record, which older formats cannot store.

@@ -53,8 +53,9 @@ func (b *batch) reportGaps() error {
 		}
 
 		hasDebt := h.HasLines() && o.AnnounceDebt() || h.Owing.Reported > 0
-		hasGap := cmp.Or(h.Case.Reported, h.Standing(o.Benefits).OpenGap) != account.Gap{}
-		if hasDebt || hasGap {
+		standing := h.Standing(o.Benefits)
+		hasGap := cmp.Or(h.Case.Reported, standing.OpenGap) != account.Gap{}
+		if hasDebt || hasGap || h.Collecting.Differs(standing) {
 			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}

@@ -65,6 +65,11 @@ func (c *Client) ListOrders(ctx context.Context, req *cofferv1.ListOrdersRequest
 	return call(ctx, c, kindRead, c.reservations.ListOrders, req)
 }
 
+// ListOrdersToCollect returns one page of the orders that have money to collect by a date.
+func (c *Client) ListOrdersToCollect(ctx context.Context, req *cofferv1.ListOrdersToCollectRequest) (*cofferv1.ListOrdersToCollectResponse, error) {
+	return call(ctx, c, kindRead, c.reservations.ListOrdersToCollect, req)
+}
+
 // ListOwingOrders returns one page of the orders that owe their customers money.
 func (c *Client) ListOwingOrders(ctx context.Context, req *cofferv1.ListOwingOrdersRequest) (*cofferv1.ListOwingOrdersResponse, error) {
 	return call(ctx, c, kindRead, c.reservations.ListOwingOrders, req)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -98,6 +99,14 @@ func CommitOrderOf(tenant string, m *cofferv1.CommitOrderRequest) ledger.Command
 	cart.Paid = m.GetPaid()
 	cart.Currency = m.GetCurrency()
 	cart.Channel = m.GetChannel()
+
+	// An invalid time becomes one that validation rejects, and never the zero time, which means no date.
+	if date := m.GetCollectByTime(); date != nil {
+		cart.CollectBy = time.UnixMilli(0).UTC()
+		if date.IsValid() && date.GetSeconds() > 0 {
+			cart.CollectBy = date.AsTime().Truncate(time.Millisecond)
+		}
+	}
 
 	// An unset amount differs from 0. If 40 are due, the first stands for 40, and the second says that nothing was charged.
 	if m != nil {

@@ -86,6 +86,7 @@ func commitOrderMessage(c *ledger.Command) *cofferv1.CommitOrderRequest {
 		AmountMinor:   cart.Amount,
 		Currency:      cart.Currency,
 		Channel:       cart.Channel,
+		CollectByTime: Timestamp(cart.CollectBy),
 		Quotes:        quotes,
 	}
 }

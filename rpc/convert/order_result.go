@@ -22,6 +22,9 @@ func OrderOf(r *ledger.Result) *cofferv1.Order {
 		Currency:   bill.Currency,
 		HoldsEnded: bill.HoldsEnded,
 
+		ToCollectMinor: bill.ToCollect,
+		CollectByTime:  Timestamp(bill.CollectBy),
+
 		Verdict:         orderVerdicts.To(bill.Verdict),
 		VerdictRevision: bill.Revision,
 		DifferenceMinor: bill.Difference,
@@ -74,12 +77,16 @@ func readBill(m *cofferv1.Order) ledger.Bill {
 		return ledger.Bill{}
 	}
 
+	collectBy, _ := TimeOf("collect_by_time", m.GetCollectByTime())
 	return ledger.Bill{
 		Total:      m.TotalMinor,
 		Due:        m.DueMinor,
 		Owed:       m.GetOwedMinor(),
 		Currency:   m.GetCurrency(),
 		HoldsEnded: m.GetHoldsEnded(),
+
+		ToCollect: m.GetToCollectMinor(),
+		CollectBy: collectBy,
 
 		Verdict:    orderVerdicts.From(m.GetVerdict()),
 		Revision:   m.GetVerdictRevision(),

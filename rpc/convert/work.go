@@ -32,6 +32,7 @@ var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, fact.PaymentReversed},
 	{cofferv1.FactKind_FACT_KIND_ORDER_UNBALANCED, fact.OrderUnbalanced},
 	{cofferv1.FactKind_FACT_KIND_ORDER_OWES, fact.OrderOwes},
+	{cofferv1.FactKind_FACT_KIND_ORDER_TO_COLLECT, fact.OrderToCollect},
 }
 
 var reversalWallets = enumMap[cofferv1.ReversalWallets, fact.Wallets]{

@@ -25,6 +25,7 @@ type Order struct {
 	Benefits        Benefits
 	Money           Money
 	Returns         Returns
+	Collection      Collection
 }
 
 // Benefits adds up an order's benefits in the currency of its total.
@@ -44,15 +45,15 @@ type Account struct {
 	Refunded, Total int64
 	// Settled adds up the payments that the verdict counts.
 	Settled Sum
-	// Gap and Owed are valid if the revision is the paid one.
-	Gap  Gap
-	Owed int64
+	// Gap, Owed and ToCollect are valid if the revision is the paid one.
+	Gap             Gap
+	Owed, ToCollect int64
 }
 
 // Gap is the result of comparing the paid revision with what the customer has given.
 type Gap struct {
 	Verdict ledger.Verdict
-	// Amount is what the customer has given, less the total and what is owed. It is 0 without a total.
+	// Amount is what the customer has given or is to give, less the total and what is owed. It is 0 without a total.
 	Amount int64
 	// Doubts counts the payments and problems that Amount does not account for.
 	Doubts uint32
@@ -93,7 +94,8 @@ func solve(o Order) Account {
 		a.Owed = owedOf(a.surplus(), a.awaitingPayout())
 	}
 
-	a.Gap = Gap{Amount: a.surplus() - a.Owed, Doubts: a.doubts()}
+	a.ToCollect = a.toCollect()
+	a.Gap = Gap{Amount: a.surplus() - a.Owed + a.ToCollect, Doubts: a.doubts()}
 	a.Gap.Verdict = a.verdict()
 	return a
 }
@@ -112,7 +114,7 @@ func (a Account) doubts() uint32 {
 }
 
 func (a Account) verdict() ledger.Verdict {
-	nothingGiven := a.given() == 0 && a.Returns.Credited == 0
+	nothingGiven := a.given() == 0 && a.Returns.Credited == 0 && !a.MayHaveShippedUnpaid()
 
 	switch {
 	case a.Gap.Doubts > 0:

@@ -34,7 +34,7 @@ func (a Account) concessions() Concessions {
 	case !a.Returns.Paid:
 		return c
 	case c.Revocable > 0:
-		return c.waive(-min(c.Revocable, max(0, a.Gap.Amount)))
+		return c.waive(-min(c.Revocable, a.unneededWaiver()))
 	default:
 		return c.waive(min(-c.Revocable, max(0, -a.Gap.Amount)))
 	}

@@ -17,7 +17,7 @@
 //	or the gift card returns as well            100         0         0  unpaid
 //
 // A refund thus lowers both sides of the equation, and a reversal lowers only the right side. With priced lines, an order
-// can also owe money; returns.go has that equation.
+// can also owe money, or have money to collect; returns.go and collection.go have those equations.
 //
 // # Rules
 //
@@ -29,6 +29,8 @@
 //   - unstated-amounts: What an edit has due is unknown while a payment or a return lacks its amount (package revision).
 //   - edits: The account bounds an edit's total, and shows what an undo or a late commit leaves open (package order).
 //   - without-total: A revision without a total is judged by the payments that stand (package revision).
+//   - collection: A commit may name a date, until which the rest is to collect, and is no shortfall (toCollect).
+//   - collection-reversals: A chargeback or a missing benefit never hides in what is to collect (Collection.Awaited).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
 //   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (Rows.Add).
 //   - shifted-dates: It also counts once if two statements date it differently (Rows.Bookings).

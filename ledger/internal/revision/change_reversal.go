@@ -10,6 +10,7 @@ import (
 //
 //	part of the payment is left                  no benefit moves, and the order is underpaid
 //	the other payments cover the paid revision   no benefit moves
+//	the goods were to be paid by a date          no benefit moves
 //	the paid revision has another payment        only what this payment has bought goes back
 //	an earlier revision is still paid for        that revision applies again, and what later ones have added goes back
 //	nothing is paid any more                     all benefits go back, except for wallets that the caller keeps
@@ -57,6 +58,11 @@ func PlanReversal(s Standing, r *Refund, kept []string) *ReversalPlan {
 
 	// Nothing is left to return, or the payment was a duplicate.
 	if s.Paid == nil || h.refundedAsWhole(s.Paid) || s.Paid.rules().isCoveredWithout(after, nil) {
+		return plan
+	}
+
+	// A courier has delivered goods of 100 with a coupon of 10. If the 90 go back, the customer still has the goods.
+	if s.Account.MayHaveShippedUnpaid() || h.Revisions.Find(p.Revision).isBoughtOnCredit() {
 		return plan
 	}
 
@@ -127,7 +133,7 @@ func (p reversalPlanner) fallBack(revisions []*Revision) {
 
 		// The goods of r have come back, and their money has bought others. That r costs nothing now does not pay for those.
 		neededPayment := r.hasLines() && p.reversed.Revision <= r.Number
-		if p.after.isFunded(r.Number) || !neededPayment && r.rules().isCoveredWithout(p.after, amounts) {
+		if p.after.isFunded(r.Number) || r.BoughtOnCredit || !neededPayment && r.rules().isCoveredWithout(p.after, amounts) {
 			p.Scope, p.Amounts, p.Fallback = OnePayment, amounts, r
 			p.Purchases = slices.DeleteFunc(payments.purchases(), func(number uint64) bool { return number <= payments.purchaseOf(r.Number) })
 			return

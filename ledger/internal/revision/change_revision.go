@@ -40,6 +40,9 @@ func (r *Revision) completePrice(s Standing) {
 	if r.hasLines() && s.history.HasLines() {
 		r.Basket.Exchanged = s.accountOf(r).Exchanges(s.Owed)
 	}
+	if r.hasLines() && s.history.Format9 {
+		r.PaidBefore = s.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Arrived })
+	}
 }
 
 // CheckCurrency rejects a total in another currency than the order was paid in.

@@ -159,6 +159,9 @@ func (st Settlement) buy(p *Payment, r *Revision) {
 	}
 
 	st.Revisions.voidLesser(r, st.benefits)
+	if st.Format9 {
+		st.releaseLaterCarts(r)
+	}
 }
 
 // RecordSpent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a

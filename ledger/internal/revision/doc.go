@@ -60,6 +60,7 @@
 //   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problems).
 //   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsMissing).
 //   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
+//   - later-carts: From format 9, it also releases the later revisions of HoldCart (releaseLaterCarts).
 //   - plain-commit: A plain commit needs the current revision, or one that it pins (DecideCommit, keptByOwnPin).
 //   - unpaid-revision: An unpaid revision obliges nobody (Release, Unspent).
 //   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).

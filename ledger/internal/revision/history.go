@@ -23,9 +23,9 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
-	// Format5 to Format8 are set if the transaction may write that store format, and so decides by its rules. They are
+	// Format5 to Format9 are set if the transaction may write that store format, and so decides by its rules. They are
 	// not stored.
-	Format5, Format6, Format7, Format8 bool
+	Format5, Format6, Format7, Format8, Format9 bool
 
 	Revisions Revisions
 	Refunds   Refunds
@@ -49,6 +49,9 @@ type Bindings struct {
 	// Changed is when a call last changed the order's money, which need not move a benefit.
 	Changed time.Time
 	Owing   Owing
+
+	// Collecting requires store format 9.
+	Collecting Collecting
 }
 
 // HasBindings reports whether there is anything to store.

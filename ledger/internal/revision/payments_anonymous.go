@@ -40,7 +40,9 @@ func (h *History) claim(p, commit *Payment) {
 
 	p.Bought, p.Settled = true, true
 	p.Refusal = commit.Refusal
-	if !p.Amount.Stated {
+
+	// A commit with a date has stated 0, which says nothing about its first collection.
+	if !p.Amount.Stated && !h.Revisions.Find(commit.Revision).isBoughtOnCredit() {
 		p.Amount = commit.Amount
 	}
 }

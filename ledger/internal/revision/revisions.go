@@ -39,6 +39,7 @@ type Revision struct {
 
 	// FromCart is set if HoldCart has made the revision. It requires store format 8.
 	FromCart bool
+	Deferral
 }
 
 // End is the reason why a revision holds nothing any more.
@@ -203,6 +204,16 @@ func (rs Revisions) voidLesser(paid *Revision, benefits Benefits) {
 	for later := range each(rs) {
 		if later.Number > paid.Number && !later.includes(paid, benefits) {
 			later.End = Void
+		}
+	}
+}
+
+// releaseLaterCarts releases the revisions that HoldCart has made after the paid one. Two tabs have held 100 and 120, and the
+// first is paid. The second is no edit that the customer has asked for, but its payment may still come.
+func (h *History) releaseLaterCarts(paid *Revision) {
+	for later := range each(h.Revisions) {
+		if later.Number > paid.Number && later.FromCart && later.End != Void && !h.Payments.pinned(later) {
+			later.End = Released
 		}
 	}
 }

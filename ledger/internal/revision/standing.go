@@ -50,7 +50,8 @@ func (s Standing) recomputed() Standing { return s.history.Standing(s.Benefits) 
 func (s Standing) accountOf(r *Revision) account.Account {
 	o := account.Order{Price: *r.Price, RefundedAsWhole: s.history.refundedAsWhole(r), Benefits: s.sumBenefits(r), Money: s.Money}
 	if r.hasLines() {
-		o.Returns = Lines{s, r}.figures()
+		lines := Lines{s, r}
+		o.Returns, o.Collection = lines.figures(), lines.collection()
 	}
 	return account.Of(o)
 }

@@ -55,6 +55,9 @@ func (t withTotal) describe(s Standing) (parts []string) {
 	if a.Owed > 0 {
 		parts = append(parts, text(a.Owed)+" are owed for returns")
 	}
+	if a.ToCollect > 0 {
+		parts = append(parts, text(a.ToCollect)+" are still to collect")
+	}
 	if a.Returns.HasLines && a.Gap.Amount < 0 && a.PaidBack() > a.Returns.InMoney {
 		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order return)")
 	}

@@ -250,6 +250,9 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		if err := s.settleDebt(tx, now, &cur.Fact); err != nil {
 			return err
 		}
+		if err := s.writeOff(tx, now, &cur.Fact); err != nil {
+			return err
+		}
 		if err := s.unblockReversal(tx, now, &cur.Fact); err != nil {
 			return err
 		}

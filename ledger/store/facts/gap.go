@@ -43,6 +43,7 @@ func (s *Store) ReportGaps(tx kv.Tx, orders []Unbalanced) error {
 	for i, o := range orders {
 		changes = append(changes, s.planGap(o, stored[i])...)
 		changes = append(changes, s.planDebt(o, stored[i])...)
+		changes = append(changes, s.planCollection(o, stored[i])...)
 	}
 
 	var before, after []casefile.Case

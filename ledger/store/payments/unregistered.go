@@ -175,10 +175,10 @@ func (o *accountOrder) currentCases() []casefile.Case {
 	return whole.StatementCases()
 }
 
-// hasWork reports whether the order has a new verdict or debt to report, or a refund whose payment a row may have named.
+// hasWork reports whether the order has a new verdict, debt or collection to report, or a refund whose payment a row may have named.
 func (o *accountOrder) hasWork() bool {
 	h, standing := o.History, o.standing()
-	hasNews := standing.OpenGap != h.Case.Reported || standing.Owed != h.Owing.Reported
+	hasNews := standing.OpenGap != h.Case.Reported || standing.Owed != h.Owing.Reported || h.Collecting.Differs(standing)
 	return hasNews || h.HasWaitingRefund()
 }
 

@@ -109,6 +109,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 	e.revisionTotal(r)
 	e.revisionLines(r)
 	e.mark(revisionFromCart, r.FromCart)
+	e.deferral(&r.Deferral)
 	return e
 }
 
@@ -132,6 +133,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 	d.revisionTotal(&r)
 	d.revisionLines(&r)
 	r.FromCart = r.Price != nil && d.mark(revisionFromCart)
+	d.deferral(&r.Deferral)
 	return r, d.end()
 }
 
@@ -180,6 +182,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	e.bindingsAccount(b)
 	e.debt(&b.Owing)
 	e.mark(bindingsResent, b.Cause.Resent)
+	e.collecting(&b.Collecting)
 	return e
 }
 
@@ -207,6 +210,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	d.bindingsAccount(&b)
 	d.debt(&b.Owing)
 	b.Cause.Resent = d.mark(bindingsResent)
+	d.collecting(&b.Collecting)
 	return b, d.end()
 }
 
@@ -224,9 +228,10 @@ const (
 	orderPaid
 	orderIdle
 	orderOwnPartition
+	orderCollectBy
 )
 
-// orderTags appends what formats 4 to 8 add to an order's row.
+// orderTags appends what formats 4 to 9 add to an order's row.
 func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
@@ -254,6 +259,7 @@ func (e *enc) orderTags(o *order.Row) {
 	e.mark(orderFromCart, p != nil && p.Command.Cart.FromCart)
 	e.tagged(orderMinimumCharge, p != nil && p.Command.Cart.MinimumCharge != 0, func() { e.svarint(p.Command.Cart.MinimumCharge) })
 	e.orderRecord(o)
+	e.changeDate(p)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -271,6 +277,7 @@ func (d *dec) orderTags(o *order.Row) {
 		d.tagged(orderMinimumCharge, func() { o.Pending.Command.Cart.MinimumCharge = d.svarint() })
 	}
 	d.orderRecord(o)
+	d.changeDate(o.Pending)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

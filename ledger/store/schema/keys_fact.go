@@ -37,6 +37,11 @@ var (
 		Name: "debt index", Layout: layout[fact.Row](TableFact, factTenant, factDebts, factReceived, factOrder, factSource, factEvent),
 		When: func(f *fact.Row) bool { return f.Kind == fact.OrderOwes && f.State.Open() },
 	})
+	// Collections lists the orders that have money to collect (format 9).
+	Collections = Facts.index(Index[fact.Row]{
+		Name: "collection index", Layout: layout[fact.Row](TableFact, factTenant, factCollections, factReceived, factOrder, factSource, factEvent),
+		When: func(f *fact.Row) bool { return f.Kind == fact.OrderToCollect && f.State.Open() },
+	})
 	factsDue = Facts.index(Index[fact.Row]{
 		Name: dueIndex, Effect: "it will not be retried",
 		Layout: lane[fact.Row](LaneFact, factTenant, "", spreadFact, factDue, factOrder, factSource, factEvent),
@@ -45,8 +50,8 @@ var (
 	factCounts = Facts.counter(Index[fact.Row]{Layout: layout[fact.Row](TableFact, "", factState), When: isListedByState})
 )
 
-// isListedByState leaves out a debt that is within its deadline. That is normal for days, so it is no backlog of facts.
-func isListedByState(f *fact.Row) bool { return f.Kind != fact.OrderOwes || f.State != fact.Pending }
+// isListedByState leaves out a debt or a collection within its deadline. That is normal for days, so it is no backlog of facts.
+func isListedByState(f *fact.Row) bool { return !f.Kind.AwaitsDate() || f.State != fact.Pending }
 
 var spreadFact = spreadBy(factEvent, func(f *fact.Row) bool { return f.Spread })
 

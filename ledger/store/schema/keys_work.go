@@ -35,12 +35,13 @@ const (
 
 // Sub-tables of TableJob and TableFact.
 const (
-	JobRows     = 0
-	jobCounts   = 1
-	jobOpen     = 2
-	factRows    = 0
-	FactByState = 1
-	factDebts   = 2
+	JobRows         = 0
+	jobCounts       = 1
+	jobOpen         = 2
+	factRows        = 0
+	FactByState     = 1
+	factDebts       = 2
+	factCollections = 3
 )
 
 // dueIndex is the name of the due index in messages.

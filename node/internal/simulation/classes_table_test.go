@@ -60,6 +60,7 @@ var operations = []operation{
 	{call, "GetFact", `"source":"shop","event_id":"e-0"`},
 	{call, "ListFacts", `"state":"FACT_STATE_PENDING"`},
 	{call, "ListOwingOrders", ``},
+	{call, "ListOrdersToCollect", ``},
 	{search, "ListOrders", `"page_size":5`}, // so few orders do not fill what it reads ahead in each slot
 	{call, "ListOrders", `"customer":"c-7"`},
 	{call, "GetSales", ``},

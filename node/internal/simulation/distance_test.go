@@ -118,6 +118,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListStatements", `"channel":"c-0"`, few},
 		{"ListFacts", `"state":"FACT_STATE_PENDING"`, n},
 		{"ListOwingOrders", ``, 0},
+		{"ListOrdersToCollect", ``, 0},
 		{"ListOrders", ``, 0},
 		{"GetSales", ``, 1},
 		{"ListSagas", ``, min(n, 128)},

@@ -431,6 +431,14 @@ components:
             If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
           maxLength: 128
           type: string
+        collect_by_time:
+          description: |-
+            The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, as any other payment.
+
+            The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
@@ -1351,6 +1359,11 @@ components:
           items:
             $ref: '#/components/schemas/BenefitState'
           type: array
+        collect_by_time:
+          description: That date. Unset if nothing is to collect.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         currency:
           type: string
         difference_minor:
@@ -1388,6 +1401,11 @@ components:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
           example: "42"
           pattern: ^[0-9]+$
+          type: string
+        to_collect_minor:
+          description: What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         total_minor:
           description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
@@ -1624,6 +1642,9 @@ components:
       additionalProperties: true
       description: PricedLine is a priced line of a cart.
       properties:
+        gift_card:
+          description: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+          type: boolean
         line_id:
           maxLength: 128
           type: string

@@ -1897,6 +1897,14 @@ components:
             If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps the first channel that you name.
           maxLength: 128
           type: string
+        collect_by_time:
+          description: |-
+            The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, as any other payment.
+
+            The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
@@ -5753,6 +5761,25 @@ components:
             $ref: '#/components/schemas/PaidOrder'
           type: array
       type: object
+    ListOrdersToCollectRequest:
+      properties:
+        page_size:
+          description: Maximum number of results, up to 1000. Defaults to 100.
+          type: integer
+        page_token:
+          maxLength: 2048
+          type: string
+      type: object
+    ListOrdersToCollectResponse:
+      properties:
+        next_page_token:
+          description: Empty on the last page.
+          type: string
+        orders:
+          items:
+            $ref: '#/components/schemas/OrderToCollect'
+          type: array
+      type: object
     ListOwingOrdersRequest:
       properties:
         page_size:
@@ -6261,6 +6288,7 @@ components:
             - FACT_KIND_PAYMENT_REVERSED
             - FACT_KIND_ORDER_UNBALANCED
             - FACT_KIND_ORDER_OWES
+            - FACT_KIND_ORDER_TO_COLLECT
           type: string
         lines:
           description: The benefits that the fact applies to, up to 128. If empty, the fact applies to the order's benefits, also up to 128. Must be empty for a job.
@@ -6325,6 +6353,11 @@ components:
           items:
             $ref: '#/components/schemas/BenefitState'
           type: array
+        collect_by_time:
+          description: That date. Unset if nothing is to collect.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
         currency:
           type: string
         difference_minor:
@@ -6364,6 +6397,11 @@ components:
           description: The current revision, or 0. It is the last one that was accepted, unless the payment of an earlier one voided it.
           example: "42"
           pattern: ^[0-9]+$
+          type: string
+        to_collect_minor:
+          description: What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
+          example: "1250"
+          pattern: ^-?[0-9]+$
           type: string
         total_minor:
           description: The total of the revision, less later refunds, and its currency. Unset if the revision states none.
@@ -6598,6 +6636,30 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    OrderToCollect:
+      description: OrderToCollect is an order whose money you have yet to collect.
+      properties:
+        collect_by_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        currency:
+          type: string
+        order_id:
+          type: string
+        overdue:
+          description: True once that date has passed, and the order has a case.
+          type: boolean
+        start_time:
+          description: Since when the order has had money to collect without a break.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        to_collect_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     Outcome:
       description: Outcome is the result of an accepted command on an order's benefit. It shows the reservation immediately after that command.
       properties:
@@ -6734,6 +6796,11 @@ components:
           type: string
         sales_minor:
           description: The price before discounts, and what is left of it after returns.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        to_collect_minor:
+          description: What you have yet to collect.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7102,6 +7169,9 @@ components:
     PricedLine:
       description: PricedLine is a priced line of a cart.
       properties:
+        gift_card:
+          description: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+          type: boolean
         line_id:
           maxLength: 128
           type: string
@@ -14924,6 +14994,30 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ListOrders
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/ListOrdersToCollect:
+    post:
+      description: ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
+      operationId: ReservationListOrdersToCollect
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/ListOrdersToCollectRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/ListOrdersToCollectResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: ListOrdersToCollect
       tags:
         - ReservationService
   /coffer.v1.ReservationService/ListOwingOrders:

@@ -24,7 +24,10 @@ func bill(c *cli.Context, o *cofferv1.Order) {
 	if o.GetOwedMinor() > 0 {
 		c.Printf("owed to the customer: %s\n", terminal.Money(o.GetOwedMinor(), o.GetCurrency()))
 	}
-	if o.GetHoldsEnded() && o.GetDueMinor() > 0 {
+	if o.GetToCollectMinor() > 0 {
+		c.Printf("to collect: %s, by %s\n", terminal.Money(o.GetToCollectMinor(), o.GetCurrency()), terminal.Timestamp(o.GetCollectByTime()))
+	}
+	if o.GetHoldsEnded() && o.GetDueMinor() > o.GetToCollectMinor() {
 		c.Printf("the holds have ended; hold a new revision before you charge\n")
 	}
 

@@ -24,11 +24,12 @@ type Order struct {
 	Return  orderReturn  `cmd:"" group:"Checkout:" help:"Report that goods have come back."`
 	Payout  orderPayout  `cmd:"" group:"Checkout:" help:"Report that your payment provider has refunded money."`
 
-	Get     orderGet     `cmd:"" group:"Look up:" help:"Show an order's status, benefits and refunds."`
-	Explain orderExplain `cmd:"" group:"Look up:" help:"Show everything that happened to an order."`
-	List    orderList    `cmd:"" group:"Look up:" help:"List paid orders, or the benefits of a campaign or wallet."`
-	Owing   orderOwing   `cmd:"" group:"Look up:" help:"List the orders that owe their customers money."`
-	Find    orderFind    `cmd:"" group:"Look up:" help:"Find orders by payment, refund, operation or correlation ID."`
+	Get       orderGet       `cmd:"" group:"Look up:" help:"Show an order's status, benefits and refunds."`
+	Explain   orderExplain   `cmd:"" group:"Look up:" help:"Show everything that happened to an order."`
+	List      orderList      `cmd:"" group:"Look up:" help:"List paid orders, or the benefits of a campaign or wallet."`
+	Owing     orderOwing     `cmd:"" group:"Look up:" help:"List the orders that owe their customers money."`
+	ToCollect orderToCollect `cmd:"" group:"Look up:" help:"List the orders whose money you have yet to collect."`
+	Find      orderFind      `cmd:"" group:"Look up:" help:"Find orders by payment, refund, operation or correlation ID."`
 
 	ReversePayment orderReversePayment `cmd:"" group:"Chargebacks and your own pricing:" help:"Report that a payment has gone back, though no goods did."`
 	Hold           orderHold           `cmd:"" group:"Chargebacks and your own pricing:" help:"Hold benefits that you have priced yourself, or edit a paid order."`
@@ -180,6 +181,7 @@ type orderCommit struct {
 	PaymentAmount       string            `help:"For the whole order: the amount of the payment (default: what was due)." placeholder:"12.34"`
 	Currency            string            `help:"Currency of that amount (default: that of the order's total)." placeholder:"BRL"`
 	Channel             string            `help:"For the whole order: the channel whose statements must list the payment. Requires --payment." placeholder:"NAME"`
+	CollectBy           string            `help:"For the whole order: ship now, and collect the rest by this day (in UTC) or time, or within a period such as 14d. Requires --revision." placeholder:"DATE"`
 	Quote               string            `help:"JSON quote file for the actual purchase; replaces the quote of the reserve." type:"existingfile" placeholder:"FILE"`
 	BenefitQuote        map[string]string `help:"For the whole order: JSON quote file for the actual purchase of one benefit; repeatable." placeholder:"KEY=FILE" mapsep:"none" xor:"quotes"`
 	cli.CorrelationFlag `embed:""`
@@ -203,6 +205,7 @@ lines must add up to the total committed, including this commit. See "coffer ord
 Examples:
   coffer order commit o-1001
   coffer order commit o-1001 --paid --payment p-1 --payment-amount 37.50 --revision 2
+  coffer order commit o-1001 --revision 2 --collect-by 14d
   coffer order commit o-1001 coupon:SPRING
   coffer order commit o-1002 coupon:SPRING --amount 10.00 --quote quote.json
   coffer order commit o-1001 coupon:SPRING --amount 4.00 --partial --payment p-1
@@ -226,10 +229,13 @@ func (o *orderCommit) Check(given map[string]bool) error {
 	if o.Benefit != "" && given["benefit-quote"] {
 		return errors.New("--benefit-quote applies to the whole order; for one benefit, use --quote")
 	}
-	for _, flag := range []string{"paid", "channel"} {
+	for _, flag := range []string{"paid", "channel", "collect-by"} {
 		if o.Benefit != "" && given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit", flag)
 		}
+	}
+	if given["collect-by"] && o.CollectBy == "" {
+		return errors.New("--collect-by is empty; pass a day such as 2030-03-14")
 	}
 	if o.Increase && !given["payment"] {
 		return errors.New("--increase requires --payment, an ID that makes it safe to retry")

@@ -326,6 +326,9 @@ func (o *orderCommit) commitOrder(c *cli.Context) error {
 		if err != nil {
 			return err
 		}
+		if err := o.addDate(req); err != nil {
+			return err
+		}
 		return runOnOrder(ctx, c, s, o.DryRun, commitAndWarn(c, s), req)
 	})
 }

@@ -47,6 +47,7 @@ Kinds of differences:
   OVERPAID               The benefits and payments are more than the total.
   ORDER_UNCLEAR          The order's verdict is REVIEW.
   REFUND_OWED            A return has no payout after facts.payout_deadline.
+  COLLECTION_OVERDUE     Money was not collected by its date. Resolving the case writes it off.
   REFUND_UNUSABLE        A refund went to an expired or blocked card or wallet.
   LATE_COMMIT            A commit came after its hold had expired.
   PAID_TWICE             Two payments have paid for a cart without a total.

@@ -223,7 +223,14 @@ func (o *Order) Record(tx kv.Tx, now time.Time, m revision.Message) {
 
 // AcceptGap records that a person accepts what the customer has given.
 func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
-	if o.Unsettled() { // the gap may be about to change
+	return o.concede(tx, now, revision.AcceptGap)
+}
+
+// WriteOff records that a person gives up what is to collect.
+func (o *Order) WriteOff(tx kv.Tx, now time.Time) error { return o.concede(tx, now, revision.WriteOff) }
+
+func (o *Order) concede(tx kv.Tx, now time.Time, decide func(revision.Standing)) error {
+	if o.Unsettled() { // the amount may be about to change
 		return ledger.OrderIsPending(o.rows.id)
 	}
 	if o.Overfull {
@@ -235,7 +242,7 @@ func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
 		return err
 	}
 
-	revision.AcceptGap(o.History.Standing(benefits))
+	decide(o.History.Standing(benefits))
 	o.Store(tx, now, false)
 	return nil
 }

@@ -67,6 +67,8 @@ const (
 	FactKind_FACT_KIND_ORDER_UNBALANCED FactKind = 11
 	// An order owes its customer money. Only Coffer reports it. Resolving it records that the debt was settled otherwise.
 	FactKind_FACT_KIND_ORDER_OWES FactKind = 12
+	// An order has money to collect by a date. Only Coffer reports it. Resolving it writes that money off.
+	FactKind_FACT_KIND_ORDER_TO_COLLECT FactKind = 13
 )
 
 // Enum value maps for FactKind.
@@ -85,6 +87,7 @@ var (
 		10: "FACT_KIND_PAYMENT_REVERSED",
 		11: "FACT_KIND_ORDER_UNBALANCED",
 		12: "FACT_KIND_ORDER_OWES",
+		13: "FACT_KIND_ORDER_TO_COLLECT",
 	}
 	FactKind_value = map[string]int32{
 		"FACT_KIND_UNSPECIFIED":       0,
@@ -100,6 +103,7 @@ var (
 		"FACT_KIND_PAYMENT_REVERSED":  10,
 		"FACT_KIND_ORDER_UNBALANCED":  11,
 		"FACT_KIND_ORDER_OWES":        12,
+		"FACT_KIND_ORDER_TO_COLLECT":  13,
 	}
 )
 
@@ -1303,7 +1307,7 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x04R\x06reason\"V\n" +
 	"\x13ResolveFactResponse\x12#\n" +
 	"\x04fact\x18\x01 \x01(\v2\x0f.coffer.v1.FactR\x04fact\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed*\x93\x03\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed*\xb3\x03\n" +
 	"\bFactKind\x12\x19\n" +
 	"\x15FACT_KIND_UNSPECIFIED\x10\x00\x12\x1f\n" +
 	"\x1bFACT_KIND_PAYMENT_SUCCEEDED\x10\x01\x12\x1c\n" +
@@ -1318,7 +1322,8 @@ const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\x1aFACT_KIND_PAYMENT_REVERSED\x10\n" +
 	"\x12\x1e\n" +
 	"\x1aFACT_KIND_ORDER_UNBALANCED\x10\v\x12\x18\n" +
-	"\x14FACT_KIND_ORDER_OWES\x10\f*\x8a\x01\n" +
+	"\x14FACT_KIND_ORDER_OWES\x10\f\x12\x1e\n" +
+	"\x1aFACT_KIND_ORDER_TO_COLLECT\x10\r*\x8a\x01\n" +
 	"\tFactState\x12\x1a\n" +
 	"\x16FACT_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12FACT_STATE_PENDING\x10\x01\x12\x16\n" +

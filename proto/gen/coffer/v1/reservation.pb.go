@@ -672,7 +672,9 @@ type PricedLine struct {
 	// The price of all units together, with tax and before the listed benefits.
 	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
 	// Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
-	Shipping      bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
+	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
+	// Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+	GiftCard      bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -731,6 +733,13 @@ func (x *PricedLine) GetPriceMinor() int64 {
 func (x *PricedLine) GetShipping() bool {
 	if x != nil {
 		return x.Shipping
+	}
+	return false
+}
+
+func (x *PricedLine) GetGiftCard() bool {
+	if x != nil {
+		return x.GiftCard
 	}
 	return false
 }
@@ -973,6 +982,13 @@ type CommitOrderRequest struct {
 	// If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment keeps
 	// the first channel that you name.
 	Channel string `protobuf:"bytes,8,opt,name=channel,proto3" json:"channel,omitempty"`
+	// The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a
+	// payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection
+	// later, as any other payment.
+	//
+	// The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts,
+	// and may be up to a year ahead. An edit needs its own date.
+	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1063,6 +1079,13 @@ func (x *CommitOrderRequest) GetChannel() string {
 		return x.Channel
 	}
 	return ""
+}
+
+func (x *CommitOrderRequest) GetCollectByTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CollectByTime
+	}
+	return nil
 }
 
 func (x *CommitOrderRequest) GetCorrelationId() string {
@@ -2413,9 +2436,11 @@ type PaidOrder struct {
 	DiscountsMinor int64 `protobuf:"varint,8,opt,name=discounts_minor,json=discountsMinor,proto3" json:"discounts_minor,omitempty"`
 	WalletsMinor   int64 `protobuf:"varint,9,opt,name=wallets_minor,json=walletsMinor,proto3" json:"wallets_minor,omitempty"`
 	// What the customer is still owed for returns and goodwill.
-	OwedMinor     int64 `protobuf:"varint,10,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OwedMinor int64 `protobuf:"varint,10,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	// What you have yet to collect.
+	ToCollectMinor int64 `protobuf:"varint,11,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *PaidOrder) Reset() {
@@ -2518,6 +2543,206 @@ func (x *PaidOrder) GetOwedMinor() int64 {
 	return 0
 }
 
+func (x *PaidOrder) GetToCollectMinor() int64 {
+	if x != nil {
+		return x.ToCollectMinor
+	}
+	return 0
+}
+
+type ListOrdersToCollectRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Maximum number of results, up to 1000. Defaults to 100.
+	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOrdersToCollectRequest) Reset() {
+	*x = ListOrdersToCollectRequest{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOrdersToCollectRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOrdersToCollectRequest) ProtoMessage() {}
+
+func (x *ListOrdersToCollectRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOrdersToCollectRequest.ProtoReflect.Descriptor instead.
+func (*ListOrdersToCollectRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *ListOrdersToCollectRequest) GetPageSize() uint32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListOrdersToCollectRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListOrdersToCollectResponse struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Orders []*OrderToCollect      `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListOrdersToCollectResponse) Reset() {
+	*x = ListOrdersToCollectResponse{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListOrdersToCollectResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListOrdersToCollectResponse) ProtoMessage() {}
+
+func (x *ListOrdersToCollectResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListOrdersToCollectResponse.ProtoReflect.Descriptor instead.
+func (*ListOrdersToCollectResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ListOrdersToCollectResponse) GetOrders() []*OrderToCollect {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+func (x *ListOrdersToCollectResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// OrderToCollect is an order whose money you have yet to collect.
+type OrderToCollect struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	OrderId        string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	ToCollectMinor int64                  `protobuf:"varint,2,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
+	Currency       string                 `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Since when the order has had money to collect without a break.
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
+	// True once that date has passed, and the order has a case.
+	Overdue       bool `protobuf:"varint,6,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OrderToCollect) Reset() {
+	*x = OrderToCollect{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OrderToCollect) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OrderToCollect) ProtoMessage() {}
+
+func (x *OrderToCollect) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OrderToCollect.ProtoReflect.Descriptor instead.
+func (*OrderToCollect) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *OrderToCollect) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *OrderToCollect) GetToCollectMinor() int64 {
+	if x != nil {
+		return x.ToCollectMinor
+	}
+	return 0
+}
+
+func (x *OrderToCollect) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *OrderToCollect) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *OrderToCollect) GetCollectByTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CollectByTime
+	}
+	return nil
+}
+
+func (x *OrderToCollect) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
 type ListOwingOrdersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Maximum number of results, up to 1000. Defaults to 100.
@@ -2529,7 +2754,7 @@ type ListOwingOrdersRequest struct {
 
 func (x *ListOwingOrdersRequest) Reset() {
 	*x = ListOwingOrdersRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2766,7 @@ func (x *ListOwingOrdersRequest) String() string {
 func (*ListOwingOrdersRequest) ProtoMessage() {}
 
 func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[23]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2779,7 @@ func (x *ListOwingOrdersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersRequest.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListOwingOrdersRequest) GetPageSize() uint32 {
@@ -2582,7 +2807,7 @@ type ListOwingOrdersResponse struct {
 
 func (x *ListOwingOrdersResponse) Reset() {
 	*x = ListOwingOrdersResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2819,7 @@ func (x *ListOwingOrdersResponse) String() string {
 func (*ListOwingOrdersResponse) ProtoMessage() {}
 
 func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[24]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2607,7 +2832,7 @@ func (x *ListOwingOrdersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOwingOrdersResponse.ProtoReflect.Descriptor instead.
 func (*ListOwingOrdersResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListOwingOrdersResponse) GetOrders() []*OwingOrder {
@@ -2640,7 +2865,7 @@ type OwingOrder struct {
 
 func (x *OwingOrder) Reset() {
 	*x = OwingOrder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2877,7 @@ func (x *OwingOrder) String() string {
 func (*OwingOrder) ProtoMessage() {}
 
 func (x *OwingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[25]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2890,7 @@ func (x *OwingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwingOrder.ProtoReflect.Descriptor instead.
 func (*OwingOrder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *OwingOrder) GetOrderId() string {
@@ -2725,7 +2950,7 @@ type OrderPayment struct {
 
 func (x *OrderPayment) Reset() {
 	*x = OrderPayment{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2737,7 +2962,7 @@ func (x *OrderPayment) String() string {
 func (*OrderPayment) ProtoMessage() {}
 
 func (x *OrderPayment) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[26]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2750,7 +2975,7 @@ func (x *OrderPayment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderPayment.ProtoReflect.Descriptor instead.
 func (*OrderPayment) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *OrderPayment) GetPaymentId() string {
@@ -2836,14 +3061,18 @@ type Order struct {
 	// Set if a hold or release has changed no benefit, because the order is in this other region. Send the call there.
 	Region string `protobuf:"bytes,14,opt,name=region,proto3" json:"region,omitempty"`
 	// What the customer is still owed for returns and goodwill. It is 0 without priced lines.
-	OwedMinor     int64 `protobuf:"varint,15,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	OwedMinor int64 `protobuf:"varint,15,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
+	// What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
+	ToCollectMinor int64 `protobuf:"varint,16,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
+	// That date. Unset if nothing is to collect.
+	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
 	*x = Order{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2855,7 +3084,7 @@ func (x *Order) String() string {
 func (*Order) ProtoMessage() {}
 
 func (x *Order) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[27]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2868,7 +3097,7 @@ func (x *Order) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Order.ProtoReflect.Descriptor instead.
 func (*Order) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Order) GetOrderId() string {
@@ -2976,6 +3205,20 @@ func (x *Order) GetOwedMinor() int64 {
 	return 0
 }
 
+func (x *Order) GetToCollectMinor() int64 {
+	if x != nil {
+		return x.ToCollectMinor
+	}
+	return 0
+}
+
+func (x *Order) GetCollectByTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.CollectByTime
+	}
+	return nil
+}
+
 // BenefitState is the state of one benefit of an order.
 type BenefitState struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -2998,7 +3241,7 @@ type BenefitState struct {
 
 func (x *BenefitState) Reset() {
 	*x = BenefitState{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3010,7 +3253,7 @@ func (x *BenefitState) String() string {
 func (*BenefitState) ProtoMessage() {}
 
 func (x *BenefitState) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[28]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3023,7 +3266,7 @@ func (x *BenefitState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitState.ProtoReflect.Descriptor instead.
 func (*BenefitState) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BenefitState) GetBenefitKey() string {
@@ -3134,7 +3377,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3146,7 +3389,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[29]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3159,7 +3402,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReserveRequest) GetOrderId() string {
@@ -3278,7 +3521,7 @@ type Quote struct {
 
 func (x *Quote) Reset() {
 	*x = Quote{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3290,7 +3533,7 @@ func (x *Quote) String() string {
 func (*Quote) ProtoMessage() {}
 
 func (x *Quote) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[30]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3303,7 +3546,7 @@ func (x *Quote) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quote.ProtoReflect.Descriptor instead.
 func (*Quote) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Quote) GetQuoteId() string {
@@ -3347,7 +3590,7 @@ type QuoteLine struct {
 
 func (x *QuoteLine) Reset() {
 	*x = QuoteLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3359,7 +3602,7 @@ func (x *QuoteLine) String() string {
 func (*QuoteLine) ProtoMessage() {}
 
 func (x *QuoteLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[31]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3372,7 +3615,7 @@ func (x *QuoteLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteLine.ProtoReflect.Descriptor instead.
 func (*QuoteLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *QuoteLine) GetLineId() string {
@@ -3407,7 +3650,7 @@ type QuoteFunder struct {
 
 func (x *QuoteFunder) Reset() {
 	*x = QuoteFunder{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3419,7 +3662,7 @@ func (x *QuoteFunder) String() string {
 func (*QuoteFunder) ProtoMessage() {}
 
 func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[32]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3432,7 +3675,7 @@ func (x *QuoteFunder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuoteFunder.ProtoReflect.Descriptor instead.
 func (*QuoteFunder) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *QuoteFunder) GetFunderId() string {
@@ -3458,7 +3701,7 @@ type ReserveResponse struct {
 
 func (x *ReserveResponse) Reset() {
 	*x = ReserveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3713,7 @@ func (x *ReserveResponse) String() string {
 func (*ReserveResponse) ProtoMessage() {}
 
 func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[33]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3726,7 @@ func (x *ReserveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveResponse.ProtoReflect.Descriptor instead.
 func (*ReserveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReserveResponse) GetOutcome() *Outcome {
@@ -3525,7 +3768,7 @@ type CommitRequest struct {
 
 func (x *CommitRequest) Reset() {
 	*x = CommitRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3537,7 +3780,7 @@ func (x *CommitRequest) String() string {
 func (*CommitRequest) ProtoMessage() {}
 
 func (x *CommitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[34]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3550,7 +3793,7 @@ func (x *CommitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRequest.ProtoReflect.Descriptor instead.
 func (*CommitRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CommitRequest) GetOrderId() string {
@@ -3632,7 +3875,7 @@ type CommitResponse struct {
 
 func (x *CommitResponse) Reset() {
 	*x = CommitResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3644,7 +3887,7 @@ func (x *CommitResponse) String() string {
 func (*CommitResponse) ProtoMessage() {}
 
 func (x *CommitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[35]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3657,7 +3900,7 @@ func (x *CommitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitResponse.ProtoReflect.Descriptor instead.
 func (*CommitResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CommitResponse) GetOutcome() *Outcome {
@@ -3688,7 +3931,7 @@ type ExtendRequest struct {
 
 func (x *ExtendRequest) Reset() {
 	*x = ExtendRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3700,7 +3943,7 @@ func (x *ExtendRequest) String() string {
 func (*ExtendRequest) ProtoMessage() {}
 
 func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[36]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3713,7 +3956,7 @@ func (x *ExtendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendRequest.ProtoReflect.Descriptor instead.
 func (*ExtendRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExtendRequest) GetOrderId() string {
@@ -3774,7 +4017,7 @@ type ExtendResponse struct {
 
 func (x *ExtendResponse) Reset() {
 	*x = ExtendResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +4029,7 @@ func (x *ExtendResponse) String() string {
 func (*ExtendResponse) ProtoMessage() {}
 
 func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[37]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +4042,7 @@ func (x *ExtendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendResponse.ProtoReflect.Descriptor instead.
 func (*ExtendResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExtendResponse) GetOutcome() *Outcome {
@@ -3826,7 +4069,7 @@ type ReleaseRequest struct {
 
 func (x *ReleaseRequest) Reset() {
 	*x = ReleaseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4081,7 @@ func (x *ReleaseRequest) String() string {
 func (*ReleaseRequest) ProtoMessage() {}
 
 func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[38]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4094,7 @@ func (x *ReleaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReleaseRequest) GetOrderId() string {
@@ -3905,7 +4148,7 @@ type ReleaseResponse struct {
 
 func (x *ReleaseResponse) Reset() {
 	*x = ReleaseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3917,7 +4160,7 @@ func (x *ReleaseResponse) String() string {
 func (*ReleaseResponse) ProtoMessage() {}
 
 func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[39]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3930,7 +4173,7 @@ func (x *ReleaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReleaseResponse) GetOutcome() *Outcome {
@@ -3961,7 +4204,7 @@ type ReclaimRequest struct {
 
 func (x *ReclaimRequest) Reset() {
 	*x = ReclaimRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4216,7 @@ func (x *ReclaimRequest) String() string {
 func (*ReclaimRequest) ProtoMessage() {}
 
 func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[40]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4229,7 @@ func (x *ReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimRequest.ProtoReflect.Descriptor instead.
 func (*ReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReclaimRequest) GetOrderId() string {
@@ -4047,7 +4290,7 @@ type ReclaimResponse struct {
 
 func (x *ReclaimResponse) Reset() {
 	*x = ReclaimResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4059,7 +4302,7 @@ func (x *ReclaimResponse) String() string {
 func (*ReclaimResponse) ProtoMessage() {}
 
 func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[41]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4072,7 +4315,7 @@ func (x *ReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReclaimResponse.ProtoReflect.Descriptor instead.
 func (*ReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReclaimResponse) GetOutcome() *Outcome {
@@ -4107,7 +4350,7 @@ type ReverseRequest struct {
 
 func (x *ReverseRequest) Reset() {
 	*x = ReverseRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4119,7 +4362,7 @@ func (x *ReverseRequest) String() string {
 func (*ReverseRequest) ProtoMessage() {}
 
 func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[42]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4132,7 +4375,7 @@ func (x *ReverseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseRequest.ProtoReflect.Descriptor instead.
 func (*ReverseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReverseRequest) GetOrderId() string {
@@ -4208,7 +4451,7 @@ type RefundLine struct {
 
 func (x *RefundLine) Reset() {
 	*x = RefundLine{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4220,7 +4463,7 @@ func (x *RefundLine) String() string {
 func (*RefundLine) ProtoMessage() {}
 
 func (x *RefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[43]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4233,7 +4476,7 @@ func (x *RefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundLine.ProtoReflect.Descriptor instead.
 func (*RefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RefundLine) GetLineId() string {
@@ -4259,7 +4502,7 @@ type ReverseResponse struct {
 
 func (x *ReverseResponse) Reset() {
 	*x = ReverseResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4271,7 +4514,7 @@ func (x *ReverseResponse) String() string {
 func (*ReverseResponse) ProtoMessage() {}
 
 func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[44]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4284,7 +4527,7 @@ func (x *ReverseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReverseResponse.ProtoReflect.Descriptor instead.
 func (*ReverseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReverseResponse) GetOutcome() *Outcome {
@@ -4312,7 +4555,7 @@ type ReinstateRequest struct {
 
 func (x *ReinstateRequest) Reset() {
 	*x = ReinstateRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4567,7 @@ func (x *ReinstateRequest) String() string {
 func (*ReinstateRequest) ProtoMessage() {}
 
 func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[45]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4580,7 @@ func (x *ReinstateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateRequest.ProtoReflect.Descriptor instead.
 func (*ReinstateRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReinstateRequest) GetOrderId() string {
@@ -4391,7 +4634,7 @@ type ReinstateResponse struct {
 
 func (x *ReinstateResponse) Reset() {
 	*x = ReinstateResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4646,7 @@ func (x *ReinstateResponse) String() string {
 func (*ReinstateResponse) ProtoMessage() {}
 
 func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[46]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4659,7 @@ func (x *ReinstateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReinstateResponse.ProtoReflect.Descriptor instead.
 func (*ReinstateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReinstateResponse) GetOutcome() *Outcome {
@@ -4444,7 +4687,7 @@ type ResolveRequest struct {
 
 func (x *ResolveRequest) Reset() {
 	*x = ResolveRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4456,7 +4699,7 @@ func (x *ResolveRequest) String() string {
 func (*ResolveRequest) ProtoMessage() {}
 
 func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[47]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4469,7 +4712,7 @@ func (x *ResolveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ResolveRequest) GetOrderId() string {
@@ -4525,7 +4768,7 @@ type ResolveResponse struct {
 
 func (x *ResolveResponse) Reset() {
 	*x = ResolveResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4780,7 @@ func (x *ResolveResponse) String() string {
 func (*ResolveResponse) ProtoMessage() {}
 
 func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[48]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4793,7 @@ func (x *ResolveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveResponse.ProtoReflect.Descriptor instead.
 func (*ResolveResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ResolveResponse) GetResolution() Resolution {
@@ -4584,7 +4827,7 @@ type GetReservationRequest struct {
 
 func (x *GetReservationRequest) Reset() {
 	*x = GetReservationRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4596,7 +4839,7 @@ func (x *GetReservationRequest) String() string {
 func (*GetReservationRequest) ProtoMessage() {}
 
 func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[49]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4609,7 +4852,7 @@ func (x *GetReservationRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationRequest.ProtoReflect.Descriptor instead.
 func (*GetReservationRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetReservationRequest) GetOrderId() string {
@@ -4636,7 +4879,7 @@ type GetReservationResponse struct {
 
 func (x *GetReservationResponse) Reset() {
 	*x = GetReservationResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4648,7 +4891,7 @@ func (x *GetReservationResponse) String() string {
 func (*GetReservationResponse) ProtoMessage() {}
 
 func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[50]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4661,7 +4904,7 @@ func (x *GetReservationResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReservationResponse.ProtoReflect.Descriptor instead.
 func (*GetReservationResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *GetReservationResponse) GetAttempts() []*Reservation {
@@ -4697,7 +4940,7 @@ type ListReservationsRequest struct {
 
 func (x *ListReservationsRequest) Reset() {
 	*x = ListReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4709,7 +4952,7 @@ func (x *ListReservationsRequest) String() string {
 func (*ListReservationsRequest) ProtoMessage() {}
 
 func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[51]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4722,7 +4965,7 @@ func (x *ListReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsRequest.ProtoReflect.Descriptor instead.
 func (*ListReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListReservationsRequest) GetBudget() string {
@@ -4807,7 +5050,7 @@ type ListReservationsResponse struct {
 
 func (x *ListReservationsResponse) Reset() {
 	*x = ListReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4819,7 +5062,7 @@ func (x *ListReservationsResponse) String() string {
 func (*ListReservationsResponse) ProtoMessage() {}
 
 func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[52]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4832,7 +5075,7 @@ func (x *ListReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReservationsResponse.ProtoReflect.Descriptor instead.
 func (*ListReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListReservationsResponse) GetReservations() []*Reservation {
@@ -4885,7 +5128,7 @@ type FindReservationsRequest struct {
 
 func (x *FindReservationsRequest) Reset() {
 	*x = FindReservationsRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4897,7 +5140,7 @@ func (x *FindReservationsRequest) String() string {
 func (*FindReservationsRequest) ProtoMessage() {}
 
 func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[53]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4910,7 +5153,7 @@ func (x *FindReservationsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsRequest.ProtoReflect.Descriptor instead.
 func (*FindReservationsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *FindReservationsRequest) GetId() string {
@@ -4961,7 +5204,7 @@ type FindReservationsResponse struct {
 
 func (x *FindReservationsResponse) Reset() {
 	*x = FindReservationsResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4973,7 +5216,7 @@ func (x *FindReservationsResponse) String() string {
 func (*FindReservationsResponse) ProtoMessage() {}
 
 func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[54]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4986,7 +5229,7 @@ func (x *FindReservationsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindReservationsResponse.ProtoReflect.Descriptor instead.
 func (*FindReservationsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *FindReservationsResponse) GetReservations() []*Reservation {
@@ -5064,7 +5307,7 @@ type Command struct {
 
 func (x *Command) Reset() {
 	*x = Command{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5076,7 +5319,7 @@ func (x *Command) String() string {
 func (*Command) ProtoMessage() {}
 
 func (x *Command) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[55]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5089,7 +5332,7 @@ func (x *Command) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Command.ProtoReflect.Descriptor instead.
 func (*Command) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Command) GetCommand() isCommand_Command {
@@ -5407,7 +5650,7 @@ type ExecuteRequest struct {
 
 func (x *ExecuteRequest) Reset() {
 	*x = ExecuteRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5419,7 +5662,7 @@ func (x *ExecuteRequest) String() string {
 func (*ExecuteRequest) ProtoMessage() {}
 
 func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[56]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5432,7 +5675,7 @@ func (x *ExecuteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExecuteRequest) GetCommands() []*Command {
@@ -5460,7 +5703,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5715,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[57]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5728,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CommandResult) GetResult() isCommandResult_Result {
@@ -5578,7 +5821,7 @@ type CommandError struct {
 
 func (x *CommandError) Reset() {
 	*x = CommandError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5590,7 +5833,7 @@ func (x *CommandError) String() string {
 func (*CommandError) ProtoMessage() {}
 
 func (x *CommandError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[58]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5603,7 +5846,7 @@ func (x *CommandError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandError.ProtoReflect.Descriptor instead.
 func (*CommandError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CommandError) GetCode() string {
@@ -5629,7 +5872,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5641,7 +5884,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[59]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5654,7 +5897,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
@@ -5685,7 +5928,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5697,7 +5940,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[60]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5710,7 +5953,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{60}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -5765,7 +6008,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5777,7 +6020,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[61]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5790,7 +6033,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{61}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -5811,7 +6054,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +6066,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +6079,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -5867,7 +6110,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5879,7 +6122,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5892,7 +6135,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -5946,7 +6189,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5958,7 +6201,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5971,7 +6214,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -6295,7 +6538,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6307,7 +6550,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6320,7 +6563,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -6384,7 +6627,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6396,7 +6639,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6409,7 +6652,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -6438,7 +6681,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6450,7 +6693,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6463,7 +6706,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -6524,7 +6767,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
-	"\f_total_minor\"\x9c\x01\n" +
+	"\f_total_minor\"\xb9\x01\n" +
 	"\n" +
 	"PricedLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
@@ -6532,7 +6775,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12(\n" +
 	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
 	"priceMinor\x12\x1a\n" +
-	"\bshipping\x18\x04 \x01(\bR\bshipping\"\xa9\x03\n" +
+	"\bshipping\x18\x04 \x01(\bR\bshipping\x12\x1b\n" +
+	"\tgift_card\x18\x05 \x01(\bR\bgiftCard\"\xa9\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
@@ -6549,7 +6793,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	" \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x12$\n" +
 	"\bline_ids\x18\v \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\alineIds\";\n" +
 	"\x11HoldOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xea\x03\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xae\x04\n" +
 	"\x12CommitOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -6560,7 +6804,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x04paid\x18\x05 \x01(\bR\x04paid\x12/\n" +
 	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12#\n" +
 	"\bcurrency\x18\a \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\x12\"\n" +
-	"\achannel\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\achannel\x12/\n" +
+	"\achannel\x18\b \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\achannel\x12B\n" +
+	"\x0fcollect_by_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1aK\n" +
 	"\vQuotesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12&\n" +
@@ -6692,7 +6937,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x03 \x01(\bR\n" +
-	"incomplete\"\xf7\x02\n" +
+	"incomplete\"\xa1\x03\n" +
 	"\tPaidOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
 	"\bpay_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\apayTime\x12\x1a\n" +
@@ -6707,7 +6952,23 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\rwallets_minor\x18\t \x01(\x03R\fwalletsMinor\x12\x1d\n" +
 	"\n" +
 	"owed_minor\x18\n" +
-	" \x01(\x03R\towedMinor\"h\n" +
+	" \x01(\x03R\towedMinor\x12(\n" +
+	"\x10to_collect_minor\x18\v \x01(\x03R\x0etoCollectMinor\"l\n" +
+	"\x1aListOrdersToCollectRequest\x12%\n" +
+	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
+	"\n" +
+	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"x\n" +
+	"\x1bListOrdersToCollectResponse\x121\n" +
+	"\x06orders\x18\x01 \x03(\v2\x19.coffer.v1.OrderToCollectR\x06orders\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8a\x02\n" +
+	"\x0eOrderToCollect\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x12(\n" +
+	"\x10to_collect_minor\x18\x02 \x01(\x03R\x0etoCollectMinor\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x129\n" +
+	"\n" +
+	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12B\n" +
+	"\x0fcollect_by_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12\x18\n" +
+	"\aoverdue\x18\x06 \x01(\bR\aoverdue\"h\n" +
 	"\x16ListOwingOrdersRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -6734,7 +6995,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\breturned\x18\x06 \x01(\bR\breturned\x12)\n" +
 	"\x10uncaptured_minor\x18\a \x01(\x03R\x0funcapturedMinorB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
-	"\x0f_standing_minor\"\xb6\x04\n" +
+	"\x0f_standing_minor\"\xa4\x05\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
@@ -6754,7 +7015,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x10difference_minor\x18\r \x01(\x03R\x0fdifferenceMinor\x12\x16\n" +
 	"\x06region\x18\x0e \x01(\tR\x06region\x12\x1d\n" +
 	"\n" +
-	"owed_minor\x18\x0f \x01(\x03R\towedMinorB\x0e\n" +
+	"owed_minor\x18\x0f \x01(\x03R\towedMinor\x12(\n" +
+	"\x10to_collect_minor\x18\x10 \x01(\x03R\x0etoCollectMinor\x12B\n" +
+	"\x0fcollect_by_time\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTimeB\x0e\n" +
 	"\f_total_minorB\f\n" +
 	"\n" +
 	"_due_minor\"\xff\x02\n" +
@@ -7099,7 +7362,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\xa6\x0e\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\x91\x0f\n" +
 	"\x12ReservationService\x12C\n" +
 	"\bHoldCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
@@ -7109,7 +7372,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0eReversePayment\x12 .coffer.v1.ReversePaymentRequest\x1a!.coffer.v1.ReversePaymentResponse\x12H\n" +
 	"\bGetOrder\x12\x1a.coffer.v1.GetOrderRequest\x1a\x1b.coffer.v1.GetOrderResponse\"\x03\x90\x02\x01\x12N\n" +
 	"\n" +
-	"ListOrders\x12\x1c.coffer.v1.ListOrdersRequest\x1a\x1d.coffer.v1.ListOrdersResponse\"\x03\x90\x02\x01\x12]\n" +
+	"ListOrders\x12\x1c.coffer.v1.ListOrdersRequest\x1a\x1d.coffer.v1.ListOrdersResponse\"\x03\x90\x02\x01\x12i\n" +
+	"\x13ListOrdersToCollect\x12%.coffer.v1.ListOrdersToCollectRequest\x1a&.coffer.v1.ListOrdersToCollectResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\x0fListOwingOrders\x12!.coffer.v1.ListOwingOrdersRequest\x1a\".coffer.v1.ListOwingOrdersResponse\"\x03\x90\x02\x01\x12@\n" +
 	"\aReserve\x12\x19.coffer.v1.ReserveRequest\x1a\x1a.coffer.v1.ReserveResponse\x12=\n" +
 	"\x06Commit\x12\x18.coffer.v1.CommitRequest\x1a\x19.coffer.v1.CommitResponse\x12=\n" +
@@ -7140,7 +7404,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 75)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
@@ -7170,288 +7434,298 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*ListOrdersRequest)(nil),           // 25: coffer.v1.ListOrdersRequest
 	(*ListOrdersResponse)(nil),          // 26: coffer.v1.ListOrdersResponse
 	(*PaidOrder)(nil),                   // 27: coffer.v1.PaidOrder
-	(*ListOwingOrdersRequest)(nil),      // 28: coffer.v1.ListOwingOrdersRequest
-	(*ListOwingOrdersResponse)(nil),     // 29: coffer.v1.ListOwingOrdersResponse
-	(*OwingOrder)(nil),                  // 30: coffer.v1.OwingOrder
-	(*OrderPayment)(nil),                // 31: coffer.v1.OrderPayment
-	(*Order)(nil),                       // 32: coffer.v1.Order
-	(*BenefitState)(nil),                // 33: coffer.v1.BenefitState
-	(*ReserveRequest)(nil),              // 34: coffer.v1.ReserveRequest
-	(*Quote)(nil),                       // 35: coffer.v1.Quote
-	(*QuoteLine)(nil),                   // 36: coffer.v1.QuoteLine
-	(*QuoteFunder)(nil),                 // 37: coffer.v1.QuoteFunder
-	(*ReserveResponse)(nil),             // 38: coffer.v1.ReserveResponse
-	(*CommitRequest)(nil),               // 39: coffer.v1.CommitRequest
-	(*CommitResponse)(nil),              // 40: coffer.v1.CommitResponse
-	(*ExtendRequest)(nil),               // 41: coffer.v1.ExtendRequest
-	(*ExtendResponse)(nil),              // 42: coffer.v1.ExtendResponse
-	(*ReleaseRequest)(nil),              // 43: coffer.v1.ReleaseRequest
-	(*ReleaseResponse)(nil),             // 44: coffer.v1.ReleaseResponse
-	(*ReclaimRequest)(nil),              // 45: coffer.v1.ReclaimRequest
-	(*ReclaimResponse)(nil),             // 46: coffer.v1.ReclaimResponse
-	(*ReverseRequest)(nil),              // 47: coffer.v1.ReverseRequest
-	(*RefundLine)(nil),                  // 48: coffer.v1.RefundLine
-	(*ReverseResponse)(nil),             // 49: coffer.v1.ReverseResponse
-	(*ReinstateRequest)(nil),            // 50: coffer.v1.ReinstateRequest
-	(*ReinstateResponse)(nil),           // 51: coffer.v1.ReinstateResponse
-	(*ResolveRequest)(nil),              // 52: coffer.v1.ResolveRequest
-	(*ResolveResponse)(nil),             // 53: coffer.v1.ResolveResponse
-	(*GetReservationRequest)(nil),       // 54: coffer.v1.GetReservationRequest
-	(*GetReservationResponse)(nil),      // 55: coffer.v1.GetReservationResponse
-	(*ListReservationsRequest)(nil),     // 56: coffer.v1.ListReservationsRequest
-	(*ListReservationsResponse)(nil),    // 57: coffer.v1.ListReservationsResponse
-	(*FindReservationsRequest)(nil),     // 58: coffer.v1.FindReservationsRequest
-	(*FindReservationsResponse)(nil),    // 59: coffer.v1.FindReservationsResponse
-	(*Command)(nil),                     // 60: coffer.v1.Command
-	(*ExecuteRequest)(nil),              // 61: coffer.v1.ExecuteRequest
-	(*CommandResult)(nil),               // 62: coffer.v1.CommandResult
-	(*CommandError)(nil),                // 63: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 64: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 65: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 66: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 67: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 68: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 69: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 70: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 71: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 72: coffer.v1.LimitChange
-	nil,                                 // 73: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 74: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 75: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 76: coffer.v1.PricedLineShares.SharesMinorEntry
-	nil,                                 // 77: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 78: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 79: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*AppliedBenefit)(nil),              // 80: coffer.v1.AppliedBenefit
-	(*RefusedBenefit)(nil),              // 81: coffer.v1.RefusedBenefit
-	(*CartLinePrice)(nil),               // 82: coffer.v1.CartLinePrice
-	(*timestamppb.Timestamp)(nil),       // 83: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),         // 84: google.protobuf.Duration
-	(CodeType)(0),                       // 85: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 86: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 87: coffer.v1.ReservationState
-	(Rounding)(0),                       // 88: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 89: coffer.v1.Outcome
-	(Operation)(0),                      // 90: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 91: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 92: coffer.v1.Reservation
-	(*Job)(nil),                         // 93: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 94: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 95: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 96: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 97: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 98: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 99: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 100: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 101: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 102: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 103: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 104: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 105: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 106: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 107: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 108: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 109: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 110: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 111: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 112: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 113: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 114: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 115: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 116: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 117: coffer.v1.Budget
-	(*Event)(nil),                       // 118: coffer.v1.Event
-	(*Wallet)(nil),                      // 119: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 120: coffer.v1.LimitUsage
-	(*HoldCartRequest)(nil),             // 121: coffer.v1.HoldCartRequest
+	(*ListOrdersToCollectRequest)(nil),  // 28: coffer.v1.ListOrdersToCollectRequest
+	(*ListOrdersToCollectResponse)(nil), // 29: coffer.v1.ListOrdersToCollectResponse
+	(*OrderToCollect)(nil),              // 30: coffer.v1.OrderToCollect
+	(*ListOwingOrdersRequest)(nil),      // 31: coffer.v1.ListOwingOrdersRequest
+	(*ListOwingOrdersResponse)(nil),     // 32: coffer.v1.ListOwingOrdersResponse
+	(*OwingOrder)(nil),                  // 33: coffer.v1.OwingOrder
+	(*OrderPayment)(nil),                // 34: coffer.v1.OrderPayment
+	(*Order)(nil),                       // 35: coffer.v1.Order
+	(*BenefitState)(nil),                // 36: coffer.v1.BenefitState
+	(*ReserveRequest)(nil),              // 37: coffer.v1.ReserveRequest
+	(*Quote)(nil),                       // 38: coffer.v1.Quote
+	(*QuoteLine)(nil),                   // 39: coffer.v1.QuoteLine
+	(*QuoteFunder)(nil),                 // 40: coffer.v1.QuoteFunder
+	(*ReserveResponse)(nil),             // 41: coffer.v1.ReserveResponse
+	(*CommitRequest)(nil),               // 42: coffer.v1.CommitRequest
+	(*CommitResponse)(nil),              // 43: coffer.v1.CommitResponse
+	(*ExtendRequest)(nil),               // 44: coffer.v1.ExtendRequest
+	(*ExtendResponse)(nil),              // 45: coffer.v1.ExtendResponse
+	(*ReleaseRequest)(nil),              // 46: coffer.v1.ReleaseRequest
+	(*ReleaseResponse)(nil),             // 47: coffer.v1.ReleaseResponse
+	(*ReclaimRequest)(nil),              // 48: coffer.v1.ReclaimRequest
+	(*ReclaimResponse)(nil),             // 49: coffer.v1.ReclaimResponse
+	(*ReverseRequest)(nil),              // 50: coffer.v1.ReverseRequest
+	(*RefundLine)(nil),                  // 51: coffer.v1.RefundLine
+	(*ReverseResponse)(nil),             // 52: coffer.v1.ReverseResponse
+	(*ReinstateRequest)(nil),            // 53: coffer.v1.ReinstateRequest
+	(*ReinstateResponse)(nil),           // 54: coffer.v1.ReinstateResponse
+	(*ResolveRequest)(nil),              // 55: coffer.v1.ResolveRequest
+	(*ResolveResponse)(nil),             // 56: coffer.v1.ResolveResponse
+	(*GetReservationRequest)(nil),       // 57: coffer.v1.GetReservationRequest
+	(*GetReservationResponse)(nil),      // 58: coffer.v1.GetReservationResponse
+	(*ListReservationsRequest)(nil),     // 59: coffer.v1.ListReservationsRequest
+	(*ListReservationsResponse)(nil),    // 60: coffer.v1.ListReservationsResponse
+	(*FindReservationsRequest)(nil),     // 61: coffer.v1.FindReservationsRequest
+	(*FindReservationsResponse)(nil),    // 62: coffer.v1.FindReservationsResponse
+	(*Command)(nil),                     // 63: coffer.v1.Command
+	(*ExecuteRequest)(nil),              // 64: coffer.v1.ExecuteRequest
+	(*CommandResult)(nil),               // 65: coffer.v1.CommandResult
+	(*CommandError)(nil),                // 66: coffer.v1.CommandError
+	(*ExecuteResponse)(nil),             // 67: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 68: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 69: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 70: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 71: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 72: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 73: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 74: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 75: coffer.v1.LimitChange
+	nil,                                 // 76: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 77: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 78: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 79: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 80: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 81: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 82: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*AppliedBenefit)(nil),              // 83: coffer.v1.AppliedBenefit
+	(*RefusedBenefit)(nil),              // 84: coffer.v1.RefusedBenefit
+	(*CartLinePrice)(nil),               // 85: coffer.v1.CartLinePrice
+	(*timestamppb.Timestamp)(nil),       // 86: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),         // 87: google.protobuf.Duration
+	(CodeType)(0),                       // 88: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 89: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 90: coffer.v1.ReservationState
+	(Rounding)(0),                       // 91: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 92: coffer.v1.Outcome
+	(Operation)(0),                      // 93: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 94: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 95: coffer.v1.Reservation
+	(*Job)(nil),                         // 96: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 97: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 98: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 99: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 100: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 101: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 102: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 103: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 104: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 105: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 106: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 107: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 108: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 109: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 110: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 111: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 112: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 113: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 114: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 115: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 116: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 117: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 118: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 119: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 120: coffer.v1.Budget
+	(*Event)(nil),                       // 121: coffer.v1.Event
+	(*Wallet)(nil),                      // 122: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 123: coffer.v1.LimitUsage
+	(*HoldCartRequest)(nil),             // 124: coffer.v1.HoldCartRequest
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	80,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
-	81,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
-	82,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
-	83,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
+	83,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
+	84,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
+	85,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
+	86,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
 	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
 	8,   // 5: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	84,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	73,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	87,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	76,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
 	7,   // 8: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	35,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	85,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	32,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	74,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	32,  // 13: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	32,  // 14: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	48,  // 15: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	75,  // 16: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	32,  // 17: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	86,  // 18: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	32,  // 19: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
-	0,   // 20: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	20,  // 21: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	19,  // 22: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	48,  // 23: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	32,  // 24: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 25: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	18,  // 26: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	31,  // 27: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	23,  // 28: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
-	24,  // 29: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
-	7,   // 30: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	76,  // 31: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	27,  // 32: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
-	83,  // 33: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
-	2,   // 34: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
-	30,  // 35: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	83,  // 36: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	33,  // 37: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	18,  // 38: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 39: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	87,  // 40: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	83,  // 41: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	84,  // 42: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	35,  // 43: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	77,  // 44: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	88,  // 45: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	36,  // 46: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	37,  // 47: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	89,  // 48: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	35,  // 49: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	89,  // 50: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	84,  // 51: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	89,  // 52: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	89,  // 53: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	89,  // 54: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	48,  // 55: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	89,  // 56: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	89,  // 57: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	90,  // 58: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 59: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	89,  // 60: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	91,  // 61: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	92,  // 62: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	87,  // 63: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	84,  // 64: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	84,  // 65: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	78,  // 66: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	92,  // 67: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	93,  // 68: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	92,  // 69: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	93,  // 70: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	34,  // 71: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	39,  // 72: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	41,  // 73: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	43,  // 74: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	45,  // 75: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	47,  // 76: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	50,  // 77: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	52,  // 78: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	6,   // 79: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	10,  // 80: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	12,  // 81: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	14,  // 82: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	16,  // 83: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	94,  // 84: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	95,  // 85: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	96,  // 86: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	97,  // 87: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	98,  // 88: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	99,  // 89: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	60,  // 90: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	89,  // 91: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	53,  // 92: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	63,  // 93: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	32,  // 94: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	32,  // 95: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	91,  // 96: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	62,  // 97: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	60,  // 98: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	79,  // 99: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	63,  // 100: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 101: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	67,  // 102: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	60,  // 103: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	100, // 104: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	101, // 105: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	102, // 106: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	103, // 107: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	104, // 108: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	105, // 109: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	106, // 110: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	107, // 111: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	108, // 112: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	109, // 113: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	110, // 114: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	111, // 115: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	112, // 116: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	113, // 117: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	114, // 118: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	115, // 119: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	116, // 120: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	62,  // 121: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	117, // 122: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	117, // 123: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	72,  // 124: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	118, // 125: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	71,  // 126: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	119, // 127: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	119, // 128: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	120, // 129: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	120, // 130: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	35,  // 131: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	66,  // 132: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	121, // 133: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 134: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 135: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 136: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 137: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 138: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 139: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 140: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 141: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	34,  // 142: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	39,  // 143: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	41,  // 144: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	43,  // 145: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	45,  // 146: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	47,  // 147: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	47,  // 148: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	50,  // 149: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	52,  // 150: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	54,  // 151: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	56,  // 152: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	58,  // 153: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	69,  // 154: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	61,  // 155: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	65,  // 156: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 157: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 158: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 159: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 160: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 161: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 162: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 163: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 164: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 165: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	38,  // 166: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	40,  // 167: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	42,  // 168: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	44,  // 169: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	46,  // 170: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	49,  // 171: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	49,  // 172: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	51,  // 173: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	53,  // 174: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	55,  // 175: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	57,  // 176: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	59,  // 177: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	70,  // 178: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	64,  // 179: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	68,  // 180: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	157, // [157:181] is the sub-list for method output_type
-	133, // [133:157] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	38,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	88,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	35,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	77,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	86,  // 13: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
+	35,  // 14: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	35,  // 15: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	51,  // 16: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	78,  // 17: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	35,  // 18: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	89,  // 19: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	35,  // 20: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 21: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	20,  // 22: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	19,  // 23: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	51,  // 24: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	35,  // 25: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 26: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	18,  // 27: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	34,  // 28: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	23,  // 29: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	24,  // 30: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	7,   // 31: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	79,  // 32: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	27,  // 33: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
+	86,  // 34: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	2,   // 35: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
+	30,  // 36: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
+	86,  // 37: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
+	86,  // 38: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
+	33,  // 39: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	86,  // 40: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	36,  // 41: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	18,  // 42: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 43: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	86,  // 44: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
+	90,  // 45: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	86,  // 46: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	87,  // 47: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	38,  // 48: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	80,  // 49: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	91,  // 50: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	39,  // 51: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	40,  // 52: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	92,  // 53: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	38,  // 54: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	92,  // 55: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	87,  // 56: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	92,  // 57: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 58: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 59: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	51,  // 60: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	92,  // 61: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 62: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	93,  // 63: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 64: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	92,  // 65: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 66: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	95,  // 67: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	90,  // 68: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	87,  // 69: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	87,  // 70: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	81,  // 71: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	95,  // 72: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	96,  // 73: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	95,  // 74: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	96,  // 75: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	37,  // 76: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	42,  // 77: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	44,  // 78: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	46,  // 79: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	48,  // 80: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	50,  // 81: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	53,  // 82: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	55,  // 83: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	6,   // 84: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	10,  // 85: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	12,  // 86: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	14,  // 87: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	16,  // 88: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	97,  // 89: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	98,  // 90: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	99,  // 91: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	100, // 92: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	101, // 93: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	102, // 94: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	63,  // 95: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	92,  // 96: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	56,  // 97: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	66,  // 98: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	35,  // 99: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	35,  // 100: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	94,  // 101: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	65,  // 102: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	63,  // 103: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	82,  // 104: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	66,  // 105: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 106: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	70,  // 107: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	63,  // 108: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	103, // 109: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	104, // 110: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	105, // 111: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	106, // 112: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	107, // 113: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	108, // 114: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	109, // 115: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	110, // 116: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	111, // 117: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	112, // 118: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	113, // 119: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	114, // 120: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	115, // 121: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	116, // 122: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	117, // 123: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	118, // 124: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	119, // 125: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	65,  // 126: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	120, // 127: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	120, // 128: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	75,  // 129: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	121, // 130: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	74,  // 131: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	122, // 132: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	122, // 133: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	123, // 134: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	123, // 135: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	38,  // 136: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	69,  // 137: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	124, // 138: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 139: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 140: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 141: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 142: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 143: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 144: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 145: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 146: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	31,  // 147: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	37,  // 148: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	42,  // 149: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	44,  // 150: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	46,  // 151: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	48,  // 152: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	50,  // 153: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	50,  // 154: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	53,  // 155: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 156: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 157: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 158: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 159: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	72,  // 160: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 161: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	68,  // 162: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 163: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 164: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 165: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 166: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 167: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 168: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 169: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 170: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 171: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 172: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 173: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 174: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 175: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 176: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 177: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 178: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 179: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	54,  // 180: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 181: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 182: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 183: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 184: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	73,  // 185: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	67,  // 186: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	71,  // 187: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	163, // [163:188] is the sub-list for method output_type
+	138, // [138:163] is the sub-list for method input_type
+	138, // [138:138] is the sub-list for extension type_name
+	138, // [138:138] is the sub-list for extension extendee
+	0,   // [0:138] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -7469,9 +7743,9 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[26].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[27].OneofWrappers = []any{}
-	file_coffer_v1_reservation_proto_msgTypes[55].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[29].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[30].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[58].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),
 		(*Command_Extend)(nil),
@@ -7492,13 +7766,13 @@ func file_coffer_v1_reservation_proto_init() {
 		(*Command_Settle)(nil),
 		(*Command_ReleaseHold)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[57].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[60].OneofWrappers = []any{
 		(*CommandResult_Outcome)(nil),
 		(*CommandResult_Resolution)(nil),
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[64].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[67].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -7525,7 +7799,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   75,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1878,6 +1878,7 @@ class ReservationService(AsyncService):
         amount_minor: int | None = None,
         currency: str | None = None,
         channel: str | None = None,
+        collect_by_time: Timestamp | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -1942,6 +1943,13 @@ class ReservationService(AsyncService):
         If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
         keeps the first channel that you name.
 
+        collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
+        then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
+        payment_id. Commit each collection later, as any other payment.
+
+        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
+        counts, and may be up to a year ahead. An edit needs its own date.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -1953,6 +1961,7 @@ class ReservationService(AsyncService):
             "amount_minor": amount_minor,
             "currency": currency,
             "channel": channel,
+            "collect_by_time": collect_by_time,
             "correlation_id": correlation_id,
         })
 
@@ -2225,6 +2234,21 @@ class ReservationService(AsyncService):
             "period_start": period_start,
             "period_end": period_end,
             "time_zone": time_zone,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    async def list_orders_to_collect(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListOrdersToCollectResponse:
+        """ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return await self._unary("ReservationService/ListOrdersToCollect", messages.ListOrdersToCollectResponse, {
             "page_size": page_size,
             "page_token": page_token,
         })

@@ -1892,6 +1892,9 @@ class PricedLine(TypedDict, total=False):
     #: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is
     #: refunded.
     shipping: bool
+    #: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it
+    #: unpaid.
+    gift_card: bool
 
 
 class HoldOrderRequest(TypedDict, total=False):
@@ -2124,6 +2127,10 @@ class Order(TypedDict):
     region: str
     #: What the customer is still owed for returns and goodwill. It is 0 without priced lines.
     owed_minor: int
+    #: What you have yet to collect, if a commit has named a date for that. It leaves the verdict SHIP.
+    to_collect_minor: int
+    #: That date. Unset if nothing is to collect.
+    collect_by_time: NotRequired[str]
 
 
 class HoldOrderResponse(TypedDict):
@@ -2263,6 +2270,8 @@ class PaidOrder(TypedDict):
     wallets_minor: int
     #: What the customer is still owed for returns and goodwill.
     owed_minor: int
+    #: What you have yet to collect.
+    to_collect_minor: int
 
 
 class ListOrdersResponse(TypedDict):
@@ -2271,6 +2280,25 @@ class ListOrdersResponse(TypedDict):
     next_page_token: str
     #: True after an upgrade, until the earlier orders have been added to the list.
     incomplete: bool
+
+
+class OrderToCollect(TypedDict):
+    """OrderToCollect is an order whose money you have yet to collect.
+    """
+    order_id: str
+    to_collect_minor: int
+    currency: str
+    #: Since when the order has had money to collect without a break.
+    start_time: NotRequired[str]
+    collect_by_time: NotRequired[str]
+    #: True once that date has passed, and the order has a case.
+    overdue: bool
+
+
+class ListOrdersToCollectResponse(TypedDict):
+    orders: List[OrderToCollect]
+    #: Empty on the last page.
+    next_page_token: str
 
 
 class OwingOrder(TypedDict):
@@ -2708,6 +2736,13 @@ class CommitOrderRequest(TypedDict, total=False):
     #: If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
     #: keeps the first channel that you name.
     channel: str
+    #: The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without
+    #: a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each
+    #: collection later, as any other payment.
+    #:
+    #: The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
+    #: counts, and may be up to a year ahead. An edit needs its own date.
+    collect_by_time: Timestamp
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -3511,6 +3546,8 @@ FactKind = Literal[
     # An order owes its customer money. Only Coffer reports it. Resolving it records that the debt was settled
     # otherwise.
     "FACT_KIND_ORDER_OWES",
+    # An order has money to collect by a date. Only Coffer reports it. Resolving it writes that money off.
+    "FACT_KIND_ORDER_TO_COLLECT",
 ]
 
 

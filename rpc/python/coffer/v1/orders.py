@@ -149,6 +149,7 @@ class Orders(Service):
         amount_minor: int,
         currency: str | None = None,
         channel: str | None = None,
+        collect_by_time: Timestamp | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -213,6 +214,13 @@ class Orders(Service):
         If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
         keeps the first channel that you name.
 
+        collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
+        then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
+        payment_id. Commit each collection later, as any other payment.
+
+        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
+        counts, and may be up to a year ahead. An edit needs its own date.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -224,6 +232,7 @@ class Orders(Service):
             "amount_minor": amount_minor,
             "currency": currency,
             "channel": channel,
+            "collect_by_time": collect_by_time,
             "correlation_id": correlation_id,
         })
         return response["order"]
@@ -578,6 +587,7 @@ class AsyncOrders(AsyncService):
         amount_minor: int,
         currency: str | None = None,
         channel: str | None = None,
+        collect_by_time: Timestamp | None = None,
         correlation_id: str | None = None,
     ) -> messages.Order:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -642,6 +652,13 @@ class AsyncOrders(AsyncService):
         If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
         keeps the first channel that you name.
 
+        collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
+        then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
+        payment_id. Commit each collection later, as any other payment.
+
+        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
+        counts, and may be up to a year ahead. An edit needs its own date.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         response = await self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -653,6 +670,7 @@ class AsyncOrders(AsyncService):
             "amount_minor": amount_minor,
             "currency": currency,
             "channel": channel,
+            "collect_by_time": collect_by_time,
             "correlation_id": correlation_id,
         })
         return response["order"]

@@ -31,6 +31,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "SinkService/ListSkipped",
     "ReservationService/GetOrder",
     "ReservationService/ListOrders",
+    "ReservationService/ListOrdersToCollect",
     "ReservationService/ListOwingOrders",
     "ReservationService/GetReservation",
     "ReservationService/ListReservations",
@@ -2062,6 +2063,7 @@ class ReservationService(Service):
         amount_minor: int | None = None,
         currency: str | None = None,
         channel: str | None = None,
+        collect_by_time: Timestamp | None = None,
         correlation_id: str | None = None,
     ) -> messages.CommitOrderResponse:
         """CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds.
@@ -2126,6 +2128,13 @@ class ReservationService(Service):
         If the order has a total, closing a statement opens a case for a payment that the channel lacks. A payment
         keeps the first channel that you name.
 
+        collect_by_time: The date by which you collect the rest, as with cash on delivery or an invoice. The order
+        then ships without a payment. Send it with revision and with amount_minor 0, and without paid and
+        payment_id. Commit each collection later, as any other payment.
+
+        The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
+        counts, and may be up to a year ahead. An edit needs its own date.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/CommitOrder", messages.CommitOrderResponse, {
@@ -2137,6 +2146,7 @@ class ReservationService(Service):
             "amount_minor": amount_minor,
             "currency": currency,
             "channel": channel,
+            "collect_by_time": collect_by_time,
             "correlation_id": correlation_id,
         })
 
@@ -2409,6 +2419,21 @@ class ReservationService(Service):
             "period_start": period_start,
             "period_end": period_end,
             "time_zone": time_zone,
+            "page_size": page_size,
+            "page_token": page_token,
+        })
+
+    def list_orders_to_collect(
+        self,
+        *,
+        page_size: int | None = None,
+        page_token: str | None = None,
+    ) -> messages.ListOrdersToCollectResponse:
+        """ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
+
+        page_size: Maximum number of results, up to 1000. Defaults to 100.
+        """
+        return self._unary("ReservationService/ListOrdersToCollect", messages.ListOrdersToCollectResponse, {
             "page_size": page_size,
             "page_token": page_token,
         })

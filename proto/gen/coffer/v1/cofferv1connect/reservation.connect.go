@@ -5,10 +5,11 @@
 package cofferv1connect
 
 import (
-	connect "connectrpc.com/connect/v2"
 	context "context"
-	v1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	sync "sync"
+
+	connect "connectrpc.com/connect/v2"
+	v1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 const (
@@ -48,6 +49,9 @@ const (
 	// ReservationServiceListOrdersProcedure is the procedure name of the ReservationService's
 	// ListOrders RPC.
 	ReservationServiceListOrdersProcedure = "/coffer.v1.ReservationService/ListOrders"
+	// ReservationServiceListOrdersToCollectProcedure is the procedure name of the ReservationService's
+	// ListOrdersToCollect RPC.
+	ReservationServiceListOrdersToCollectProcedure = "/coffer.v1.ReservationService/ListOrdersToCollect"
 	// ReservationServiceListOwingOrdersProcedure is the procedure name of the ReservationService's
 	// ListOwingOrders RPC.
 	ReservationServiceListOwingOrdersProcedure = "/coffer.v1.ReservationService/ListOwingOrders"
@@ -144,6 +148,14 @@ var (
 			StreamType:       connect.StreamTypeUnary,
 			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ListOrders"),
 			Procedure:        ReservationServiceListOrdersProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
+	reservationServiceListOrdersToCollectSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("ListOrdersToCollect"),
+			Procedure:        ReservationServiceListOrdersToCollectProcedure,
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
@@ -363,6 +375,8 @@ type ReservationServiceClient interface {
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
+	// ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
+	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -528,6 +542,8 @@ type ReservationServiceHandler interface {
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
 	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
+	// ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
+	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)
 	// ListOwingOrders lists the orders that owe their customers money, oldest debt first.
 	ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error)
 	// Reserve holds an amount of a budget for one benefit of one order.
@@ -603,6 +619,7 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceReversePaymentSpec(), Handler: adapter.reversePayment},
 		connect.Method{Spec: reservationServiceGetOrderSpec(), Handler: adapter.getOrder},
 		connect.Method{Spec: reservationServiceListOrdersSpec(), Handler: adapter.listOrders},
+		connect.Method{Spec: reservationServiceListOrdersToCollectSpec(), Handler: adapter.listOrdersToCollect},
 		connect.Method{Spec: reservationServiceListOwingOrdersSpec(), Handler: adapter.listOwingOrders},
 		connect.Method{Spec: reservationServiceReserveSpec(), Handler: adapter.reserve},
 		connect.Method{Spec: reservationServiceCommitSpec(), Handler: adapter.commit},
@@ -655,6 +672,10 @@ func (UnimplementedReservationServiceHandler) GetOrder(context.Context, *v1.GetO
 
 func (UnimplementedReservationServiceHandler) ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ListOrders is not implemented")
+}
+
+func (UnimplementedReservationServiceHandler) ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.ListOrdersToCollect is not implemented")
 }
 
 func (UnimplementedReservationServiceHandler) ListOwingOrders(context.Context, *v1.ListOwingOrdersRequest) (*v1.ListOwingOrdersResponse, error) {
@@ -784,6 +805,14 @@ func (c *reservationServiceClient) GetOrder(ctx context.Context, req *v1.GetOrde
 func (c *reservationServiceClient) ListOrders(ctx context.Context, req *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error) {
 	var res v1.ListOrdersResponse
 	if err := c.client.CallUnary(ctx, reservationServiceListOrdersSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reservationServiceClient) ListOrdersToCollect(ctx context.Context, req *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error) {
+	var res v1.ListOrdersToCollectResponse
+	if err := c.client.CallUnary(ctx, reservationServiceListOrdersToCollectSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -1009,6 +1038,18 @@ func (h reservationServiceHandler) listOrders(ctx context.Context, _ connect.Spe
 		return err
 	}
 	res, err := h.svc.ListOrders(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reservationServiceHandler) listOrdersToCollect(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ListOrdersToCollectRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.ListOrdersToCollect(ctx, &req)
 	if err != nil {
 		return err
 	}

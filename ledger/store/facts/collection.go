@@ -1,0 +1,49 @@
+package facts
+
+import (
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
+)
+
+// planCollection returns the changes after which an order has one open fact for what is to collect, or none.
+func (s *Store) planCollection(o Unbalanced, stored []fact.Row) (changes []factChange) {
+	v, h := o.View, o.View.History
+	open := openFacts(stored, fact.OrderToCollect)
+	v.Facts = open
+
+	standing := h.Standing(revision.BenefitsOf(v.Reservations))
+	amount, date := standing.Account.ToCollect, standing.CollectBy()
+
+	outdated := len(open) == 0 || amount > h.Collecting.Amount || !date.Equal(h.Collecting.By)
+	h.Collecting.Amount, h.Collecting.By = amount, date
+
+	if amount > 0 && outdated {
+		h.Collecting.Reports++
+		next := s.newInternal(v.Now, fact.OfCollection(o.Tenant, o.Order, h))
+		next.Deadline = date
+
+		// A later date does not move the order to the end of the list.
+		if len(open) > 0 {
+			next.Received = open[0].Received
+		}
+		v.Facts = append(v.Facts, next)
+	}
+	return s.planReports(v, len(open), true)
+}
+
+// writeOff tells an order that a person has resolved the fact f, if that reports what is to collect.
+func (s *Store) writeOff(tx kv.Tx, now time.Time, f *fact.Fact) error {
+	if f.Kind != fact.OrderToCollect {
+		return nil
+	}
+
+	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+	if err := o.Wait(); err != nil {
+		return err
+	}
+	return o.WriteOff(tx, now)
+}
