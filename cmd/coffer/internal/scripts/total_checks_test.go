@@ -33,7 +33,7 @@ func shippedIsPaid(n *node, history []exchange) error {
 			given += spent
 		}
 	}
-	if given != total {
+	if given+o.GetToCollectMinor() != total {
 		return fmt.Errorf("order %s ships for %d minor units, and its total is %d", o.GetOrderId(), given, total)
 	}
 	return nil
