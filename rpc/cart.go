@@ -79,7 +79,7 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 	// A store in standby refuses even a resent call, because it would give the number of a lost revision to another cart.
 	if s.requireLive != nil {
 		if err := s.requireLive(ctx); err != nil {
-			return nil, err
+			return nil, explainResentCart(ctx, err)
 		}
 	}
 

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"connectrpc.com/connect/v2"
@@ -85,6 +86,21 @@ func (g restoreGuard) isResent(ctx context.Context) (bool, error) {
 		return false, roleDenied(ctx, "may not mark a call as resent", permitted)
 	}
 	return true, nil
+}
+
+// explainResentCart replaces the refusal of a store in standby, which asks for the mark that a resent cart already has.
+func explainResentCart(ctx context.Context, err error) error {
+	var r *ledger.Rejection
+	isStandby := errors.As(err, &r) && r.Code == ledger.Unavailable && r.Cause == nil
+	if !isStandby || callerFrom(ctx).waitsForLive {
+		return err
+	}
+
+	return &ledger.Rejection{
+		Code:    ledger.Unavailable,
+		Message: "the store was restored, and a cart cannot be resent",
+		Instead: "resend the hold that you stored from the cart's response, with HoldOrder or coffer order hold",
+	}
 }
 
 // standbyExecutor is the wrapper that marks new spending with NeedsLive, including the commands that the caller approves.

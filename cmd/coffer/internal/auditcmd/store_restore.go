@@ -136,8 +136,9 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		}
 		c.Hintf(`
 Subscribers keep their cursors. They will miss no new events, and no event ID is reused.
-Events that they received after %s are not in this ledger: have
-callers resend the commands from that period with the same keys, marked as resent.
+Orders and events after %s are not in this ledger. Find the lost
+orders with "coffer reconcile --orders" and your shop's order file, or have callers
+resend the commands from that period with the same keys, marked as resent.
 
 The store is in standby and sends nothing. Once it has replaced the original, run
 "coffer cluster live".

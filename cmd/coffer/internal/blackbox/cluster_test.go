@@ -44,6 +44,8 @@ func TestClusterCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	lone := serve(t, t.TempDir())
-	contains(t, lone.cli(t, "cluster", "status"), "this node shares no buckets with others; set cluster.advertise")
+	if status := lone.cli(t, "cluster", "status"); strings.Contains(status, "cluster.advertise") {
+		t.Errorf("an embedded node is told to share its buckets:\n%s", status)
+	}
 	fails(t, exitUsage, "cluster.peers is set and the store is embedded:", "serve", "--store", t.TempDir(), "--node-id", "n1", "--config", file)
 }

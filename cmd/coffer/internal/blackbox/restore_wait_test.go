@@ -71,6 +71,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	send("shop", "order hold full-price --revision 2 --item shoes=80 --currency USD --empty", true)
 
 	send("shop", lost+" --resent", false, "may not mark a call as resent")
+	send("again", "order cart lost --currency USD --item shoes=50 --resent --timeout 2s", false, "a cart cannot be resent", "HoldOrder")
 	send("again", lost+" --resent", true)
 
 	// A lost saga's charge is resent by itself, and the saga does not repeat it.

@@ -72,7 +72,9 @@ func (clusterStatus) Run(c *cli.Context) error {
 		}
 		c.Printf("overdue  %s\nformat   %s\nvia      %s\n\n", seconds(res.GetOldestOverdueSeconds()), storeFormat(res), res.GetNodeId())
 		if len(res.GetNodes()) == 0 {
-			c.Printf("this node shares no buckets with others; set cluster.advertise\n")
+			if !isEmbedded(c) {
+				c.Printf("this node shares no buckets with others; set cluster.advertise\n")
+			}
 			return
 		}
 		t := c.Table([]string{"node", "state", "leader", "buckets", "last seen", "address", "format"}, "buckets", "last seen")
@@ -81,6 +83,14 @@ func (clusterStatus) Run(c *cli.Context) error {
 		}
 		t.Print()
 	})
+}
+
+// isEmbedded reports whether the server is known to have an embedded store, which no other node can share.
+func isEmbedded(c *cli.Context) bool {
+	status, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetStatusResponse, error) {
+		return s.GetStatus(ctx)
+	})
+	return err == nil && status.GetStore() == "embedded"
 }
 
 // Voters lists the voting nodes. It marks those that are not live, which also reveals a misspelled id.

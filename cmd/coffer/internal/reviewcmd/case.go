@@ -155,6 +155,9 @@ func (s *caseGet) Run(c *cli.Context) error {
 		if res.GetRepairText() != "" {
 			c.Hintf("to repair it: %s (coffer case repair %s%s --dry-run)\n", res.GetRepairText(), paste.ShellQuote(s.Case), requiredFlags(res.GetRepair()))
 		}
+		if lacksOrder(res) {
+			c.Hintf("to repair it: %s\n", enterOrder)
+		}
 		if k := res.GetCase(); k.GetCloseTime() == nil && k.GetSettleCommand() == "" {
 			c.Hintf("if no action is required: coffer case close %s --seen %s --reason …\n", paste.ShellQuote(s.Case), k.GetDigest())
 		}

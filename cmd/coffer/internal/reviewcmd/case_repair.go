@@ -44,7 +44,7 @@ func (r *caseRepair) Run(c *cli.Context) error {
 			return s.ExplainError(err)
 		}
 		if res.GetRepair() == nil {
-			return fmt.Errorf("case %s has no automatic repair: %s", r.Case, manualAdvice(res.GetCase()))
+			return fmt.Errorf("case %s has no automatic repair: %s", r.Case, manualAdvice(res))
 		}
 
 		if err := r.applyFlags(res); err != nil {
@@ -118,10 +118,14 @@ func runRepair(ctx context.Context, c *cli.Context, s *cli.Server, res *cofferv1
 }
 
 // manualAdvice returns the next step for a case that has no automatic repair.
-func manualAdvice(k *cofferv1.Case) string {
+func manualAdvice(res *cofferv1.GetCaseResponse) string {
+	k := res.GetCase()
+
 	switch settle := k.GetSettleCommand(); {
 	case k.GetCloseTime() != nil:
 		return "it is closed"
+	case lacksOrder(res):
+		return enterOrder
 	case isOpenDifference(k):
 		return "send the call that the order has missed (coffer order commit, return, payout or reverse-payment), or accept the difference (" + settle + ")"
 	case k.GetKind() == "PAYMENT_DIFFERS":
@@ -133,4 +137,13 @@ func manualAdvice(k *cofferv1.Case) string {
 			"otherwise investigate it, then close it with a reason (coffer case close)"
 	}
 	return "investigate it, then close it with a reason (coffer case close)"
+}
+
+const enterOrder = "enter the order from your shop's records, with coffer order hold and coffer order commit"
+
+// lacksOrder reports whether an open case is about a paid order of which the ledger has no benefit, as after a restore.
+func lacksOrder(res *cofferv1.GetCaseResponse) bool {
+	k := res.GetCase()
+	isUnrepairable := k.GetCloseTime() == nil && res.GetRepair() == nil
+	return isUnrepairable && k.GetKind() == "PAID_NOT_COMMITTED" && len(res.GetReservations()) == 0
 }
