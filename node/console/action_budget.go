@@ -133,14 +133,14 @@ func (v *visit) confirmUpdate() (*confirmation, error) {
 	form.Text = "The change applies immediately, including to existing holds."
 	form.Fields = append(append(fields, form.Fields...), field{Name: "version", Value: strconv.FormatUint(b.GetVersion(), 10), Hidden: true})
 	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.updateRequest()
+		m, err := v.updateRequest(b)
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: m}}, err
 	}), nil
 }
 
-// updateRequest builds the request from the form. The server rejects the request if the budget has changed since the
-// form was rendered.
-func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
+// updateRequest builds the request from the form. b is the budget as it is now. The request is rejected if the budget has
+// changed since the form was rendered.
+func (v *visit) updateRequest(b *cofferv1.Budget) (m *cofferv1.UpdateBudgetRequest, err error) {
 	name, lateCommit := v.arg("name"), slices.Index(lateCommitLabels, v.arg("late"))
 	m = &cofferv1.UpdateBudgetRequest{
 		Budget: v.arg("id"), DisplayName: &name, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit(max(0, lateCommit))},
@@ -157,8 +157,28 @@ func (v *visit) updateRequest() (m *cofferv1.UpdateBudgetRequest, err error) {
 	if m.Alerts, err = v.alertsArg(); err != nil {
 		return nil, err
 	}
+
+	// The server does not compare version 0, which a new campaign has. A form that is submitted again finds its own values.
+	if m.GetVersion() == 0 && b.GetVersion() != 0 && !keepsSettings(m, b) {
+		return nil, formError("Somebody has changed the campaign since you opened this form. Cancel, and open the form again.")
+	}
+
 	m.IdempotencyKey, err = v.attributedReason()
 	return m, err
+}
+
+// keepsSettings reports whether b already has all the values of the form's request m.
+func keepsSettings(m *cofferv1.UpdateBudgetRequest, b *cofferv1.Budget) bool {
+	late := m.GetPolicy().GetLateCommit()
+	sameLate := late == cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED || late == max(1, b.GetPolicy().GetLateCommit())
+
+	sameStart := m.GetStartTime().AsTime().Equal(b.GetStartTime().AsTime())
+	sameEnd := m.GetEndTime().AsTime().Equal(b.GetEndTime().AsTime())
+
+	sameSpent := m.GetAlerts().GetSpentPercent() == b.GetAlerts().GetSpentPercent()
+	sameDry := m.GetAlerts().GetDryWithin().AsDuration() == b.GetAlerts().GetDryWithin().AsDuration()
+
+	return m.GetDisplayName() == b.GetDisplayName() && sameLate && sameStart && sameEnd && sameSpent && sameDry
 }
 
 // versionArg returns the version of the budget that the form was rendered for.
@@ -200,7 +220,12 @@ func (v *visit) alertsArg() (*cofferv1.BudgetAlerts, error) {
 }
 
 func (v *visit) update() (string, error) {
-	m, err := v.updateRequest()
+	res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: v.arg("id")})
+	if err != nil {
+		return "", err
+	}
+
+	m, err := v.updateRequest(res.GetBudget())
 	if err != nil {
 		return "", err
 	}

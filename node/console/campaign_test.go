@@ -156,3 +156,23 @@ func TestRolesAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// The server does not compare version 0, which a new campaign has.
+func TestStaleEditOfANewCampaign(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.Must(storetest.Create("SPRING", 1, ledger.Policy{}))
+	b := newBrowser(t, serve(t, w.node(t)))
+
+	form := b.open("update?id=SPRING")
+	stalePreview := b.previewOf(form, "spent", "80", "reason", "r")
+	first := b.previewOf(form, "name", "Spring sale", "dry", "120m", "reason", "r")
+	for range 2 {
+		b.fill(first).has(t, "The changes were saved.")
+	}
+
+	const changed = "since you opened this form"
+	b.previewOf(form, "spent", "80", "reason", "r").has(t, changed)
+	b.fill(stalePreview).has(t, changed)
+	b.open("update?id=SPRING").has(t, `name="name" value="Spring sale"`)
+}
