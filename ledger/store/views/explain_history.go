@@ -57,7 +57,7 @@ func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) 
 
 func historyOf(o *order.Order) (events []HistoryEvent) {
 	if !o.Paid.IsZero() {
-		events = append(events, HistoryEvent{Time: o.Paid, Text: "The customer paid."})
+		events = append(events, HistoryEvent{Time: o.Paid, Text: describePurchase(o.History)})
 	}
 
 	for i := range o.History.Refunds {
@@ -77,6 +77,25 @@ func historyOf(o *order.Order) (events []HistoryEvent) {
 		add(r.LastAct(), true, "undone")
 	}
 	return events
+}
+
+// describePurchase describes an order's first purchase. With a date, that is a commit of 0.
+func describePurchase(h *revision.History) string {
+	var first *revision.Payment
+	for i := range h.Payments {
+		if p := &h.Payments[i]; p.Bought && (first == nil || p.Revision < first.Revision) {
+			first = p
+		}
+	}
+
+	if first != nil {
+		r := h.Revisions.Find(first.Revision)
+		paidNothing := first.Amount.Stated && first.Amount.Minor == 0
+		if r != nil && !r.CollectBy.IsZero() && (r.BoughtOnCredit || paidNothing) {
+			return "The order was placed, with its money to be collected later."
+		}
+	}
+	return "The customer paid."
 }
 
 // creditEvent describes a payout as store credit. The key of its grant may refer to a reason.

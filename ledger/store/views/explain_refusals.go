@@ -64,7 +64,8 @@ func describeRefusal(r *ledger.Rejection) string {
 func (s *Views) pendingFactEvents(r kv.Reader, tenant, order string) (events []TimelineEvent, err error) {
 	facts, err := schema.Facts.DecodeAll(s.keys, r.Range(s.keys.FactsOf(tenant, order).All(), kv.RangeOptions{Limit: fact.MaxPerOrder}))
 	for i := range facts {
-		if f := &facts[i]; f.State == fact.Pending && f.Tries > 0 {
+		// Money to collect is pending until its date, and nothing is stuck.
+		if f := &facts[i]; f.State == fact.Pending && f.Tries > 0 && f.Kind != fact.OrderToCollect {
 			text := fmt.Sprintf("fact %s (%s) is pending: %s", f.ID, f.Kind, f.Reason)
 			events = append(events, TimelineEvent{Time: f.Received, About: "fact", AboutID: f.ID.String(), Text: text})
 		}
