@@ -135,6 +135,7 @@ var pageCalls = map[string][2]string{
 	"import":    {"ImportService/ImportRecords"},
 
 	"owing":       {"ReservationService/ListOwingOrders"},
+	"to-collect":  {"ReservationService/ListOrdersToCollect"},
 	"order-cases": {"CaseService/ListCases"},
 }
 

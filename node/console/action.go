@@ -97,6 +97,10 @@ var actions = map[string]action{
 	"store-credit":  {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
 	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
 
+	collectPath:   {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollection, (*visit).recordCollection, "The collection was recorded."},
+	collectByPath: {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollectBy, (*visit).setCollectBy, "The date was saved."},
+	"write-off":   {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmWriteOff, (*visit).acceptDifference, "The amount was written off."},
+
 	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},
 	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimJob, (*visit).reclaimJob, "The amount was charged again."},
 	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseJob, (*visit).releaseJob, "The hold was released."},
@@ -178,6 +182,8 @@ type confirmation struct {
 
 	// order, if set, is the order whose figures the preview compares with those after the action.
 	order *cofferv1.Order
+	// previewed is the order as the action would leave it, once the preview of an order command has run.
+	previewed *cofferv1.Order
 	// needsApproval is true if the preview has found that the action will wait for an approval.
 	needsApproval bool
 }

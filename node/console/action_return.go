@@ -76,6 +76,11 @@ func (v *visit) confirmReturn() (*confirmation, error) {
 			"until you refund that at the payment provider or give store credit.",
 		Fields: append(returnFields(s), reasonField(v, "Recorded with the return")),
 	}
+	if s.AwaitsMoney() {
+		form.Text = "Each discount, gift card and wallet gets its share back at once. The rest lowers what is to collect, " +
+			"so the order never owes money that you have not collected. For a refused parcel, return everything."
+	}
+
 	v.restoreValues(form.Fields)
 	return v.withRefundPreview(form, s, v.returnRequest), nil
 }
@@ -101,7 +106,13 @@ func orderChanges(before, after *cofferv1.Order) (changes []change) {
 		{"Owed to the customer", text(before.GetOwedMinor()), text(after.GetOwedMinor())},
 		{"Total", text(before.GetTotalMinor()), text(after.GetTotalMinor())},
 	}
-	if before.GetDueMinor() != after.GetDueMinor() {
+
+	if before.GetToCollectMinor() != after.GetToCollectMinor() {
+		changes = append(changes, toCollectChange(before, after))
+	}
+
+	onlyToCollect := before.GetDueMinor() == before.GetToCollectMinor() && after.GetDueMinor() == after.GetToCollectMinor()
+	if before.GetDueMinor() != after.GetDueMinor() && !onlyToCollect {
 		changes = append(changes, change{"Due from the customer", text(before.GetDueMinor()), text(after.GetDueMinor())})
 	}
 	return changes

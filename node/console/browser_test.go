@@ -68,7 +68,7 @@ func TestBrowser(t *testing.T) {
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T, context.Context)
-	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}, {"jobs", threeJobs}, {"cards", cardsAndCredits}} {
+	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}, {"jobs", threeJobs}, {"cards", cardsAndCredits}, {"collections", collectAnInvoice}} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)
 			defer closeTab()

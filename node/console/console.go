@@ -124,6 +124,7 @@ var views = map[string]view{
 	"approval":  (*visit).approval,
 
 	"owing":       (*visit).owingOrders,
+	"to-collect":  (*visit).ordersToCollect,
 	"order-cases": (*visit).ordersWithCases,
 }
 

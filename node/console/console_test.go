@@ -32,7 +32,7 @@ func TestEveryLink(t *testing.T) {
 	b := newBrowser(t, front+"/ops/coffer")
 	paths := b.followLinks("", "search?q=o-1", "search?q=o")
 	for _, want := range []string{
-		"", "budgets", "budget", "entries", "proof", "orders", "order-cases", "owing", "order", "search", "wallets", "wallet", "payments", "payment", "settle-payment", "cases", "case", "close-case", "repair-case", "events", "sink", "queues", "queue", "sagas", "saga", "cluster", "drain-region", "approvals", "approval",
+		"", "budgets", "budget", "entries", "proof", "orders", "order-cases", "to-collect", "owing", "order", "search", "wallets", "wallet", "payments", "payment", "settle-payment", "cases", "case", "close-case", "repair-case", "events", "sink", "queues", "queue", "sagas", "saga", "cluster", "drain-region", "approvals", "approval",
 		"fund", "freeze", "reshard", "grant", "update", "limit", "refund", "release", "reclaim", "refund-job", "release-job", "resolve", "pause", "rewind", "replay", "discard", "retry-saga", "stop-saga", "compensate-saga",
 		"create-campaign", "change-discount", "create-wallet", "limits", "create-limit", "change-limit", "pause-limit", "attach-limit", "detach-limit", "close", "defund", "codes", "code", "add-codes", "revoke-code",
 		"customer", "extra-use", "close-cases", "repair-cases", "report", "export", "zone", "console.css", "console.js", "coffer.svg",

@@ -32,6 +32,7 @@ var templateFuncs = template.FuncMap{
 	"allows":        limitText,
 	"count":         count,
 	"state":         stateBadge,
+	"orderState":    orderState,
 	"label":         enumLabel,
 	"words":         lowerWords,
 	"payload":       formatPayload,
@@ -181,7 +182,7 @@ var approvalEvidence = regexp.MustCompile(`^(.+) requested ([A-Z_]+) \(`)
 func caseEvidence(c *cofferv1.Case) string {
 	m := approvalEvidence.FindStringSubmatch(c.GetEvidence())
 	if c.GetKind() != "APPROVAL_ASKED" || m == nil {
-		return capitalize(c.GetEvidence())
+		return capitalize(withoutCollectionHint(c.GetEvidence()))
 	}
 	command := cmp.Or(displayNames["ENTRY_TYPE_"+m[2]], displayNames[m[2]], lowerWords(m[2]))
 	return strings.Replace(c.GetEvidence(), m[0], "Requested by "+m[1]+": "+command+" (", 1)
@@ -222,7 +223,7 @@ var stateClasses = map[string]string{
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", "exhausted": "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
-	"not paid": "held", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past",
+	"not paid": "held", toCollect: "held", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past",
 }
 
 // stateBadge renders a state as a badge that does not rely on color.

@@ -122,6 +122,7 @@ func (s *till) troubles() {
 	s.sellSofa()
 	s.oweARefund()
 	s.loseCommit()
+	s.sellOnCredit()
 
 	s.holdSofa("twice")
 	s.pay("twice", "pi_first")
@@ -169,7 +170,7 @@ func TestNoDeadLinkWithoutAuthentication(t *testing.T) {
 	t.Parallel()
 	s, b := newTroubledTill(t)
 	wantReached(t, b.followLinks(""),
-		"return", "refund-order", "payout", "store-credit", "accept-difference", "repair-case", "unfreeze", "unfreeze-wallet",
+		"collect", "collect-by", "return", "refund-order", "payout", "store-credit", "accept-difference", "repair-case", "unfreeze", "unfreeze-wallet",
 		"replace-card", "extend-card", "take-back", "goodwill", "erase-customer", "resume", "resume-limit", "resume-code", "undrain-region")
 
 	s.Clock.Advance(400 * 24 * time.Hour)

@@ -21,7 +21,9 @@ type orderPayment struct {
 // paymentRows lists the payments that have succeeded, and then the other registered ones.
 func (s orderSummary) paymentRows(registered []*cofferv1.Payment) (rows []orderPayment) {
 	for _, p := range s.GetPayments() {
-		rows = append(rows, succeededRow(p))
+		if !isCommitWithoutMoney(p) {
+			rows = append(rows, succeededRow(p))
+		}
 	}
 
 	for _, p := range registered {
@@ -40,6 +42,11 @@ func (s orderSummary) paymentRows(registered []*cofferv1.Payment) (rows []orderP
 		}
 	}
 	return rows
+}
+
+// isCommitWithoutMoney reports whether p only stands for a commit of 0, such as the commit that names a date.
+func isCommitWithoutMoney(p *cofferv1.OrderPayment) bool {
+	return p.GetPaymentId() == "" && p.AmountMinor != nil && p.GetAmountMinor() == 0
 }
 
 func succeededRow(p *cofferv1.OrderPayment) orderPayment {

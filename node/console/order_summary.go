@@ -14,6 +14,9 @@ type orderSummary struct {
 	Payments []orderPayment
 	// Overfull is set if the order has too many benefits to be read or paid as a whole. The response is then nil.
 	Overfull bool
+	// CollectBy is the date of the money to collect, in the user's time zone, or "". Overdue is set once it has passed.
+	CollectBy string
+	Overdue   bool
 
 	// Only the order's page sets these.
 	OpenCases []caseLink
@@ -26,6 +29,9 @@ func (v *visit) orderSummary(id string) (s orderSummary, err error) {
 	if ignoreNotFound(err) != nil && !s.Overfull {
 		return s, err
 	}
+
+	date := s.GetOrder().GetCollectByTime()
+	s.CollectBy, s.Overdue = v.DueDate(date), v.hasPassed(date)
 
 	registered, err := v.payments.ListPayments(v.ctx, &cofferv1.ListPaymentsRequest{OrderId: id})
 	s.Payments = s.paymentRows(registered.GetPayments())

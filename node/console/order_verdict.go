@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -37,6 +38,9 @@ func (s orderSummary) Advice() advice {
 
 	switch s.GetOrder().GetVerdict() {
 	case cofferv1.OrderVerdict_ORDER_VERDICT_SHIP:
+		if s.AwaitsMoney() {
+			return s.adviseCollecting()
+		}
 		return s.adviseShipping()
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID:
@@ -58,7 +62,13 @@ func (s orderSummary) Advice() advice {
 			problem += " If money went back for goods or as goodwill, enter that return."
 		}
 
-		const next = " Collect the difference, refund the order, or have an operator accept the difference."
+		next := " Collect the difference, refund the order, or have an operator accept the difference."
+		if s.HasLines() && !slices.ContainsFunc(s.GetPayments(), keepsMoney) { // there is no money to refund
+			next = " Collect the difference, enter a return of everything, or have an operator accept the difference."
+		}
+		if s.LacksDate() {
+			next += " For cash on delivery or an invoice, an operator chooses Collect later."
+		}
 		return advice{Label: "underpaid", Heading: doNotShip, Text: problem + next + " " + s.note()}
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_OVERPAID:
@@ -81,6 +91,26 @@ func (s orderSummary) Advice() advice {
 }
 
 func hasGivenBack(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() < p.GetAmountMinor() }
+
+func keepsMoney(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() > 0 }
+
+// adviseCollecting is for an order that ships before its money is collected.
+func (s orderSummary) adviseCollecting() advice {
+	a := advice{Label: toCollect, Heading: "Ship, and collect " + s.collection() + ".", Routine: true}
+
+	if bought := s.GetOrder().GetVerdictRevision(); bought < s.GetOrder().GetRevision() {
+		a.Heading = fmt.Sprintf("Ship only revision %d, and collect %s.", bought, s.collection())
+		a.Text = "The order was edited afterwards, and the edit has neither a payment nor a date."
+		a.Routine = false
+	}
+
+	if s.Overdue {
+		a.Label = "overdue"
+		a.Text = strings.TrimSpace("That date has passed. " + a.Text)
+		a.Routine = false
+	}
+	return a
+}
 
 func (s orderSummary) adviseShipping() advice {
 	a := advice{Label: "paid"}

@@ -112,6 +112,7 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	if err := previewRefund(form, order); err != nil {
 		return err
 	}
+	form.previewed = order
 	form.Changes = append(form.Changes, orderChanges(form.order, order)...)
 	for _, l := range res.GetLimits() {
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))

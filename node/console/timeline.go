@@ -75,7 +75,7 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 		marker, effect := effectOf(e, currency)
 		text := withoutErrorCode(e.GetText())
 		if e.GetAbout() == "case" { // omit the case ID, since the row links to the case
-			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
+			text = withoutCollectionHint(strings.Replace(text, "case "+e.GetAboutId(), "a case", 1))
 		}
 		rows = append(rows, timelineRow{TimelineEvent: e, Text: text, Marker: marker, Effect: effect})
 	}

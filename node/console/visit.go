@@ -69,6 +69,7 @@ func (v *visit) CanSee(page string) bool {
 		"customer": cofferv1connect.CouponServiceListCustomerCodesProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
 		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
+		"to-collect":  cofferv1connect.ReservationServiceListOrdersToCollectProcedure,
 	}[page]
 	return listed && v.May(procedure)
 }

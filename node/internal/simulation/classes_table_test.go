@@ -149,6 +149,7 @@ var operations = []operation{
 	{call, "/payment", `id=p-0`},
 	{call, "/cases", ``},
 	{call, "/owing", ``},
+	{call, "/to-collect", ``},
 	{call, "/order-cases", ``},
 	{call, "/case", `id=$case`},
 	{call, "/events", ``},
