@@ -57,7 +57,7 @@ func Check(d *cofferv1.Discount) *ledger.Rejection {
 
 	switch {
 	case !LowersGoods(d) && !d.GetFreeShipping():
-		return ledger.Invalid("discount", "incomplete", "a percentage, an amount, a bundle or free shipping", "takes nothing off")
+		return ledger.Invalid("discount", "without a benefit", "a percentage, an amount, a bundle or free shipping", "takes nothing off")
 	case !validPercent:
 		return ledger.Invalid("discount.percent", fmt.Sprint(d.GetPercent()), "0 to 100, with up to four decimals", "is out of range")
 	case min(d.GetAmountMinor(), d.GetMinimumMinor(), d.GetCapMinor()) < 0:

@@ -27,6 +27,7 @@ func (o *Order) Agrees(l *Line) bool {
 //	refunded in full   not refunded   REFUND_NOT_REVERSED  RefundOrder of everything
 //	goods all back     not returned   PAYMENT_DIFFERS      none, if only a part is paid out
 //	cancelled          paid           COMMITTED_NOT_PAID   ReversePayment
+//	cancelled          to collect     COMMITTED_NOT_PAID   RefundOrder of everything
 //	cancelled          open           ORPHAN_HOLD          ReleaseOrder
 //	other amounts      paid           PAYMENT_DIFFERS      none
 func (w *whole) compareFile() finding {
@@ -99,15 +100,20 @@ func (w *whole) compareRefunded() finding {
 	}
 
 	evidence := "the order file says that the order was refunded in full, but " + w.describeGiven()
+	return w.findReturn(casefile.RefundNotReversed, evidence, w.saysNothingPaidOut())
+}
+
+// findReturn returns the finding of an order whose goods are all back.
+func (w *whole) findReturn(kind casefile.Kind, evidence string, nothingPaidOut bool) finding {
 	repair := w.proposeRefund()
 
 	// The goods are back, and the bank has yet to pay the 40. The repair would record them as paid, and nobody would owe them.
 	wouldOwe := w.account.Returns.HasLines && w.account.Settled.Amount > 0
-	if wouldOwe && w.saysNothingPaidOut() {
+	if wouldOwe && nothingPaidOut {
 		evidence += "; the file has no payout, so enter the return (coffer order return ORDER --refund ID --all), and pay out what the order then owes"
 		repair = nil
 	}
-	return finding{w.casesOf(casefile.RefundNotReversed, w.spent(), w.account.Total, evidence), repair}
+	return finding{w.casesOf(kind, w.spent(), w.account.Total, evidence), repair}
 }
 
 func (w *whole) compareCancelled() finding {
@@ -116,6 +122,12 @@ func (w *whole) compareCancelled() finding {
 	}
 
 	evidence := "the order file says that the order was cancelled, but " + w.describeGiven()
+
+	// A reversal would move only money, and leave the coupon of a refused parcel spent.
+	if w.account.MayHaveShippedUnpaid() {
+		return w.findReturn(casefile.CommittedNotPaid, evidence, w.File.Refunded == 0 || w.File.PayoutPending)
+	}
+
 	cases := w.casesOf(casefile.CommittedNotPaid, w.spent(), w.account.Total, evidence)
 
 	// The customer of an order that was never paid gets the gift card back. If the file has money, a person must say.

@@ -65,6 +65,9 @@ func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 	advice := "to set their terms, " + payloadAdvice
 	if r.translator() != nil {
 		advice = "pass --translate to convert percentages and amounts off an order, and free shipping"
+		if r.opt.Update {
+			advice += "; without it, this update also ends an earlier translation"
+		}
 	}
 	r.unpriced = fmt.Sprintf("HoldCart refuses codes without a discount that it understands (first on line %d: %v); %s", r.in.Line, err, advice)
 }

@@ -30,6 +30,8 @@
 //   - edits: The account bounds an edit's total, and shows what an undo or a late commit leaves open (package order).
 //   - without-total: A revision without a total is judged by the payments that stand (package revision).
 //   - collection: A commit may name a date, until which the rest is to collect, and is no shortfall (toCollect).
+//   - collection-files: An order file may list what is to collect as paid. Its "cancelled" is then a return of everything.
+//   - collection-records: An order that awaits money is exported with it, and stays out of the archive.
 //   - collection-reversals: A chargeback or a missing benefit never hides in what is to collect (Collection.Awaited).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
 //   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (Rows.Add).

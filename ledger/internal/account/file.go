@@ -22,7 +22,9 @@ func (a Account) Explains(net int64) bool {
 			possible = append(possible, without+amount)
 		}
 	}
-	return slices.Contains(possible, net)
+
+	// Some shops list an order as paid once it is placed, and some know of a collection before Coffer does.
+	return slices.ContainsFunc(possible, func(paid int64) bool { return paid <= net && net <= paid+a.ToCollect })
 }
 
 // reversals divides what has gone back of the payment without goods into its events.

@@ -125,10 +125,14 @@ func (c *Cart) refusalOf(b *Benefit, own stack, displaced bool) refusal {
 		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""}
 	}
 
-	if r := c.misfit(b, own); r != nil && !displaced {
-		return *r
+	r := c.misfit(b, own)
+	switch {
+	case r == nil:
+		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, "it does not combine with another discount of the cart, or adds nothing to it"}
+	case displaced: // support learns that removing the other code would not help
+		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, r.why}
 	}
-	return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, "it does not combine with another discount of the cart, or adds nothing to it"}
+	return *r
 }
 
 // whyUnusable explains the refusal of a code that no cart of the currency can use.

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/internal/discount"
@@ -23,8 +24,8 @@ const maxNamedOverrides = 10
 type discountFlags struct {
 	Percent      float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
 	AmountOff    string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
-	Buy          uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"1 to 1000"`
-	Get          uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"1 to 1000"`
+	Buy          uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"0 to 1000"`
+	Get          uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"0 to 1000"`
 	FreeShipping bool     `help:"Pay for the shipping, alone or beside a discount on the goods."`
 	Minimum      string   `help:"The least that the selected goods must cost." type:"decimal" placeholder:"50.00" range:"0 or more"`
 	Cap          string   `help:"The most that a percentage, a bundle or free shipping takes off." type:"decimal" placeholder:"30.00" range:"0 or more"`
@@ -63,13 +64,18 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 		return amount
 	}
 
-	if f.namesGoodsDiscount() {
-		d.Percent, d.AmountMinor, d.Buy, d.Get = f.Percent, minor("--amount-off", f.AmountOff), f.Buy, f.Get
+	// A bundle keeps its other terms, or --percent 40 for its third unit would take 40 % off everything.
+	staysBundle := discount.IsBundle(current) && !f.given["amount-off"]
+	if f.namesGoodsDiscount() && !staysBundle {
+		d.Percent, d.AmountMinor, d.Buy, d.Get = 0, minor("--amount-off", f.AmountOff), 0, 0
 	}
 	if f.givesAny("cap", "amount-off") { // a fixed amount has no cap
 		d.CapMinor = minor("--cap", f.Cap)
 	}
 
+	setIf(f.given["percent"], &d.Percent, f.Percent)
+	setIf(f.given["buy"], &d.Buy, f.Buy)
+	setIf(f.given["get"], &d.Get, f.Get)
 	setIf(f.given["minimum"], &d.MinimumMinor, minor("--minimum", f.Minimum))
 	setIf(f.given["free-shipping"], &d.FreeShipping, f.FreeShipping)
 	setIf(f.given["only"], &d.Only, discount.CleanTags(f.Only))
@@ -90,9 +96,30 @@ func setIf[T any](given bool, field *T, value T) {
 	}
 }
 
+// clearPayloadsAlone gives the shared codes the discount that their campaign has. req is what the other flags ask for.
+func (b *budgetUpdate) clearPayloadsAlone(ctx context.Context, c *cli.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
+	noChange := &cofferv1.UpdateBudgetRequest{Budget: req.GetBudget(), IdempotencyKey: req.GetIdempotencyKey(), Policy: &cofferv1.BudgetPolicy{}}
+	if !proto.Equal(req, noChange) {
+		return cli.Usagef("pass --clear-payloads alone, or together with the discount that the codes are to give")
+	}
+
+	got, err := s.GetBudget(ctx, b.Budget)
+	if err != nil {
+		return s.ExplainUnsent("budget "+b.Budget, err)
+	}
+	if got.GetBudget().GetDiscount() == nil {
+		return cli.Usagef("campaign %s has no discount; pass --clear-payloads together with the one that its codes are to give", b.Budget)
+	}
+
+	if err := b.reviewPayloads(ctx, c, s); err != nil {
+		return err
+	}
+	return c.Show(got, func() { c.Printf("%s\n", display.DiscountText(got.GetBudget())) })
+}
+
 // reviewPayloads names the codes that do not follow a campaign's discount, and may first clear the shared ones.
-func reviewPayloads(ctx context.Context, c *cli.Context, s *cli.Server, budget string, clearsShared bool) error {
-	overrides, err := campaign.FindOverrides(ctx, s, budget)
+func (b *budgetUpdate) reviewPayloads(ctx context.Context, c *cli.Context, s *cli.Server) error {
+	overrides, err := campaign.FindOverrides(ctx, s, b.Budget)
 	if err != nil {
 		return s.ExplainError(err)
 	}
@@ -100,7 +127,9 @@ func reviewPayloads(ctx context.Context, c *cli.Context, s *cli.Server, budget s
 
 	switch {
 	case shared == "":
-	case clearsShared:
+	case b.ClearPayloads && b.DryRun:
+		c.Notef("these codes would lose their payload, and give the campaign's discount: %s\n", shared)
+	case b.ClearPayloads:
 		if err := overrides.ClearShared(ctx, s); err != nil {
 			return s.ExplainError(err)
 		}

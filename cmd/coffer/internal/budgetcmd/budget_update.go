@@ -13,7 +13,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // budgetSettings holds the flags for a budget's display name, schedule and alerts.
@@ -67,8 +69,9 @@ func (budgetUpdate) Help() string {
 	return `Only the specified settings change. They take effect immediately on every node and also
 apply to existing reservations, which stay reserved. The history keeps the previous values.
 
-A discount keeps the terms that you do not name, except that --percent, --amount-off, --buy and
---get replace each other. Remove a term with a value such as --minimum 0, --except "" or
+A discount keeps the terms that you do not name, except that a percentage, an amount and a bundle
+replace each other. In a bundle, --percent stays that of its free units; end the bundle with
+--buy 0 --get 0. Remove other terms with a value such as --minimum 0, --except "" or
 --automatic=false. A cart gets the new discount the next time that it is held, and a code with
 its own payload keeps that payload.
 
@@ -85,8 +88,8 @@ func (b *budgetUpdate) Check(given map[string]bool) error {
 	switch {
 	case b.NoDiscount && b.isGiven():
 		return errors.New("--no-discount cannot be combined with the terms of a discount")
-	case b.ClearPayloads && !b.isGiven():
-		return errors.New("pass --clear-payloads together with the discount that the codes are to give")
+	case b.NoDiscount && b.ClearPayloads:
+		return errors.New("--no-discount cannot be combined with --clear-payloads, because the codes would give nothing")
 	}
 	return nil
 }
@@ -122,17 +125,29 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if err := b.mergeCurrent(ctx, s, req); err != nil {
 			return err
 		}
-		if b.DryRun {
-			return display.Preview(ctx, c, s, req)
+
+		if b.ClearPayloads && !b.isGiven() {
+			return b.clearPayloadsAlone(ctx, c, s, req)
 		}
+		if b.DryRun {
+			if err := display.Preview(ctx, c, s, req); err != nil || !b.isGiven() {
+				return err
+			}
+			return b.reviewPayloads(ctx, c, s)
+		}
+
 		res, err := s.UpdateBudget(ctx, req)
 		if ignored := campaign.CheckStored(req.GetDiscount(), res.GetBudget()); err == nil && ignored != nil {
 			return ignored
 		}
 
+		if b.ClearPayloads && client.ReasonOf(err) == ledger.ApprovalRequired {
+			c.Notef("the codes keep their payloads; after the approval, run: coffer campaign update %s --clear-payloads\n", b.Budget)
+		}
+
 		err = printBudgetChange(c, s, b.KeyFlag, "updated", res, err)
-		if err == nil && req.GetDiscount() != nil {
-			err = reviewPayloads(ctx, c, s, b.Budget, b.ClearPayloads)
+		if err == nil && b.isGiven() {
+			err = b.reviewPayloads(ctx, c, s)
 		}
 		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
 			c.Hintf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
