@@ -141,6 +141,9 @@
               "retry_after_ms": 0
             }
     - path: /coffer.v1.ReservationService/CommitOrder
+      given:
+        - path: /coffer.v1.ReservationService/HoldCart
+          request: '{"order_id": "o-8", "currency": "USD", "lines": [{"line_id": "shoes", "price_minor": "6000"}]}'
       examples:
         - text: The customer has paid the 40.00, and the verdict says to ship.
           request: |-
@@ -189,7 +192,33 @@
                 "verdict": "ORDER_VERDICT_SHIP",
                 "verdict_revision": "1",
                 "difference_minor": "0",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
+              }
+            }
+        - text: Another order ships now, and a courier is to collect its 60.00 within two weeks.
+          request: |-
+            {
+              "order_id": "o-8",
+              "revision": "1",
+              "amount_minor": "0",
+              "collect_by_time": "2030-01-15T12:00:00Z"
+            }
+          status: 200
+          response: |-
+            {
+              "order": {
+                "order_id": "o-8",
+                "revision": "1",
+                "total_minor": "6000",
+                "currency": "USD",
+                "due_minor": "6000",
+                "verdict": "ORDER_VERDICT_SHIP",
+                "verdict_revision": "1",
+                "difference_minor": "0",
+                "owed_minor": "0",
+                "to_collect_minor": "6000",
+                "collect_by_time": "2030-01-15T12:00:00Z"
               }
             }
         - text: The request does not say which revision was paid.
@@ -232,7 +261,8 @@
                 "verdict": "ORDER_VERDICT_UNPAID",
                 "verdict_revision": "0",
                 "difference_minor": "0",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
               }
             }
         - text: The order is already paid.
@@ -320,7 +350,8 @@
                 "verdict": "ORDER_VERDICT_SHIP",
                 "verdict_revision": "1",
                 "difference_minor": "0",
-                "owed_minor": "1600"
+                "owed_minor": "1600",
+                "to_collect_minor": "0"
               }
             }
         - text: Your provider has refunded the 16.00. After this payout, the order owes nothing.
@@ -375,7 +406,8 @@
                 "verdict": "ORDER_VERDICT_SHIP",
                 "verdict_revision": "1",
                 "difference_minor": "0",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
               }
             }
         - text: More units come back than the customer has bought.
@@ -439,7 +471,8 @@
                 "verdict": "ORDER_VERDICT_SHIP",
                 "verdict_revision": "1",
                 "difference_minor": "0",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
               },
               "status": "ORDER_STATUS_PARTLY_REFUNDED",
               "paid_revision": "1",
@@ -578,7 +611,8 @@
                 "verdict": "ORDER_VERDICT_UNDERPAID",
                 "verdict_revision": "1",
                 "difference_minor": "3000",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
               }
             }
         - text: The request does not say what happens to gift cards.
@@ -660,7 +694,8 @@
                 "verdict": "ORDER_VERDICT_UNPAID",
                 "verdict_revision": "0",
                 "difference_minor": "0",
-                "owed_minor": "0"
+                "owed_minor": "0",
+                "to_collect_minor": "0"
               }
             }
         - text: The backup has a later revision of o-4, so ignore this error.

@@ -59,7 +59,10 @@ export class Orders {
     return (await this.call(methods.holdCart, request, options)) as HeldCart;
   }
 
-  /** Spends the revision that was paid. A positive amount requires `paid`. The order's `verdict` says whether to ship. */
+  /**
+   * Spends the revision that was paid. A positive amount requires `paid`. The order's `verdict` says whether to ship.
+   * For cash on delivery or an invoice, send `collectByTime` with the amount 0.
+   */
   async commitOrder(request: CommitOrderInput, options?: Options): Promise<Plain<api.Order>> {
     return (await this.call(methods.commitOrder, request, options)).order!;
   }

@@ -12,18 +12,21 @@ func TestManualDelivery(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	blocks := codeBlocks(readPage(t, "docs/recipes/delivery.md"), "console")
-	campaign, dispatch, collect, authorize, giveUpSocks := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4]
+	campaign, dispatch, collect, invoice, lateDate, authorize, giveUpSocks := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4], blocks[5], blocks[6]
 
 	const (
-		underpaid = "$ coffer case list --severity critical\n…UNDERPAID…\n"
-		noCase    = "$ coffer case list --severity critical\nno cases\n"
+		noCase    = "$ coffer case list\nno cases\n"
+		collected = "$ coffer order to-collect\nno order has money to collect\n"
 		refuse    = "$ coffer order return o-1 --refund r-1 --all\n…SUMMER 10.00…gets 0.00 BRL in money…REFUNDED…\n"
+		awaits36  = "$ coffer order to-collect\n…o-4 … 36.00…\n"
+		bounce    = "$ coffer order reverse-payment o-2 --payment transfer-1 --reversal back --wallets keep\n…to collect: 180.00 BRL…UNDERPAID by 90.00…\n"
+		underpaid = "$ coffer case list --severity critical\n…UNDERPAID…\n"
 	)
 
 	capture := func(amount, id string) string {
 		return strings.Join([]string{
 			"$ echo created_utc,currency,gross,reporting_category,source_id,payment_intent_id > report.csv",
-			"$ echo $(date -u +%F),brl," + amount + ",charge," + id + ",pay-2 >> report.csv",
+			"$ echo $(date -u +%F),brl," + amount + ",charge," + id + ",pay-4 >> report.csv",
 			"$ coffer statement import report.csv --channel stripe",
 			"…" + amount + " BRL…\n",
 		}, "\n")
@@ -31,11 +34,13 @@ func TestManualDelivery(t *testing.T) {
 	shoes, socks := capture("54.00", "ch_1"), capture("36.00", "ch_2")
 
 	for name, story := range map[string][]string{
-		"cash is collected":               {campaign, dispatch, underpaid, collect, noCase},
-		"the parcel is refused":           {campaign, dispatch, underpaid, refuse, noCase},
-		"both parcels ship":               {campaign, authorize, shoes, underpaid, socks, noCase},
-		"the statement precedes a payout": {campaign, authorize, shoes, underpaid, giveUpSocks, noCase},
-		"the statement follows a payout":  {campaign, authorize, giveUpSocks, shoes, noCase},
+		"cash is collected":               {campaign, dispatch, noCase, collect, collected, noCase},
+		"the parcel is refused":           {campaign, dispatch, refuse, collected, noCase},
+		"an instalment bounces":           {campaign, invoice, noCase, bounce, underpaid},
+		"the date comes late":             {campaign, lateDate, noCase},
+		"both parcels ship":               {campaign, authorize, shoes, awaits36, noCase, socks, collected, noCase},
+		"the statement precedes a payout": {campaign, authorize, shoes, awaits36, giveUpSocks, collected, noCase},
+		"the statement follows a payout":  {campaign, authorize, giveUpSocks, shoes, collected, noCase},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Dict, List, TypedDict
 
-from .._codec import AsyncService, Duration, NotRequired, Service, check_prices
+from .._codec import AsyncService, Duration, NotRequired, Service, Timestamp, check_prices
 from . import messages
 
 

@@ -5,11 +5,10 @@
 package cofferv1connect
 
 import (
-	context "context"
-	sync "sync"
-
 	connect "connectrpc.com/connect/v2"
+	context "context"
 	v1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	sync "sync"
 )
 
 const (
