@@ -5,6 +5,7 @@ import (
 	"html"
 	"net/http"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -185,9 +186,15 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 
 	s.missDate()
 	b = s.as(t, "operator")
-	p = b.perform(b.overdueCase(), "write-off")
-	p.has(t, "The amount was written off.", "Total</dt><dd>95.00")
-	p.omits(t, "<dt>To collect", "Open case")
+	b.perform(b.overdueCase(), "collect", "payment", "r-2", "amount", "2")
+
+	writeOff := b.open(strings.Replace(b.overdueCase(), "case", "write-off", 1))
+	writeOff.has(t, "Write off 3.00 BRL")
+	for range 2 {
+		p = b.fill(writeOff, "reason", "too small")
+		p.has(t, "The amount was written off.", "Total</dt><dd>97.00")
+		p.omits(t, "<dt>To collect", "Open case")
+	}
 
 	s.catchUp()
 	b.open("to-collect").omits(t, invoicePage)
