@@ -260,6 +260,12 @@ func collectAnInvoice(t *testing.T, ctx context.Context) { //nolint:revive // t 
 	openInvoice := func() {
 		do(t, ctx, chromedp.EmulateViewport(1280, 900), chromedp.Navigate(u.at+"/login"))
 		u.login("operator")
+
+		// The tabs share their cookies.
+		u.leave(navigate(u.at + "/zone"))
+		u.fill("Time zone", "UTC")
+		u.click("Save")
+
 		u.click("Orders")
 		u.looksRight("orders-with-invoice")
 		u.click("to collect")
