@@ -136,6 +136,11 @@ func (v visit) request() (_ *cofferv1.HoldCartRequest, flags string) {
 		flags += fmt.Sprintf(" --customer %s --attribute address=%s --attribute store=rio --correlation %s", budgets[gift], shopperAddress, shopperTracedBy)
 	}
 
+	if v.tagged {
+		m.Automatic, m.Tags, lines[0].Tags = true, []string{"first-order"}, []string{"sale"}
+		flags += fmt.Sprintf(" --automatic --tag first-order --line-tag %s=sale", lines[0].GetLineId())
+	}
+
 	if v.brief {
 		m.Ttl = durationpb.New(briefTTL)
 		flags += fmt.Sprint(" --ttl ", briefTTL)

@@ -97,12 +97,8 @@ func (m *cartModel) pay(p page) {
 		}
 	}
 
-	// Another tab that only adds remains as an unpaid edit.
-	m.held = m.held.beyond(p.benefits)
-	lowers := m.current.total() < p.total() || p.benefits.beyond(m.current.benefits).sum() > 0
-	if lowers {
-		m.held = amounts{}
-	}
+	// The purchase releases every later tab, and an edit holds nothing.
+	m.held = amounts{}
 
 	m.paid, m.sold, m.renewable = p, max(p.revision, m.current.revision), false
 	m.owed = 0 // an edit costs more than the laces

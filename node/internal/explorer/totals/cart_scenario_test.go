@@ -71,6 +71,9 @@ type visit struct {
 	minimumCharge int
 	// brief is set if the holds last less than a pause.
 	brief bool
+	// tagged is set if the cart and its lines have tags, and ask for automatic discounts. No campaign has rules for those, so
+	// neither the price nor the revision may change.
+	tagged bool
 	// outdated is set if the node remembers other terms of the coupon. Otherwise it remembers those of an earlier visit.
 	outdated bool
 
@@ -105,6 +108,7 @@ func known(e event) event                 { e.visit.known = true; return e }
 func withWallet(e event) event            { e.visit.useWallet = true; return e }
 func charging(e event, minimum int) event { e.visit.minimumCharge = minimum; return e }
 func outdated(e event) event              { e.visit.outdated = true; return e }
+func tagged(e event) event { e.visit.tagged = true; return e }
 func brief(e event) event                 { e.visit.brief = true; return e }
 
 var (
@@ -130,7 +134,7 @@ var cartScenarios = []scenario{
 	{
 		name: "reloads", depth: 4, world: world{strict: true},
 		start:    []event{smallTab},
-		alphabet: []event{smallTab, tab(boots), idle, release, payPage(1)},
+		alphabet: []event{smallTab, tagged(smallTab), tab(boots), idle, release, payPage(1)},
 	},
 	{
 		// Only a cart with one code is priced from the node's memory.
