@@ -21,8 +21,11 @@ type Collection struct {
 	Awaited int64
 }
 
+// Shortfall returns what the customer has not given of the total.
+func (a Account) Shortfall() int64 { return max(0, -a.surplus()) }
+
 // toCollect returns the part of the shortfall that is merely not collected yet.
-func (a Account) toCollect() int64 { return max(0, min(a.Collection.Awaited, -a.surplus())) }
+func (a Account) toCollect() int64 { return min(a.Collection.Awaited, a.Shortfall()) }
 
 // MayHaveShippedUnpaid reports whether the customer may have the goods although no payment stands. A reversal then takes
 // back only money: the coupon of a parcel that the courier has delivered stays spent.

@@ -41,7 +41,7 @@ func (r *Revision) completePrice(s Standing) {
 		r.Basket.Exchanged = s.accountOf(r).Exchanges(s.Owed)
 	}
 	if r.hasLines() && s.history.Format9 {
-		r.PaidBefore = s.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Arrived })
+		r.completeDeferral(s)
 	}
 }
 

@@ -20,7 +20,7 @@ type Deferral struct {
 	// PaidBefore is what the customer had handed over when the revision was held. A later collection may name an earlier
 	// revision, so the bindings cannot tell.
 	PaidBefore int64
-	// WrittenOff is what will not be collected, although it was due then.
+	// WrittenOff is what is not to collect, although it was due then.
 	WrittenOff int64
 }
 
@@ -52,10 +52,49 @@ func (l Lines) collection() account.Collection {
 	if r.CollectBy.IsZero() || r != s.InForce || s.history.refundedAsWhole(r) {
 		return account.Collection{}
 	}
+	return account.Collection{Dated: true, BoughtOnCredit: r.BoughtOnCredit, Awaited: l.awaited()}
+}
 
-	paidSince := s.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Settled }) - r.PaidBefore
-	awaited := r.Price.Due - paidSince - l.returnedMoney() - r.WrittenOff
-	return account.Collection{Dated: true, BoughtOnCredit: r.BoughtOnCredit, Awaited: max(0, awaited)}
+// awaited returns what the customer has yet to hand over for the revision, whether or not it has a date.
+func (l Lines) awaited() int64 {
+	r := l.revision
+	paidSince := l.standing.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Settled }) - r.PaidBefore
+	return max(0, r.Price.Due-paidSince-l.returnedMoney()-r.WrittenOff)
+}
+
+// completeDeferral records what a new revision with priced lines needs, in case it gets a date.
+func (r *Revision) completeDeferral(s Standing) {
+	r.PaidBefore = s.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Arrived })
+	if !s.InForce.hasLines() {
+		return
+	}
+
+	// 50 of 90 were collected and charged back. An edit that adds 20 has 110 due, of which only 60 are to collect.
+	paid := Lines{s, s.InForce}
+	lost := s.Account.Shortfall() - paid.awaited()
+
+	// A coupon of 10 is missing, and the edit holds it again. Those 10 are not due.
+	regained := min(paid.missingBenefits(), s.accountOf(r).Benefits.Offered)
+	r.WrittenOff = max(0, lost-regained)
+}
+
+// missingBenefits returns what the benefits have not spent of their shares.
+func (l Lines) missingBenefits() (sum int64) {
+	t := l.Table()
+	for _, p := range t.Payers {
+		if p.Kind != basket.Money && p.Kind != basket.Points {
+			sum += max(0, -l.spentBeyondShare(p.Benefit, t))
+		}
+	}
+	return sum
+}
+
+// forgetUnneeded gives up what a revision awaits beyond its shortfall. 50 are to collect for an exchange, and then its earlier
+// payout of 36 fails. That leaves 14, and a later chargeback must not take the place of the 36.
+func (s Standing) forgetUnneeded() {
+	if unneeded := s.Account.Collection.Awaited - s.Account.ToCollect; unneeded > 0 {
+		s.InForce.WrittenOff += unneeded
+	}
 }
 
 // returnedMoney returns the money shares of the returns and the goodwill since the revision was held.
@@ -116,7 +155,7 @@ func PostponeDate(s Standing, number uint64, date time.Time) (moved bool) {
 	// 85 of 90 were paid, and a person has accepted that. The 5 are not collected, and cannot cover a later chargeback.
 	if isFirst {
 		waived := max(0, s.history.Owing.Revocable)
-		r.WrittenOff = min(waived, Lines{s, r}.collection().Awaited)
+		r.WrittenOff += min(waived, Lines{s, r}.awaited())
 	}
 	return true
 }

@@ -111,6 +111,7 @@ func AcceptGap(s Standing) {
 }
 
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
+// Neither may what is to collect.
 func ForgetAccepted(s Standing) {
 	h := s.history
 	if left := s.Account.Returns.Concessions; h.HasLines() && left != h.Owing.Concessions {
@@ -121,6 +122,7 @@ func ForgetAccepted(s Standing) {
 	if !s.isAccepted() {
 		h.Case.Accepted = account.Gap{}
 	}
+	s.forgetUnneeded()
 }
 
 // ReportPayments returns the successes that have a problem which nothing reports yet, and marks them as reported.
