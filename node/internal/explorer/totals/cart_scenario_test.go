@@ -108,7 +108,7 @@ func known(e event) event                 { e.visit.known = true; return e }
 func withWallet(e event) event            { e.visit.useWallet = true; return e }
 func charging(e event, minimum int) event { e.visit.minimumCharge = minimum; return e }
 func outdated(e event) event              { e.visit.outdated = true; return e }
-func tagged(e event) event { e.visit.tagged = true; return e }
+func tagged(e event) event                { e.visit.tagged = true; return e }
 func brief(e event) event                 { e.visit.brief = true; return e }
 
 var (

@@ -48,6 +48,8 @@ type world struct {
 	priced bool
 	// carts lets HoldCart price the lines and number the revisions.
 	carts bool
+	// dated lets commits of priced lines name a date.
+	dated bool
 }
 
 // funds returns the initial balances.
@@ -87,6 +89,10 @@ const (
 	repeats // every message is sent again
 	waits   // the deadline of a payout passes
 
+	defers    // CommitOrder with a date
+	writesOff // a person resolves the case of what is overdue
+	captures  // a statement has a capture of a payment
+
 	shows    // HoldCart
 	idles    // two thirds of the time to live pass
 	drains   // another order spends all that a benefit has available
@@ -123,6 +129,8 @@ type event struct {
 	fee, goodwill int
 	// forSocks is set if the goodwill names that line.
 	forSocks bool
+	// weeks is a date, counted from the start, or the time that passes.
+	weeks int
 	// undone is the kind of message that an undo takes back.
 	undone kind
 	// visit has the arguments that only a world with HoldCart needs.
@@ -210,6 +218,8 @@ type figures struct {
 
 	verdict                string
 	paid, difference, owed int
+	// collectBy is in weeks.
+	toCollect, collectBy int
 }
 
 // excess returns the difference with its sign.
@@ -241,4 +251,6 @@ type view struct {
 
 	table                table
 	fees, credit, onCard int
+
+	listed listing
 }

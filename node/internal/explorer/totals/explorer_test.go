@@ -12,7 +12,8 @@
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
 // The same histories get split captures and overlapping statements (statements_test.go).
 // A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).
-// So has a fourth, in which HoldCart makes the revisions (cart_*_test.go).
+// It also has money that is collected by a date (collection_*_test.go).
+// In a fourth, HoldCart makes the revisions (cart_*_test.go).
 package totals
 
 import (
@@ -122,6 +123,8 @@ type state struct {
 	// These replace books and model if the cart has priced lines.
 	till   till
 	priced pricedModel
+	// collection adds the rules of dates to priced.
+	collection collectionModel
 
 	// These replace them if HoldCart makes the revisions.
 	checkout checkout
@@ -265,6 +268,11 @@ func (s *search) enumerate(sc scenario, via route) {
 func (s *search) takeAdvice(from *position) *fault {
 	if s.world.carts {
 		return s.finishSale(from)
+	}
+	if s.world.dated {
+		if f := s.collectTheRest(from); f != nil {
+			return f
+		}
 	}
 	if s.world.priced {
 		return s.returnEverything(from)

@@ -20,10 +20,11 @@ func (at *position) given() int { return at.seen.spent.sum() + at.till.money() }
 // price returns the total of the paid revision, also while an edit is open.
 func (v view) price() int { return v.table.price() + v.fees }
 
-// debtAddsUp checks that the customer has given the total and what they are owed, or that the verdict has the difference.
+// debtAddsUp checks that the customer has given the total and what they are owed, less what is to collect, or that the
+// verdict has the difference.
 func debtAddsUp(at *position) *fault {
 	v := at.seen
-	want := v.price() + at.till.unlisted + v.owed + v.excess()
+	want := v.price() + at.till.unlisted + v.owed - v.toCollect + v.excess()
 	if v.verdict == unpaid {
 		want = 0
 	}
@@ -148,7 +149,7 @@ func customerIsWhole(at *position) *fault {
 	case strayCoupon > max(0, v.excess()):
 		return at.fault("the campaign's cost", "it pays for goods that are back")
 	case v.verdict == unpaid: // a chargeback has taken the fees too, and an unpaid order has no case
-	case at.given() != kept+v.excess():
+	case at.given() != kept-v.toCollect+v.excess():
 		return at.fault("what the customer got back", "the shop has %d, and may keep %d", at.given(), kept)
 	}
 	return nil

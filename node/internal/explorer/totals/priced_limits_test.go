@@ -11,20 +11,30 @@ func isBeyondRules(at *position) bool {
 	e, t, m := at.last, &at.till, &at.priced
 	emptiesPayment := e.kind == reverses && t.standing(e.payment) == 0
 	movesMoney := e.kind == pays || e.kind == undoes || m.accepted > 0 && e.amount > 0
+	followsAcceptance := at.previous.last.kind == accepts || at.previous.last.kind == writesOff
 
 	switch {
 	case t.repriced, t.unlisted != 0: // the line for an amount is gone
 		return true
 
-	case e.kind == accepts:
-		hasNoRoom := m.table.money() == 0 || -at.previous.seen.excess() > m.table.money()+m.withdrawn.sum()
+	case emptiesPayment && !e.keep && !creditOf(at).movesOnlyMoney: // the gift card returns
+		return true
+
+	case e.ofOffer && at.previous.seen.owed > 0 && e.amount > at.previous.seen.due: // what an exchange has used may be owed again
+		return true
+
+	case e.kind == writesOff && at.seen.difference > 0: // a late collection may pay either
+		return true
+
+	case e.kind == accepts, e.kind == writesOff:
+		hasNoRoom := m.table.money() == 0 || max(e.amount, -at.previous.seen.excess()) > m.table.money()+m.withdrawn.sum()
 		return hasNoRoom || m.accepted != 0
 
 	case m.accepted != 0: // only an acceptance that ends at once is known to revert exactly
 		addsLines := e.kind == holds || e.ofOffer || e.undone == returns
 		isBoth := e.kind == returns && e.amount > 0
 		mayPayDebt := m.accepted > 0 && e.amount > 0 && at.previous.seen.owed > 0
-		return addsLines || isBoth || mayPayDebt || emptiesPayment || movesMoney && at.previous.last.kind != accepts
+		return addsLines || isBoth || mayPayDebt || emptiesPayment || movesMoney && !followsAcceptance
 
 	case e.undone == returns: // its shares may wait for an edit that holds the card anew, or for a payment
 		isHeldAnew := m.held[gift] > 0 && m.spent[gift] == 0
@@ -45,7 +55,8 @@ func isBeyondRules(at *position) bool {
 // or a failed payout. Their sum must be right.
 func adoptSplit(at *position) {
 	t := &at.previous.till
-	crossesReversal := t.isDisputed() && at.till.payments[p2] > 0
+	collectsAgain := at.collection.revisions[1].date != 0 && at.till.payments[p3] > 0
+	crossesReversal := t.isDisputed() && (at.till.payments[p2] > 0 || collectsAgain)
 	crossesPayout := at.last.undone == refunds && t.payments[p3] > 0 || at.last.undone == credits && t.payments[p2] > 0
 
 	if crossesReversal || crossesPayout {

@@ -34,6 +34,8 @@ type pricedModel struct {
 	// accepted is the excess that a person has accepted, and waiver what that has added to the table.
 	accepted int
 	waiver   table
+
+	credit credit
 }
 
 // effect is what a message has done, and its undo takes back.
@@ -60,7 +62,9 @@ func (m *pricedModel) owed(t *till) int {
 	return max(0, min(explained, m.surplus(t)-m.extra))
 }
 
-func (m *pricedModel) excess(t *till) int { return m.surplus(t) - m.owed(t) }
+func (m *pricedModel) toCollect(t *till) int { return max(0, min(m.credit.awaited, -m.surplus(t))) }
+
+func (m *pricedModel) excess(t *till) int { return m.surplus(t) - m.owed(t) + m.toCollect(t) }
 
 // taken returns what a return or goodwill takes out of the table.
 func (m *pricedModel) taken(e event) (taken table) {
@@ -122,6 +126,12 @@ func (m *pricedModel) step(e event, before, t *till) {
 		m.hold(e, t)
 	case pays:
 		m.pay(e, t)
+	case defers:
+		if e.ofOffer {
+			m.pay(e, t)
+		}
+	case captures:
+		m.short += before.received(e.payment) - t.received(e.payment)
 	case returns:
 		m.takeBack(e)
 		m.payOut(e)
@@ -134,6 +144,8 @@ func (m *pricedModel) step(e event, before, t *till) {
 		m.undo(e, t)
 	case accepts:
 		m.accept(m.excess(t))
+	case writesOff:
+		m.accept(-e.amount)
 	case releases, expires, waits:
 		m.held = amounts{}
 	}
@@ -206,14 +218,14 @@ func (m *pricedModel) payOut(e event) {
 
 // reverse returns what a payment has bought, once all of it is back and the others do not cover the order.
 func (m *pricedModel) reverse(e event, t *till) {
-	if t.standing(e.payment) > 0 || m.surplus(t) >= 0 {
+	if t.standing(e.payment) > 0 || m.surplus(t) >= 0 || m.credit.movesOnlyMoney {
 		return
 	}
 
 	boughtEdit := m.paid > 1 && e.payment == m.buyer
 	wouldOwe := m.surplus(t)+m.table[hat].shares[money] > 0
 	switch {
-	case boughtEdit && !wouldOwe && m.table[hat].units > 0 && t.bank() > 0:
+	case boughtEdit && !wouldOwe && m.table[hat].units > 0 && (t.bank() > 0 || m.credit.boughtFirst):
 		done := &m.effects[e.refund]
 		done.taken, done.paid = table{hat: m.table[hat]}, m.paid
 		m.table[hat], m.paid = line{}, 1
@@ -270,10 +282,10 @@ func (m *pricedModel) accept(excess int) {
 // view returns what the shop should read of a paid order.
 func (m *pricedModel) view(t *till) view {
 	v := view{spent: m.spent, held: m.held, table: m.table, fees: m.fees, credit: t.credit()}
-	v.paid, v.total, v.owed = m.paid, m.total(), m.owed(t)
+	v.paid, v.total, v.owed, v.toCollect = m.paid, m.total(), m.owed(t), m.toCollect(t)
 
 	switch excess := m.excess(t); {
-	case excess < 0 && t.bank() == 0 && t.credit() == 0 && m.spent.sum() == 0 && t.isDisputed():
+	case excess < 0 && t.bank() == 0 && t.credit() == 0 && m.spent.sum() == 0 && t.isDisputed() && !m.credit.boughtPaid && v.toCollect == 0:
 		v.verdict, v.paid = unpaid, 0
 	case excess < 0:
 		v.verdict, v.difference = underpaid, -excess
@@ -288,8 +300,6 @@ func (m *pricedModel) view(t *till) view {
 	if v.difference != 0 {
 		v.differences = fmt.Sprint(v.verdict, " ", v.difference)
 	}
-	if m.overdue {
-		v.otherCases = "REFUND_OWED"
-	}
+	v.otherCases = when(m.credit.overdue, collectionOverdue) + when(m.overdue, "REFUND_OWED")
 	return v
 }

@@ -30,6 +30,16 @@ func (p *product) sendPriced(e event, v view) {
 	case e.kind == returns:
 		p.sendReturn(e)
 
+	case e.kind == defers:
+		p.sendDate(e)
+
+	case e.kind == writesOff:
+		p.resolve(func(c *cofferv1.Case) bool { return c.GetKind() == collectionOverdue })
+
+	case e.kind == captures:
+		reference := fmt.Sprint("ch_", len(p.at.events()))
+		p.importStatement([]row{{category: "charge", reference: reference, payment: e.payment, amount: e.amount}})
+
 	case e.kind == credits:
 		request := &cofferv1.GrantRequest{Wallet: card, AmountMinor: int64(e.amount), Currency: currency, IdempotencyKey: id, OrderId: orderID}
 		call(p, p.credits.Grant, request, "wallet grant", card, "--order o --key", id, "--amount", e.amount)

@@ -71,7 +71,14 @@ func (s *search) stepPriced(from *position, e event) (*position, *fault) {
 		}
 	}
 
-	at.priced.lost = at.priced.lost || isBeyondRules(at)
+	if s.world.dated {
+		if f := checkCollection(at); f != nil {
+			return at, f
+		}
+	}
+
+	// The model spends every benefit.
+	at.priced.lost = at.priced.lost || s.world.strict || at.collection.lost || isBeyondRules(at)
 	if at.priced.lost {
 		return at, nil
 	}
@@ -111,6 +118,7 @@ func comparePriced(at *position) *fault {
 		return nil
 	}
 
+	m.credit = creditOf(at)
 	m.step(e, before, &at.till)
 	if m.paid == 0 {
 		return nil
@@ -130,6 +138,7 @@ func comparePriced(at *position) *fault {
 		{"the table", got.table, want.table},
 		{"the paid total", got.price(), want.total},
 		{"the owed amount", got.owed, want.owed},
+		{"the amount to collect", got.toCollect, want.toCollect},
 		{"the verdict", got.verdict, want.verdict},
 		{"the difference", got.differences, want.differences},
 		{"the other case", got.otherCases, want.otherCases},

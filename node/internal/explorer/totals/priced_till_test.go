@@ -14,6 +14,8 @@ const (
 
 	// asTold stands for the amount that the order last said to be due, missing or owed.
 	asTold = -2
+	// asListed stands for what the order last said to be to collect.
+	asListed = -3
 )
 
 // till is like books, for an order with priced lines. It knows arithmetic, and no rule of Coffer.
@@ -30,6 +32,10 @@ type till struct {
 	unlisted int
 	// repriced is set once goodwill is undone that a later return or edit was priced with.
 	repriced bool
+
+	// captured is what statements have of each payment, and weeks the time that has passed.
+	captured [maxPayment + 1]int
+	weeks    int
 }
 
 // message is a return, a payout, a reversal or store credit. Its undo erases it.
@@ -48,6 +54,16 @@ func (t *till) isDisputed() bool {
 	return slices.ContainsFunc(t.messages[:], func(m message) bool { return m.kind == reverses })
 }
 
+// reversed returns what the reversals that stand have taken.
+func (t *till) reversed() (sum int) {
+	for _, m := range t.messages {
+		if m.kind == reverses {
+			sum += m.amount
+		}
+	}
+	return sum
+}
+
 // record enters an accepted event.
 func (t *till) record(e event, got answer, v view) {
 	switch e.kind {
@@ -56,7 +72,11 @@ func (t *till) record(e event, got answer, v view) {
 		t.sold[e.revision] = t.sold[1] + t.offer
 	case releases:
 		t.offer = 0
-	case pays:
+	case waits:
+		t.weeks = min(t.weeks+e.weeks, lastWeek)
+	case captures:
+		t.captured[e.payment] += e.amount
+	case pays, defers:
 		t.payments[e.payment] = e.amount
 		if e.revision == t.last {
 			t.offer = 0
@@ -72,7 +92,7 @@ func (t *till) record(e event, got answer, v view) {
 		isPricedIn := undone.last < t.last || slices.ContainsFunc(t.messages[e.refund:], message.hasGoods)
 		t.repriced = t.repriced || undone.goodwill && isPricedIn
 		t.messages[e.refund] = message{}
-	case accepts:
+	case accepts, writesOff:
 		t.accepted = true
 	}
 
@@ -80,14 +100,17 @@ func (t *till) record(e event, got answer, v view) {
 	case !t.accepted, v.paid == 0:
 	case v.revision == v.paid:
 		t.unlisted = v.total - v.price()
-	case t.unlisted != 0, e.kind == accepts: // an open edit hides the paid total
-		t.unlisted = v.spent.sum() + t.money() - v.owed - v.excess() - v.price()
+	case t.unlisted != 0, e.kind == accepts, e.kind == writesOff: // an open edit hides the paid total
+		t.unlisted = v.spent.sum() + t.money() + v.toCollect - v.owed - v.excess() - v.price()
 	}
 }
 
+// received returns how much of a payment has ever come. Once a statement has it, that is what was captured.
+func (t *till) received(id int) int { return cmp.Or(t.captured[id], t.payments[id]) }
+
 // standing returns how much of a payment the shop has.
 func (t *till) standing(id int) int {
-	left := t.payments[id]
+	left := t.received(id)
 	for _, m := range t.messages {
 		if m.payment == id {
 			left -= m.amount
@@ -150,6 +173,19 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 		return e, m.kind != 0
 	case accepts:
 		return e, v.differences != "" && v.spent.sum()+t.money() >= 0 // no total can be negative
+	case defers:
+		if e.ofOffer {
+			e.revision = t.last
+			return e, t.offer > 0
+		}
+		e.revision = v.paid
+		return e, v.paid > 0
+	case writesOff:
+		e.amount = v.toCollect
+		return e, v.listed.overdue
+	case captures:
+		hasGoneBack := t.standing(e.payment) != t.received(e.payment)
+		return e, t.captured[e.payment]+e.amount <= t.payments[e.payment] && !hasGoneBack
 	case releases, expires:
 		return e, t.offer > 0
 	default:
@@ -159,12 +195,15 @@ func (t *till) complete(e event, v view) (_ event, possible bool) {
 
 func (t *till) completePayment(e event, v view) (_ event, possible bool) {
 	told := -v.excess()
-	e.revision = v.paid
+	e.revision = min(v.paid, cmp.Or(e.revision, v.paid))
 	if e.ofOffer {
 		told, e.revision = v.due, t.last
 	}
 	if e.amount == asTold {
 		e.amount = told
+	}
+	if e.amount == asListed {
+		e.amount = v.toCollect
 	}
 
 	switch {

@@ -204,6 +204,9 @@ func (p *product) observe() (v view) {
 	if p.world.priced {
 		p.observeLines(&v, res)
 	}
+	if p.world.dated {
+		v.listed = p.observeLists()
+	}
 	for id := range v.standing {
 		for _, listed := range res.GetPayments() {
 			if listed.GetPaymentId() == paymentID(id) {
@@ -237,6 +240,7 @@ func figuresOf(o *cofferv1.Order) figures {
 		revision: int(o.GetRevision()), total: orAbsent(o.TotalMinor), due: orAbsent(o.DueMinor), holdsEnded: o.GetHoldsEnded(),
 		verdict: strings.TrimPrefix(o.GetVerdict().String(), "ORDER_VERDICT_"),
 		paid:    int(o.GetVerdictRevision()), difference: int(o.GetDifferenceMinor()), owed: int(o.GetOwedMinor()),
+		toCollect: int(o.GetToCollectMinor()), collectBy: weeksUntil(o.GetCollectByTime()),
 	}
 }
 

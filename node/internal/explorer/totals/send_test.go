@@ -130,7 +130,7 @@ func (p *product) send(e event) {
 	case undoes:
 		p.undo(e)
 	case accepts:
-		p.accept()
+		p.resolve(isDifference)
 	case releases:
 		call(p, p.orders.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: orderID}, "order release o")
 	case expires:
@@ -207,10 +207,10 @@ func (p *product) hold(e event) {
 		when(e.amount != 0, "--total", e.amount), lineFlags, flags)
 }
 
-// accept resolves the fact that is the subject of the difference's case.
-func (p *product) accept() {
+// resolve resolves the fact that is the subject of an open case.
+func (p *product) resolve(selected func(*cofferv1.Case) bool) {
 	open := p.openCases()
-	subject := open[slices.IndexFunc(open, isDifference)].GetSubject()
+	subject := open[slices.IndexFunc(open, selected)].GetSubject()
 
 	for _, f := range p.storedFacts() {
 		if f.Source+"/"+f.Event == subject {
