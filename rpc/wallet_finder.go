@@ -35,13 +35,19 @@ func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budge
 	return f.find(ctx, name, f.reads.Wallet)
 }
 
-// findBudget is like findWallet, but takes fewer reads and round trips. The result lacks some grants, and may be a campaign.
+// findBudget is like findWallet for a customer's store credit. It takes fewer reads and round trips, and skips a gift card
+// that only has the customer's name. The result lacks some grants, and may be a campaign or nil.
 func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budget, error) {
-	isWellFormed := checkBudget(ledger.ParseBudget(tenantOf(ctx), name)) == nil
-	if f.customers != nil && isWellFormed && f.findsGoodwill(ctx) {
-		return f.customers.CustomerWallet(ctx, tenantOf(ctx), name)
+	id := ledger.ParseBudget(tenantOf(ctx), name)
+	if f.customers == nil || checkBudget(id) != nil {
+		return f.find(ctx, name, f.reads.Budget)
 	}
-	return f.find(ctx, name, f.reads.Budget)
+
+	wallet, err := f.customers.CustomerWallet(ctx, tenantOf(ctx), name)
+	if isGoodwill := err == nil && wallet.ID != id; isGoodwill && !f.findsGoodwill(ctx) {
+		return nil, nil
+	}
+	return wallet, err
 }
 
 func (f walletFinder) find(

@@ -47,6 +47,7 @@
 //   - paid-orders: A paid order is listed under its first payment. (Stamp)
 //   - abandoned-carts: An unchanged cart without a benefit or money is deleted. (Stamp, package archiver)
 //   - campaign-sales: A campaign counts an order's total once. (saleToRecord)
+//   - card-named-like-customer: A cart does not take a gift card for store credit. Package views sees to that.
 //   - code-type: A code of the wrong type is unknown. The store sees to that before the order runs.
 //   - attributes: Only an attribute that a limit or a code reads moves a hold. (findMoved)
 //   - code-once: An order has a coupon code once; a gift card may pay several benefits. (codeConflict, exceptGiftCards)

@@ -4,10 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
+
+// maxCardCodes is the most codes of a gift card that are searched for its holder.
+const maxCardCodes = 128
 
 // CustomerWallet returns the wallet that has a customer's ID as its name, with the grants of [Views.Budget]. If no budget
 // has that name, it returns the customer's goodwill wallet. Most customers have neither, which one round of reads shows.
@@ -15,7 +21,7 @@ func (s *Views) CustomerWallet(ctx context.Context, tenant, customer string) (wa
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
 		goodwill := r.Get(s.keys.GoodwillWallet(tenant, customer))
 
-		wallet, err = s.currentWallet(r, ledger.ParseBudget(tenant, customer))
+		wallet, err = s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
 		if !errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
 			return err
 		}
@@ -28,6 +34,37 @@ func (s *Views) CustomerWallet(ctx context.Context, tenant, customer string) (wa
 		return err
 	})
 	return wallet, err
+}
+
+// ownWallet returns the wallet that has a customer's name, unless it is somebody else's gift card. A shop numbers both its
+// cards and its customers, and customer 17 must not spend card 17 without its code.
+func (s *Views) ownWallet(r kv.Reader, id ledger.BudgetID, customer string) (*Budget, error) {
+	codesRead := r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})
+
+	wallet, err := s.currentWallet(r, id)
+	if err != nil {
+		return nil, err
+	}
+	entries, _, err := codesRead.Wait()
+	if err != nil {
+		return nil, err
+	}
+
+	beganAsCard := len(entries) > 0 && wallet.BecameCard == nil
+	if !beganAsCard {
+		return wallet, nil
+	}
+
+	codes, err := schema.Codes.ResolveAll(s.keys, r, entries)
+	if err != nil {
+		return nil, err
+	}
+
+	namesCustomer := func(c coupon.Code) bool { return c.Holder == customer && c.State != coupon.Revoked }
+	if !slices.ContainsFunc(codes, namesCustomer) {
+		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "wallet", Value: id.String(), Message: "is a gift card, and no store credit"}
+	}
+	return wallet, nil
 }
 
 func (s *Views) currentWallet(r kv.Reader, id ledger.BudgetID) (*Budget, error) {

@@ -140,15 +140,15 @@ func TestCostOfCartWithStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.giveCredit("ann")
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 17, writes: 13, commits: 1})
-		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11})
-		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 6, commits: 1})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 18, writes: 13, commits: 1})
+		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 12})
+		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 6, commits: 1})
 
 		s.pause(59 * time.Second)
-		s.wantCost("a reload within a minute", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11})
+		s.wantCost("a reload within a minute", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12})
 
 		s.pause(time.Second)
-		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 11, writes: 11, commits: 1})
+		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 11, commits: 1})
 	})
 }
 
@@ -159,14 +159,14 @@ func TestReloadWaitsForNoSync(t *testing.T) {
 
 		release := s.disk.HoldSync()
 		defer release()
-		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 11})
+		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 12})
 	})
 }
 
 func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
-		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 15, writes: 8, commits: 1})
-		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 9})
+		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 16, writes: 8, commits: 1})
+		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 10})
 
 		s.show("TEN", 1000, 900) // the customer has the name of a campaign
 
@@ -188,7 +188,22 @@ func TestCostOfCartWithGoodwill(t *testing.T) {
 		s.must(nil, err)
 		s.giveCredit(wallet)
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 19, writes: 13, commits: 1})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 20, writes: 13, commits: 1})
+	})
+}
+
+// A gift card of 5.00 has the customer's name, and the customer has goodwill of 2.00.
+func TestCartFindsGoodwillBehindAGiftCard(t *testing.T) {
+	inFarShop(t, func(s *farShop) {
+		s.must(s.credits.CreateWallet(s.Context(), &cofferv1.CreateWalletRequest{Wallet: "17", Currency: "BRL"}))
+		s.must(s.credits.Grant(s.Context(), &cofferv1.GrantRequest{Wallet: "17", Currency: "BRL", AmountMinor: 500, IdempotencyKey: "sale"}))
+		s.must(s.coupons.CreateCode(s.Context(), &cofferv1.CreateCodeRequest{Budget: "17", Code: secretCode}))
+		s.show("17", 1000, 900)
+
+		wallet, err := s.store.Privacy.AssignWallet(s.Context(), "default", "17")
+		s.must(nil, err)
+		s.giveCredit(wallet)
+		s.show("17", 1000, 700)
 	})
 }
 
@@ -203,8 +218,8 @@ func TestCostOfCartWithUniqueCode(t *testing.T) {
 			OrderId: "ann", Customer: "ann", UseWallet: true, Currency: "BRL", Codes: []string{secretCode},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
 		}
-		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 27, writes: 12, commits: 2})
-		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 20})
+		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 28, writes: 12, commits: 2})
+		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 21})
 	})
 }
 
@@ -213,8 +228,8 @@ func TestCostOfCartOnceItsCampaignIsEmpty(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.show("rest", 9000, 8100)
 
-		s.wantCost("the first cart", s.show("ann", 1000, 1000), cartCost{trips: 11, reads: 31, writes: 4, commits: 3})
-		s.wantCost("the next cart", s.show("ben", 1000, 1000), cartCost{trips: 7, reads: 19, writes: 4, commits: 2})
+		s.wantCost("the first cart", s.show("ann", 1000, 1000), cartCost{trips: 11, reads: 32, writes: 4, commits: 3})
+		s.wantCost("the next cart", s.show("ben", 1000, 1000), cartCost{trips: 7, reads: 20, writes: 4, commits: 2})
 	})
 }
 
