@@ -45,6 +45,11 @@ type OrderReturn struct {
 	GoodwillLine string
 }
 
+// SellsGiftCard reports whether one of the cart's lines is a gift card. c may be nil.
+func (c *Cart) SellsGiftCard() bool {
+	return c != nil && slices.ContainsFunc(c.Lines, func(l PricedLine) bool { return l.GiftCard })
+}
+
 // checkLines checks the priced lines of a HoldOrder.
 func (c *Cart) checkLines() *Rejection {
 	if len(c.Lines) == 0 {
@@ -135,7 +140,8 @@ func (c *Cart) unitsOf(id string) int64 {
 	return 0
 }
 
-// appendLines appends the priced lines to the input of a digest.
+// appendLines appends the priced lines to the input of a digest. It leaves out GiftCard, so that a hold from before store
+// format 9 can be repeated with that mark.
 func (c *Cart) appendLines(b []byte) []byte {
 	for _, l := range c.Lines {
 		b = appendField(appendField(b, l.ID), flagValue(l.Shipping))

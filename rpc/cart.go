@@ -157,6 +157,10 @@ func (s *cartService) holdWhatFits(
 	refusals := cartRefusals{record: s.recordRefusal}
 	for {
 		priced := cart.Price()
+		if !s.peersAreCurrent() {
+			dropGiftCardMarks(priced.Hold)
+		}
+
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
 		if r != nil {
 			return nil, r
@@ -183,6 +187,13 @@ func (s *cartService) holdWhatFits(
 			return nil, err
 		}
 		refusals.note(&hold, rejection)
+	}
+}
+
+// dropGiftCardMarks removes what an older node would refuse, when the hold is forwarded or resent to it.
+func dropGiftCardMarks(hold *cofferv1.HoldOrderRequest) {
+	for _, l := range hold.GetLines() {
+		l.GiftCard = false
 	}
 }
 

@@ -14,9 +14,10 @@ import (
 )
 
 type customerService struct {
-	store *privacy.Store
-	reads Reader
-	codes *coupons.Store
+	store  *privacy.Store
+	reads  Reader
+	codes  *coupons.Store
+	orders orderReader // may be nil
 }
 
 func (s *customerService) ExportCustomer(
@@ -42,6 +43,9 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 			return nil, err
 		}
 		res.Order = convert.ExplanationOf(s.reads.Now(), e)
+		if res.OrderSummary, err = s.summarize(ctx, r.ID); err != nil {
+			return nil, err
+		}
 	case privacy.KindCode:
 		v, err := s.codes.Get(ctx, tenant, r.ID)
 		if errors.Is(err, &ledger.Rejection{Code: ledger.CodeNotFound}) {
@@ -60,6 +64,25 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 		res.Wallet = walletOf(v)
 	}
 	return res, nil
+}
+
+// summarize returns what GetOrder says about an order, or nil if it can never show that order. The export still has
+// the order's benefits then.
+func (s *customerService) summarize(ctx context.Context, id string) (*cofferv1.GetOrderResponse, error) {
+	if s.orders == nil {
+		return nil, nil
+	}
+
+	summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), id)
+	if err == nil {
+		return convert.OrderSummaryOf(id, summary), nil
+	}
+
+	switch convert.RejectionOf(err).Code {
+	case ledger.ReservationNotFound, ledger.Gone, ledger.OperationLimit, ledger.Corrupt:
+		return nil, nil
+	}
+	return nil, err
 }
 
 func (s *customerService) EraseCustomer(

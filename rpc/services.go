@@ -166,7 +166,9 @@ func (s *Server) registerAdminServices(deps *Deps) {
 	}
 
 	if deps.Privacy != nil && deps.Coupons != nil {
-		cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{store: deps.Privacy, reads: deps.Reader, codes: deps.Coupons})
+		cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{
+			store: deps.Privacy, reads: deps.Reader, codes: deps.Coupons, orders: optional[orderReader](deps.Reader),
+		})
 	}
 }
 

@@ -82,6 +82,11 @@ func (e *Executor) mayForward(c *chain) bool {
 		return false
 	}
 
+	// An older peer would refuse the mark of a gift card, together with the other commands in the same request.
+	if t.cmd.Cart.SellsGiftCard() && e.store.DB().KnownFormat() < schema.Format9 {
+		return false
+	}
+
 	// An older peer does not know redemptions.
 	isRedemption := t.cmd.Grant != nil
 	return !isRedemption || e.store.DB().KnownFormat() >= schema.Format6

@@ -34,6 +34,20 @@ func (c cart) takeQuotedLines() {
 	}
 }
 
+// dropGiftCardMarks removes from the change what a store below format 9 cannot hold. It follows takeQuotedLines, which has
+// copied the request.
+func (c cart) dropGiftCardMarks() {
+	request := c.Command.Cart
+	if c.order.History.Format9 || !request.SellsGiftCard() {
+		return
+	}
+
+	request.Lines = slices.Clone(request.Lines)
+	for i := range request.Lines {
+		request.Lines[i].GiftCard = false
+	}
+}
+
 func (c cart) hasLines() bool { return len(c.Command.Cart.Lines) > 0 }
 
 // paidLines returns the priced lines that the order has paid for, or nil.

@@ -20,6 +20,8 @@ func announcePaid(o *Order, c *ledger.Command, number uint64) {
 	spent := func(cost *revision.Cost, a *ledger.Attempt) int64 { return min(cost.Amount, a.Leg.Committed) }
 	m := event.Milestone{Kind: event.OrderPaid, Revision: number, Payment: c.ID, Benefits: amountsOfCosts(o, o.History.Revisions.Find(number), spent)}
 
+	keepCorrelation(o, c, o.History.Revisions.Find(number))
+
 	p := o.History.Payment(c.ID)
 	if p != nil && p.Anonymous {
 		m.Payment = ""

@@ -25,6 +25,14 @@ func keepAttributes(o *Order, r *revision.Revision) {
 	}
 }
 
+// keepCorrelation stores the correlation ID of the commit c in the row, if c has bought r and no ledger entry has that ID.
+// Only the first is kept, so that an order has one such key at most.
+func keepCorrelation(o *Order, c *ledger.Command, r *revision.Revision) {
+	if o.History.Format9 && len(r.Costs) == 0 && o.Correlation == "" {
+		o.Correlation = c.Correlation
+	}
+}
+
 // CurrentAttributes returns the attributes in the order's row. Without those, it returns the attributes of a benefit that
 // is paid, or else of the latest one.
 func (o *Order) CurrentAttributes() []ledger.Attribute {

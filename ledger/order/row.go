@@ -55,6 +55,10 @@ type Row struct {
 	// OwnPartition is set if the order's ID selects the partition of its milestones. It never changes, so that no
 	// milestone overtakes an earlier one.
 	OwnPartition bool
+
+	// Correlation is the correlation ID by which the search finds an order that was paid without a benefit. It requires
+	// store format 9.
+	Correlation string
 }
 
 // Committed identifies a completed CommitOrder by the hash of its payment ID and the revision that it paid for.

@@ -112,7 +112,7 @@ func (o *Order) Summarize() (*Summary, error) {
 func sharesOf(t *basket.Table) (all []LineShares) {
 	for _, l := range t.Lines {
 		s := LineShares{Shares: map[string]int64{}, Money: l.Shares[basket.MoneyColumn]}
-		s.PricedLine = ledger.PricedLine{ID: l.ID, Quantity: l.Quantity, Price: t.PriceOf(&l), Shipping: l.Shipping}
+		s.PricedLine = ledger.PricedLine{ID: l.ID, Quantity: l.Quantity, Price: t.PriceOf(&l), Shipping: l.Shipping, GiftCard: l.GiftCard}
 
 		for column, p := range t.Payers {
 			if p.Kind != basket.Money {

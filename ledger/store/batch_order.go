@@ -61,7 +61,7 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	}
 
 	firstStep := len(b.codeSteps)
-	unusableBefore := b.unusableRefunds(o)
+	unusableBefore, unpaidBefore := b.unusableRefunds(o), b.unpaidCards(o)
 
 	// Package order turns the command into steps on single benefits, and calls orderTransaction.Run with them.
 	result, runErr := o.Run(c, orderTransaction{b})
@@ -75,6 +75,9 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 		return b.abort(err)
 	}
 	if err := b.s.Cases.Change(b.tx, b.now, unusableBefore, b.unusableRefunds(o), "the refund was undone"); err != nil {
+		return b.abort(err)
+	}
+	if err := b.s.Cases.Change(b.tx, b.now, unpaidBefore, b.unpaidCards(o), "its cause was undone, or the cards were paid for or returned"); err != nil {
 		return b.abort(err)
 	}
 	return runErr

@@ -50,3 +50,29 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 	}
 	return found
 }
+
+// unpaidCards returns a case for the gift cards of each return, and one for those that a reversal has left unpaid. As with
+// unusableRefunds, only the command that changes this list opens a case.
+func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
+	if b.format < schema.Format9 || b.dryRun {
+		return nil
+	}
+
+	for _, cards := range o.History.UnpaidCards(o.Benefits) {
+		c := casefile.Case{
+			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID, Amount: cards.Price, Currency: cards.Currency,
+		}
+
+		cause := "a payment has gone back for"
+		if cards.Return != "" {
+			c.Subject += "/" + cards.Return
+			cause = "return " + ledger.Excerpt(cards.Return) + " has taken back"
+		}
+
+		const format = "%s gift cards of %s (line %s), which Coffer has not voided; void their sale (coffer wallet void), " +
+			"and close this case"
+		c.Evidence = fmt.Sprintf(format, cause, money.Text(cards.Price, cards.Currency), ledger.Excerpt(cards.Line))
+		found = append(found, c)
+	}
+	return found
+}

@@ -163,6 +163,7 @@ var caseLabels = map[string]string{
 	"UNDERPAID":          "Order underpaid",
 	"OVERPAID":           "Order overpaid",
 	"TERMS_DIFFER":       "Code or limit differs between regions",
+	"SOLD_CARD_UNPAID":   "Gift card is no longer paid for",
 	"REFUND_UNUSABLE":    "Customer cannot spend a refund",
 	"REFUND_OWED":        "Refund is overdue",
 	"COLLECTION_OVERDUE": "Payment is overdue",

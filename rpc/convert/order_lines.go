@@ -13,7 +13,8 @@ func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
 	var sum int64
 	for _, l := range m.GetLines() {
 		c.Lines = append(c.Lines, ledger.PricedLine{
-			ID: l.GetLineId(), Quantity: cmp.Or(l.GetQuantity(), 1), Price: l.GetPriceMinor(), Shipping: l.GetShipping(),
+			ID: l.GetLineId(), Quantity: cmp.Or(l.GetQuantity(), 1), Price: l.GetPriceMinor(),
+			Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
 		})
 		sum += l.GetPriceMinor() // validation rejects prices that can overflow
 	}
@@ -24,7 +25,7 @@ func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
 }
 
 func pricedLineMessage(l ledger.PricedLine) *cofferv1.PricedLine {
-	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping}
+	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping, GiftCard: l.GiftCard}
 }
 
 // returnMessage converts a return, which may be nil.

@@ -64,7 +64,9 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 
 	var kept []ledger.RefundLine
 	for _, l := range lines {
-		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, Shares: []int64{l.Price}})
+		before := paid.Line(l.ID)
+		isCard := l.GiftCard || before != nil && before.GiftCard
+		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, GiftCard: isCard, Shares: []int64{l.Price}})
 
 		if units := min(l.Quantity, paid.Units(l.ID)); units > 0 {
 			kept = append(kept, ledger.RefundLine{ID: l.ID, Quantity: units})

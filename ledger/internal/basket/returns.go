@@ -41,7 +41,7 @@ func (t *Table) partOf(l *Line, units int64) Line {
 			shares[column] = ofUnits(l.Shares[column])
 		}
 	}
-	return Line{ID: l.ID, Quantity: units, Shipping: l.Shipping, Shares: shares}
+	return Line{ID: l.ID, Quantity: units, Shipping: l.Shipping, GiftCard: l.GiftCard, Shares: shares}
 }
 
 // PartLike returns the part of t that corresponds to a part of scaled, which is t after goodwill. Each payer gives up the
@@ -101,7 +101,7 @@ func (t *Table) Add(part *Table) {
 
 	for _, added := range part.Lines {
 		if t.Line(added.ID) == nil {
-			t.Lines = append(t.Lines, Line{ID: added.ID, Shipping: added.Shipping, Shares: make([]int64, len(t.Payers))})
+			t.Lines = append(t.Lines, Line{ID: added.ID, Shipping: added.Shipping, GiftCard: added.GiftCard, Shares: make([]int64, len(t.Payers))})
 		}
 
 		l := t.Line(added.ID)

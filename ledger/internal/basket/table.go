@@ -38,6 +38,8 @@ type Line struct {
 	ID       string
 	Quantity int64
 	Shipping bool
+	// GiftCard requires store format 9.
+	GiftCard bool
 	Shares   []int64
 }
 
@@ -74,6 +76,22 @@ func (t *Table) Goods() (units int64) {
 		}
 	}
 	return units
+}
+
+// HasGiftCard reports whether one of the lines is a gift card.
+func (t *Table) HasGiftCard() bool {
+	return slices.ContainsFunc(t.Lines, func(l Line) bool { return l.GiftCard })
+}
+
+// GiftCards returns the table of the lines that are gift cards. It shares their memory.
+func (t *Table) GiftCards() *Table {
+	cards := &Table{Payers: t.Payers}
+	for _, l := range t.Lines {
+		if l.GiftCard {
+			cards.Lines = append(cards.Lines, l)
+		}
+	}
+	return cards
 }
 
 // Column returns the column of a benefit, or -1.

@@ -86,15 +86,20 @@ func (l Lines) beforeReturns() *basket.Table {
 	return t
 }
 
-// listed returns the units that the customer still has, at the revision's prices.
-func (l Lines) listed() *basket.Table {
+// unreturned returns the units that no return has taken back, at the revision's prices.
+func (l Lines) unreturned() *basket.Table {
 	t := l.beforeReturns()
 	returned, _ := l.changes()
 
 	for _, goods := range returned {
 		t.Remove(goods.asListedBy(l.revision))
 	}
+	return t
+}
 
+// listed returns the units that the customer still has, at the revision's prices.
+func (l Lines) listed() *basket.Table {
+	t := l.unreturned()
 	if l.standing.history.refundedAsWhole(l.revision) {
 		t.Lines = nil
 	}

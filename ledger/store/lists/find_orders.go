@@ -10,7 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// findOrders adds the order with an ID, and up to limit orders with such a payment or refund. None needs a ledger entry.
+// findOrders adds the order with an ID, and up to limit orders with such a payment, refund or commit. None needs a ledger
+// entry.
 func (x *Lists) findOrders(ctx context.Context, tenant, id string, limit int, f *Finding) error {
 	// Until a statement lists a payment, its key begins with its channel.
 	channels, err := x.db.Tenants(ctx, schema.Commits.Prefix(x.keys, tenant))
@@ -18,7 +19,7 @@ func (x *Lists) findOrders(ctx context.Context, tenant, id string, limit int, f 
 		return err
 	}
 
-	prefixes := []schema.Key{x.keys.RefundedOrders(tenant, id)}
+	prefixes := []schema.Key{x.keys.RefundedOrders(tenant, id), schema.OrdersByCorrelation.Prefix(x.keys, tenant, id)}
 	for _, channel := range channels {
 		prefixes = append(prefixes, schema.Commits.Prefix(x.keys, tenant, channel, id))
 	}

@@ -52,7 +52,7 @@ func (r *run) anonymizeOrder(row kv.KeyValue) (*change, error) {
 	return c, nil
 }
 
-// relabel returns the write that replaces the attributes in an order's row.
+// relabel returns the write that replaces the attributes in an order's row. An erasure also drops its correlation ID.
 func (r *run) relabel(row kv.KeyValue, attributes []ledger.Attribute) (func(kv.Tx), error) {
 	old, err := schema.Orders.Decode(r.keys, row)
 	if err != nil {
@@ -61,6 +61,10 @@ func (r *run) relabel(row kv.KeyValue, attributes []ledger.Attribute) (func(kv.T
 
 	next := *old
 	next.Attributes = attributes
+	if r.erases() {
+		next.Correlation = ""
+	}
+
 	return func(tx kv.Tx) {
 		r.task.CleanFrom = 0
 		schema.Orders.Put(r.keys, tx, old, &next)

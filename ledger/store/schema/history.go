@@ -110,6 +110,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 	e.revisionLines(r)
 	e.mark(revisionFromCart, r.FromCart)
 	e.deferral(&r.Deferral)
+	e.revisionGiftCards(r)
 	return e
 }
 
@@ -134,6 +135,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 	d.revisionLines(&r)
 	r.FromCart = r.Price != nil && d.mark(revisionFromCart)
 	d.deferral(&r.Deferral)
+	d.revisionGiftCards(&r)
 	return r, d.end()
 }
 
@@ -229,6 +231,8 @@ const (
 	orderIdle
 	orderOwnPartition
 	orderCollectBy
+	orderGiftCards
+	orderCorrelation
 )
 
 // orderTags appends what formats 4 to 9 add to an order's row.
@@ -260,6 +264,8 @@ func (e *enc) orderTags(o *order.Row) {
 	e.tagged(orderMinimumCharge, p != nil && p.Command.Cart.MinimumCharge != 0, func() { e.svarint(p.Command.Cart.MinimumCharge) })
 	e.orderRecord(o)
 	e.changeDate(p)
+	e.changeGiftCards(p)
+	e.tagged(orderCorrelation, o.Correlation != "", func() { e.str(o.Correlation) })
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -278,6 +284,8 @@ func (d *dec) orderTags(o *order.Row) {
 	}
 	d.orderRecord(o)
 	d.changeDate(o.Pending)
+	d.changeGiftCards(o.Pending)
+	d.tagged(orderCorrelation, func() { o.Correlation = d.str() })
 }
 
 func (d *dec) recordedChange(p *order.Change) {

@@ -63,6 +63,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 		e.str(r.Made.By)
 		e.str(r.Made.Correlation)
 	})
+	e.refundGiftCards(r)
 	return e
 }
 
@@ -90,6 +91,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.goodwillLine(refundGoodwillLine, &r.Request)
 	d.tagged(refundTime, func() { r.At = d.time() })
 	d.tagged(refundMade, func() { r.Made = &revision.Act{At: d.time(), By: d.str(), Correlation: d.str()} })
+	d.refundGiftCards(&r)
 	return r, d.end()
 }
 

@@ -22,7 +22,7 @@ import (
 // scanners and erasures need not find it.
 func FitsInline(o *order.Row) bool {
 	settled := o.Pending == nil && o.Due.IsZero()
-	personal := len(o.Refusals)+len(o.Attributes) > 0
+	personal := len(o.Refusals)+len(o.Attributes) > 0 || o.Correlation != ""
 	return settled && !personal && o.InlineHistory != ""
 }
 

@@ -13,6 +13,7 @@ import (
 //	n, 0, tenant, slot, time, order    a paid order, by its first payment
 //	n, 1, slot, time, tenant, order    an unpaid cart without a benefit, by its last change
 //	n, 2, tenant, refund, order        a refund, payout or reversal
+//	n, 3, tenant, correlation, order   the commit of an order without a benefit (format 9)
 const tableOrderKeys = "n"
 
 // MetaPaidOrders is like [MetaCommits] for the keys of the orders that were paid before format 8. The raise starts
@@ -35,6 +36,13 @@ var (
 		When:   func(o *order.Row) bool { return !o.Idle.IsZero() },
 	})
 )
+
+// OrdersByCorrelation indexes the orders by [order.Row.Correlation].
+var OrdersByCorrelation = Orders.index(Index[order.Row]{
+	Name: "correlation index", AllowStale: true,
+	Layout: layout[order.Row](tableOrderKeys, 3, orderTenant, func(o *order.Row) *string { return &o.Correlation }, orderID),
+	When:   func(o *order.Row) bool { return o.Correlation != "" },
+})
 
 // RefundedOrders returns the prefix of the keys that end with the orders that have a refund ID. Like [Commits], they
 // outlast the archiving of their orders.

@@ -188,7 +188,7 @@ var commandCopies = map[string]commandCopy{
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
 			{"Cart.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
-			{"Cart.Channel", nil, "a retry may add it"},
+			{"Cart.Channel Cart.Lines.GiftCard", nil, "a retry may add them"},
 			{"Cart.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
 			{"Cart.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},
 			{"Cart.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},

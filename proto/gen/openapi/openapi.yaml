@@ -4521,7 +4521,7 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         use_wallet:
-          description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id. It has no effect for a guest.
+          description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
           type: boolean
       required:
         - order_id

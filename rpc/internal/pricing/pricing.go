@@ -139,7 +139,9 @@ func (p *Priced) addLines() {
 		price := l.GetPriceMinor() + tax
 		p.prices[i].TaxMinor = tax
 		*p.Hold.TotalMinor += price
-		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: price, Shipping: l.GetShipping()})
+		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{
+			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: price, Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
+		})
 	}
 }
 

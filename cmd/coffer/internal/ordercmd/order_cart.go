@@ -100,10 +100,9 @@ func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
 		return nil, err
 	}
 
-	for _, id := range slices.Concat(slices.Sorted(maps.Keys(o.Tax)), o.GiftCardLine, slices.Sorted(maps.Keys(tags))) {
-		if !slices.ContainsFunc(flags, func(l lineFlag) bool { return l.id == id }) {
-			return nil, cli.Usagef("the cart has no line %.40q; add it with --item or --shipping", id)
-		}
+	named := slices.Concat(slices.Sorted(maps.Keys(o.Tax)), o.GiftCardLine, slices.Sorted(maps.Keys(tags)))
+	if err := checkLineIDs(flags, named); err != nil {
+		return nil, err
 	}
 
 	for _, l := range flags {

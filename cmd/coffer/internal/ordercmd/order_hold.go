@@ -27,6 +27,7 @@ type orderHold struct {
 	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N" range:"1 or more"`
 	Item                []string      `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none"`
 	Shipping            []string      `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
+	GiftCardLine        []string      `help:"A line that is a gift card; repeatable." placeholder:"LINE" sep:"none"`
 	Total               string        `help:"Price of the order before its benefits (default: the sum of its lines). With it, the result says what is due." placeholder:"100.00"`
 	Currency            string        `help:"Currency of the total and of the codes (default: that of the benefits)." placeholder:"BRL"`
 	Net                 bool          `help:"Confirm that the amounts exclude what was refunded."`

@@ -46,10 +46,23 @@ func (l *lineFlag) parse(text string) (valid bool) {
 	return id != "" && price != "" && l.units > 0
 }
 
+// checkLineIDs rejects an ID that another flag names, unless the cart has that line.
+func checkLineIDs(lines []lineFlag, ids []string) error {
+	for _, id := range ids {
+		if !slices.ContainsFunc(lines, func(l lineFlag) bool { return l.id == id }) {
+			return cli.Usagef("the cart has no line %.40q; add it with --item or --shipping", id)
+		}
+	}
+	return nil
+}
+
 // addPrices gives a request its total and its priced lines, as far as the flags state them.
 func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []benefitFlag, req *cofferv1.HoldOrderRequest) error {
 	lines, err := parseLineFlags(o.Item, o.Shipping)
 	if err != nil {
+		return err
+	}
+	if err := checkLineIDs(lines, o.GiftCardLine); err != nil {
 		return err
 	}
 
@@ -78,7 +91,9 @@ func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []ben
 		if err != nil {
 			return cli.Usage(err)
 		}
-		req.Lines = append(req.Lines, &cofferv1.PricedLine{LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping"})
+		req.Lines = append(req.Lines, &cofferv1.PricedLine{
+			LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping", GiftCard: slices.Contains(o.GiftCardLine, l.id),
+		})
 	}
 
 	req.TotalMinor, _, err = amountOfOrder{flag: "--total", major: o.Total, currency: req.GetCurrency()}.parse(ctx, s)

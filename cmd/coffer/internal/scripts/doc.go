@@ -55,7 +55,7 @@
 //	erasures                 runs the erasures that "customer erase --no-wait" has started
 //	export DATASET FLAGS     is like "coffer export", and prints the file
 //	find ID|NAME=VALUE       prints the orders that the search finds without a benefit
-//	records CUSTOMER         prints the kinds of the records of "coffer customer export"
+//	records CUSTOMER         prints the kinds of the records of "coffer customer export", and sums up the orders
 //
 // The console stores a reason before it sends a command, whose correlation ID or key refers to the reason. After this line,
 // {NAME} is such a reference:

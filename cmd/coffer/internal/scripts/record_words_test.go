@@ -2,11 +2,13 @@ package scripts
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
@@ -149,7 +151,7 @@ func (n *node) capture(args []string) (string, exchange, error) {
 	return output.String(), x, err
 }
 
-// showRecords prints the kinds of the records of "coffer customer export", and the IDs of the orders among them.
+// showRecords prints the kinds of the records of "coffer customer export", and the ID, total, lines and payments of each order.
 func showRecords(n *node, args []string) error {
 	file, _, err := n.capture(append([]string{"customer", "export"}, args...))
 	if err != nil && !strings.Contains(err.Error(), "has nothing about") {
@@ -158,15 +160,22 @@ func showRecords(n *node, args []string) error {
 
 	var records []string
 	for line := range strings.Lines(file) {
-		var r struct{ Kind, ID string }
-		if err := json.Unmarshal([]byte(line), &r); err != nil {
+		r := &cofferv1.ExportCustomerResponse{}
+		if err := protojson.Unmarshal([]byte(line), r); err != nil {
 			return err
 		}
 
-		if r.Kind == "order" {
-			r.Kind += " " + r.ID
+		words := []string{r.GetKind()}
+		if summary := r.GetOrderSummary(); r.GetKind() == "order" {
+			words = append(words, r.GetId(), "of", strconv.FormatInt(summary.GetOrder().GetTotalMinor(), 10))
+			for _, l := range summary.GetLines() {
+				words = append(words, l.GetLine().GetLineId())
+			}
+			for _, p := range summary.GetPayments() {
+				words = append(words, p.GetPaymentId())
+			}
 		}
-		records = append(records, r.Kind)
+		records = append(records, strings.Join(words, " "))
 	}
 
 	slices.Sort(records)

@@ -171,7 +171,7 @@ type HoldCartRequest struct {
 	// The shopper's IP address. Wrong codes are counted by customer and by address.
 	Address string `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"`
 	// If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under
-	// the customer's id. It has no effect for a guest.
+	// the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
 	UseWallet bool `protobuf:"varint,7,opt,name=use_wallet,json=useWallet,proto3" json:"use_wallet,omitempty"`
 	// The shop's own discounts, which need no code. They apply before all others.
 	Discounts []*CartDiscount `protobuf:"bytes,8,rep,name=discounts,proto3" json:"discounts,omitempty"`

@@ -139,8 +139,10 @@ type ExportCustomerResponse struct {
 	Text  string                `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
 	Order *ExplainOrderResponse `protobuf:"bytes,4,opt,name=order,proto3" json:"order,omitempty"`
 	// The code's text is masked.
-	Coupon        *Coupon `protobuf:"bytes,5,opt,name=coupon,proto3" json:"coupon,omitempty"`
-	Wallet        *Wallet `protobuf:"bytes,6,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	Coupon *Coupon `protobuf:"bytes,5,opt,name=coupon,proto3" json:"coupon,omitempty"`
+	Wallet *Wallet `protobuf:"bytes,6,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// Beside order: its total, lines, payments and refunds, as GetOrder returns them.
+	OrderSummary  *GetOrderResponse `protobuf:"bytes,7,opt,name=order_summary,json=orderSummary,proto3" json:"order_summary,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -213,6 +215,13 @@ func (x *ExportCustomerResponse) GetCoupon() *Coupon {
 func (x *ExportCustomerResponse) GetWallet() *Wallet {
 	if x != nil {
 		return x.Wallet
+	}
+	return nil
+}
+
+func (x *ExportCustomerResponse) GetOrderSummary() *GetOrderResponse {
+	if x != nil {
+		return x.OrderSummary
 	}
 	return nil
 }
@@ -520,17 +529,18 @@ var File_coffer_v1_customer_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_customer_proto_rawDesc = "" +
 	"\n" +
-	"\x18coffer/v1/customer.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/coupon.proto\x1a\x16coffer/v1/credit.proto\x1a\x16coffer/v1/ledger.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"d\n" +
+	"\x18coffer/v1/customer.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/coupon.proto\x1a\x16coffer/v1/credit.proto\x1a\x16coffer/v1/ledger.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"d\n" +
 	"\x15ExportCustomerRequest\x12$\n" +
 	"\bcustomer\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12%\n" +
-	"\tattribute\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\tattribute\"\xdd\x01\n" +
+	"\tattribute\x18\x02 \x01(\tB\a\xbaH\x04r\x02(@R\tattribute\"\x9f\x02\n" +
 	"\x16ExportCustomerResponse\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04text\x18\x03 \x01(\tR\x04text\x125\n" +
 	"\x05order\x18\x04 \x01(\v2\x1f.coffer.v1.ExplainOrderResponseR\x05order\x12)\n" +
 	"\x06coupon\x18\x05 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12)\n" +
-	"\x06wallet\x18\x06 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\"\xb4\x01\n" +
+	"\x06wallet\x18\x06 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12@\n" +
+	"\rorder_summary\x18\a \x01(\v2\x1b.coffer.v1.GetOrderResponseR\forderSummary\"\xb4\x01\n" +
 	"\x14EraseCustomerRequest\x12&\n" +
 	"\n" +
 	"erasure_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\terasureId\x12$\n" +
@@ -593,28 +603,30 @@ var file_coffer_v1_customer_proto_goTypes = []any{
 	(*ExplainOrderResponse)(nil),   // 8: coffer.v1.ExplainOrderResponse
 	(*Coupon)(nil),                 // 9: coffer.v1.Coupon
 	(*Wallet)(nil),                 // 10: coffer.v1.Wallet
-	(*timestamppb.Timestamp)(nil),  // 11: google.protobuf.Timestamp
+	(*GetOrderResponse)(nil),       // 11: coffer.v1.GetOrderResponse
+	(*timestamppb.Timestamp)(nil),  // 12: google.protobuf.Timestamp
 }
 var file_coffer_v1_customer_proto_depIdxs = []int32{
 	8,  // 0: coffer.v1.ExportCustomerResponse.order:type_name -> coffer.v1.ExplainOrderResponse
 	9,  // 1: coffer.v1.ExportCustomerResponse.coupon:type_name -> coffer.v1.Coupon
 	10, // 2: coffer.v1.ExportCustomerResponse.wallet:type_name -> coffer.v1.Wallet
-	7,  // 3: coffer.v1.EraseCustomerResponse.erasure:type_name -> coffer.v1.Erasure
-	7,  // 4: coffer.v1.GetErasureResponse.erasure:type_name -> coffer.v1.Erasure
-	0,  // 5: coffer.v1.Erasure.state:type_name -> coffer.v1.ErasureState
-	11, // 6: coffer.v1.Erasure.create_time:type_name -> google.protobuf.Timestamp
-	11, // 7: coffer.v1.Erasure.end_time:type_name -> google.protobuf.Timestamp
-	1,  // 8: coffer.v1.CustomerService.ExportCustomer:input_type -> coffer.v1.ExportCustomerRequest
-	3,  // 9: coffer.v1.CustomerService.EraseCustomer:input_type -> coffer.v1.EraseCustomerRequest
-	5,  // 10: coffer.v1.CustomerService.GetErasure:input_type -> coffer.v1.GetErasureRequest
-	2,  // 11: coffer.v1.CustomerService.ExportCustomer:output_type -> coffer.v1.ExportCustomerResponse
-	4,  // 12: coffer.v1.CustomerService.EraseCustomer:output_type -> coffer.v1.EraseCustomerResponse
-	6,  // 13: coffer.v1.CustomerService.GetErasure:output_type -> coffer.v1.GetErasureResponse
-	11, // [11:14] is the sub-list for method output_type
-	8,  // [8:11] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	11, // 3: coffer.v1.ExportCustomerResponse.order_summary:type_name -> coffer.v1.GetOrderResponse
+	7,  // 4: coffer.v1.EraseCustomerResponse.erasure:type_name -> coffer.v1.Erasure
+	7,  // 5: coffer.v1.GetErasureResponse.erasure:type_name -> coffer.v1.Erasure
+	0,  // 6: coffer.v1.Erasure.state:type_name -> coffer.v1.ErasureState
+	12, // 7: coffer.v1.Erasure.create_time:type_name -> google.protobuf.Timestamp
+	12, // 8: coffer.v1.Erasure.end_time:type_name -> google.protobuf.Timestamp
+	1,  // 9: coffer.v1.CustomerService.ExportCustomer:input_type -> coffer.v1.ExportCustomerRequest
+	3,  // 10: coffer.v1.CustomerService.EraseCustomer:input_type -> coffer.v1.EraseCustomerRequest
+	5,  // 11: coffer.v1.CustomerService.GetErasure:input_type -> coffer.v1.GetErasureRequest
+	2,  // 12: coffer.v1.CustomerService.ExportCustomer:output_type -> coffer.v1.ExportCustomerResponse
+	4,  // 13: coffer.v1.CustomerService.EraseCustomer:output_type -> coffer.v1.EraseCustomerResponse
+	6,  // 14: coffer.v1.CustomerService.GetErasure:output_type -> coffer.v1.GetErasureResponse
+	12, // [12:15] is the sub-list for method output_type
+	9,  // [9:12] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_customer_proto_init() }
@@ -625,6 +637,7 @@ func file_coffer_v1_customer_proto_init() {
 	file_coffer_v1_coupon_proto_init()
 	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_ledger_proto_init()
+	file_coffer_v1_reservation_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

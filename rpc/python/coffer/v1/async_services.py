@@ -1715,7 +1715,8 @@ class ReservationService(AsyncService):
         address: The shopper's IP address. Wrong codes are counted by customer and by address.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
-        GetWallet finds under the customer's id. It has no effect for a guest.
+        GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
+        has no effect for a guest.
 
         discounts: The shop's own discounts, which need no code. They apply before all others.
 

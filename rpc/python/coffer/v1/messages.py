@@ -4725,6 +4725,8 @@ class ExportCustomerResponse(TypedDict):
     #: The code's text is masked.
     coupon: NotRequired[Coupon]
     wallet: NotRequired[Wallet]
+    #: Beside order: its total, lines, payments and refunds, as GetOrder returns them.
+    order_summary: NotRequired[GetOrderResponse]
 
 
 ErasureState = Literal[

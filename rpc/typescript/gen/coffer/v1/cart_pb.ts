@@ -64,7 +64,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
 
   /**
    * If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under
-   * the customer's id. It has no effect for a guest.
+   * the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
    *
    * @generated from field: bool use_wallet = 7;
    */
