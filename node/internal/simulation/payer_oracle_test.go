@@ -116,8 +116,8 @@ func (p *payer) look() bool {
 	return settled && proto.Equal(res, read(p.agent, (*api).GetOrder, request))
 }
 
-func (p *payer) ownCases() []*cofferv1.Case {
-	return read(p.operator, (*api).ListCases, &cofferv1.ListCasesRequest{OrderId: p.id, State: cofferv1.CaseState_CASE_STATE_OPEN}).GetCases()
+func (s *solo) ownCases() []*cofferv1.Case {
+	return read(s.operator, (*api).ListCases, &cofferv1.ListCasesRequest{OrderId: s.id, State: cofferv1.CaseState_CASE_STATE_OPEN}).GetCases()
 }
 
 func resolveFact(c *api, ctx context.Context, r *cofferv1.ResolveFactRequest) (*cofferv1.ResolveFactResponse, error) { //nolint:revive // the shape of a method expression

@@ -14,7 +14,7 @@
 // The simulation does not cover Execute calls with several commands for one order, order files, final saga steps,
 // region recovery, raising the store format, copies between engines, or the test clock. Elections have seeds
 // of their own, in [TestSimulationOfLeaders], misdirected calls in [TestSimulationOfRegions], and resent calls in
-// [TestSimulationOfResending].
+// [TestSimulationOfResending] and [TestSimulationOfResentCollections].
 package simulation
 
 import (
@@ -39,7 +39,7 @@ func TestMain(m *testing.M) { testengine.Main(m) }
 // actors start in this order, one after the other, before any fault is injected.
 var actors = []func(*agent){
 	startCluster, startOperator, startRegions, startConsumer, startChannel, startShoppers, startOptionShoppers, startWallets, startSagas, startRedeemers, startClaims, startBulkLoad,
-	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startTabShoppers, startPrepayer, startSums, startFaults,
+	startRevocations, startCampaign, startSolos, startBuyers, startPayers, startDebtors, startTabShoppers, startPrepayer, startSums, startFaults,
 }
 
 const (
@@ -73,6 +73,7 @@ var exercised = []string{
 	"successes for an older revision", "successes repeated during an edit", "refunds to a gift card", "rivals for a gift card",
 	"wrong amounts", "duplicate payments", "whole reversals", "partial reversals", "undone reversals", "accepted differences",
 	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs",
+	"collections", "refused parcels", "disputed collections", "edits with a date", "overdue collections", "collections written off",
 	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "files with several wallets", "cases", "repairs",
 }

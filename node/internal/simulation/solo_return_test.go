@@ -50,13 +50,16 @@ func (s *solo) expectOwed(want int64) {
 		s.abort("the order owes %d, want %d", got, want)
 	}
 
-	var listed int64
+	if listed := s.listedDebt(); listed != want {
+		s.abort("the list has a debt of %d, want %d", listed, want)
+	}
+}
+
+func (s *solo) listedDebt() (listed int64) {
 	for _, o := range read(s.operator, (*api).ListOwingOrders, &cofferv1.ListOwingOrdersRequest{}).GetOrders() {
 		if o.GetOrderId() == s.id {
 			listed += o.GetOwedMinor()
 		}
 	}
-	if listed != want {
-		s.abort("the list has a debt of %d, want %d", listed, want)
-	}
+	return listed
 }
