@@ -56,7 +56,10 @@ func TestKeysOfHoldCart(t *testing.T) {
 		if cart.writes != shop.writes {
 			t.Errorf("HoldCart writes %d keys, want %d", cart.writes, shop.writes)
 		}
-		if most := shop.reads * 11 / 10; cart.reads > most {
+
+		// Only HoldCart must find out whether the customer's wallet is a gift card.
+		const cardCheck = 1
+		if most := shop.reads*11/10 + cardCheck; cart.reads > most {
 			t.Errorf("HoldCart reads %d keys, want at most %d", cart.reads, most)
 		}
 	})

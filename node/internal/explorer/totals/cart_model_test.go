@@ -19,6 +19,8 @@ type cartModel struct {
 	short, owed int
 	// sold is the last revision that was made before the last payment.
 	sold int
+	// reversedCard is set once a payment for the voucher has gone back.
+	reversedCard bool
 
 	// lost is set once the order has left these rules.
 	lost bool
@@ -76,6 +78,7 @@ func (m *cartModel) step(e event, p page) {
 	case returns:
 		m.returnLaces()
 	case reverses:
+		m.reversedCard = m.reversedCard || m.paid.wares&voucher != 0
 		m.spent, m.held, m.paid, m.owed = amounts{}, amounts{}, page{}, 0
 	}
 }
@@ -146,6 +149,15 @@ func (m *cartModel) knowsHolds(p page) bool {
 
 	fits := p.benefits.beyond(m.held.plus(m.available())).sum() == 0
 	return fits && (p == m.current || m.held.sum() == 0)
+}
+
+// otherCase returns the case that is open beside that of a difference, or "".
+func (m *cartModel) otherCase() string {
+	paidAgain := m.paid.wares&voucher != 0 && m.short == 0
+	if m.reversedCard && !paidAgain {
+		return "SOLD_CARD_UNPAID"
+	}
+	return ""
 }
 
 func (m *cartModel) verdict() string {

@@ -96,7 +96,7 @@ func compareCart(at *position, subject page) *fault {
 		{"the held amount", v.held, m.held},
 		{"the owed amount", v.owed, m.owed},
 		{"the difference", v.difference, m.short},
-		{"the other case", v.otherCases, ""},
+		{"the other case", v.otherCases, m.otherCase()},
 	} {
 		if figure.got != figure.want {
 			return at.fault(figure.name, "it is %v, and the model has %v", figure.got, figure.want)

@@ -97,6 +97,13 @@ func (p *product) createWorld() {
 		"wallet create", card, "--currency", currency)
 	call(p, p.credits.Grant, &cofferv1.GrantRequest{Wallet: card, AmountMinor: onCard, Currency: currency, IdempotencyKey: "b"},
 		"wallet grant", card, "--key b --amount", onCard)
+
+	// Carts also spend the wallet as store credit, which it stays only if it gets its code later.
+	if p.world.carts {
+		p.at.now = p.at.now.Add(time.Hour)
+		p.print("wait 1h")
+	}
+
 	for k, code := range codes {
 		payload := when(p.world.carts && k == coupon, `{"percent":10}`)
 		call(p, p.coupons.CreateCode, &cofferv1.CreateCodeRequest{Budget: budgets[k], Code: code, Terms: &cofferv1.CodeTerms{Payload: payload}},
