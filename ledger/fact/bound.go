@@ -72,7 +72,13 @@ func (v *View) standing() revision.Standing {
 // Bound reports whether the order's history decides the effect of a fact, and whether its payment has bought anything.
 func (v *View) Bound(f *Fact) (bound, bought bool) {
 	p := v.binding(f)
-	return p != nil, p != nil && v.History.Payments.Commits(p)
+	if p == nil {
+		return false, false
+	}
+
+	// A commit with a date relies on no payment, so a collection that fails has bought nothing.
+	isCollection := !p.Bought && v.History.IsBoughtOnCredit(p.Revision)
+	return true, v.History.Payments.Commits(p) && !isCollection
 }
 
 // bought returns the attempts that a payment has paid for.

@@ -27,6 +27,18 @@ func runDatedCommit(c call) (ledger.Result, error) {
 	return c.result(c.standing(), !moved), nil
 }
 
+// checkCollection rejects a collection without a payment ID. It would count as a repeat of the commit with the date, so
+// collections of 50 and 40 would leave 40 to collect.
+func checkCollection(c call) *ledger.Rejection {
+	request := c.command.Cart
+	bringsMoney := request.Paid && (request.Amount == nil || *request.Amount > 0)
+
+	if bringsMoney && c.command.ID == "" && c.History.IsBoughtOnCredit(c.History.Resolve(request.Revision, 0)) {
+		return ledger.Invalid("payment_id", "unset", "an ID for this collection, such as its receipt's number", "is required after a commit with a date")
+	}
+	return nil
+}
+
 // recordDate completes the purchase of a revision, if its commit has named a date.
 func recordDate(o *Order, commit *ledger.Command, number uint64) {
 	if date := commit.Cart.CollectBy; !date.IsZero() {

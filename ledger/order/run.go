@@ -82,7 +82,7 @@ func (withHistory) execute(c call) (ledger.Result, error) {
 	if c.command.RepairsOrder() {
 		return runRepair(c)
 	}
-	if r := checkCartCommit(c); r != nil {
+	if r := cmp.Or(checkCartCommit(c), checkCollection(c)); r != nil {
 		return ledger.Result{}, r
 	}
 	return c.dispatch()

@@ -62,7 +62,7 @@ func PlanReversal(s Standing, r *Refund, kept []string) *ReversalPlan {
 	}
 
 	// A courier has delivered goods of 100 with a coupon of 10. If the 90 go back, the customer still has the goods.
-	if s.Account.MayHaveShippedUnpaid() || h.Revisions.Find(p.Revision).isBoughtOnCredit() {
+	if s.Account.MayHaveShippedUnpaid() || h.IsBoughtOnCredit(p.Revision) {
 		return plan
 	}
 

@@ -36,8 +36,6 @@ func (c Collecting) Differs(s Standing) bool {
 	return c.Amount != s.Account.ToCollect || !c.By.Equal(s.CollectBy())
 }
 
-func (r *Revision) isBoughtOnCredit() bool { return r != nil && r.BoughtOnCredit }
-
 // CollectBy returns the date of the money to collect, or zero if there is none.
 func (s Standing) CollectBy() time.Time {
 	if s.Account.ToCollect == 0 {
@@ -141,6 +139,12 @@ func CheckDate(s Standing, number uint64, date, now time.Time) *ledger.Rejection
 
 // IsBought reports whether a commit or a payment has bought a revision.
 func (h *History) IsBought(number uint64) bool { return h.Payments.bought(number) }
+
+// IsBoughtOnCredit reports whether a commit with a date has bought a revision.
+func (h *History) IsBoughtOnCredit(number uint64) bool {
+	r := h.Revisions.Find(number)
+	return r != nil && r.BoughtOnCredit
+}
 
 // PostponeDate gives a bought revision a date, and reports whether that is later than the one that it had.
 func PostponeDate(s Standing, number uint64, date time.Time) (moved bool) {

@@ -42,7 +42,7 @@ func (h *History) claim(p, commit *Payment) {
 	p.Refusal = commit.Refusal
 
 	// A commit with a date has stated 0, which says nothing about its first collection.
-	if !p.Amount.Stated && !h.Revisions.Find(commit.Revision).isBoughtOnCredit() {
+	if !p.Amount.Stated && !h.IsBoughtOnCredit(commit.Revision) {
 		p.Amount = commit.Amount
 	}
 }
