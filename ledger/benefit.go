@@ -7,6 +7,10 @@ func (c *Command) checkOptions() *Rejection {
 		return Invalid("amount_minor", itoa(c.Amount), "0", "cannot be combined with zero_cost")
 	case c.ZeroCost && (c.UpTo || c.Quote != nil || len(c.Lines) > 0):
 		return Invalid("zero_cost", "true", "false", "cannot be combined with up_to, a quote or lines")
+	case c.Delivered && c.Op != OpCharge:
+		return Invalid("delivered", "true", "false", "applies only to a charge")
+	case c.Usage != nil && c.Op != OpCharge && c.Op != OpSettle:
+		return Invalid("usage", "set", "none", "applies only to a charge or a settlement")
 	case !c.Increase:
 		return nil
 	case c.Partial:
@@ -22,7 +26,7 @@ func (c *Command) checkOptions() *Rejection {
 
 // checkCost requires a positive amount, unless the benefit is explicitly free.
 func (c *Command) checkCost() *Rejection {
-	if c.ZeroCost {
+	if c.ZeroCost || c.Delivered && c.Amount == 0 {
 		return nil
 	}
 	return checkAmount("amount_minor", c.Amount)

@@ -132,6 +132,10 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
+	// Delivered says that the work of a Charge is done, and Usage, which may be nil, what a Charge or Settle has used. Neither
+	// is part of the canonical request, so a call that an older node has answered can be retried.
+	Delivered bool
+	Usage     *ModelUsage
 	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
 	BudgetGuessed bool
 	// NeedsLive makes a restored store refuse the command until it is live. It is not part of the canonical request.
@@ -198,6 +202,8 @@ type Result struct {
 	Replayed bool
 	// PriceIgnored is set if the command states a price, and is the replay of one that had none.
 	PriceIgnored bool
+	// Warning says why the command's usage was not recorded as it was stated.
+	Warning string
 	// Void is set by Resolve if the target command did not take effect and never will.
 	Void bool
 	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and

@@ -55,11 +55,11 @@ func (p *Policy) settlementDebt() int64 {
 // Floor returns the lowest allowed available balance, which is 0 except for wallets.
 func (p *Policy) Floor() int64 { return -p.Debt() }
 
-// Delivered reports whether the charged work is known to be done, because a reclaim or settlement was accepted. A
-// delivered charge cannot be refunded for failure. The result is derived from the receipts rather than stored.
+// Delivered reports whether the charged work is known to be done, because its charge says so, or a reclaim or settlement was
+// accepted. A delivered charge cannot be refunded for failure. The result is derived from the receipts rather than stored.
 func (a *Attempt) Delivered() bool {
 	for i := range a.Receipts {
-		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle) && !r.Void {
+		if r := &a.Receipts[i]; (r.Op == OpReclaimCharge || r.Op == OpSettle || r.Delivered) && !r.Void {
 			return true
 		}
 	}

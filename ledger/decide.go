@@ -1,6 +1,9 @@
 package ledger
 
-import "time"
+import (
+	"cmp"
+	"time"
+)
 
 // Decide returns the effect of a normalized, valid command on one benefit in the given view. It is a pure function. If the
 // view lacks something, the decision only names that in [Decision.Need], and the caller adds it and calls Decide again.
@@ -17,6 +20,10 @@ func Decide(v *View, c *Command) Decision {
 		keepFunders(v, &d)
 	case reallocates && v.atLeast(4):
 		keepFundersInFormat4(v, &d)
+	}
+
+	if c.Usage != nil && d.accepted() {
+		d.Result.Warning = v.usageWarning(c, cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt)))
 	}
 
 	// An order's revisions must learn of a change that has bypassed them.

@@ -8,26 +8,48 @@ import (
 // charge opens an attempt directly in state COMMITTED. Rejections are recorded as for Reserve.
 func charge(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
+
+	// The first request of an unpaid charge stands.
+	if first := a.UnpaidCharge(); first != nil {
+		if len(c.differences(first.Request)) > 0 {
+			return replay(c, a, first)
+		}
+
+		retry := *c
+		retry.Usage = first.Usage
+		c = &retry
+	}
+
 	if d, done := checkOpening(v, c, a); done {
 		return d
 	}
+	return bill(v, c, newAttempt(v, c, a))
+}
 
-	n := newAttempt(v, c, a)
-	n.State = StateCommitted
-	n.Leg.Committed = c.Amount
-	n.CommitSeq = v.Bucket.Seq + 1
+// bill takes the amount of the Charge c, which has passed its checks.
+func bill(v *View, c *Command, next Attempt) Decision {
+	next.State = StateCommitted
+	next.Leg.Committed = c.Amount
+	next.CommitSeq = v.Bucket.Seq + 1
 
-	return accept(v, c, change{
-		attempt: n, entry: EntryCharge, amount: c.Amount,
+	ch := change{
+		attempt: next, entry: EntryCharge, amount: c.Amount,
 		delta: Balances{Available: -c.Amount, Committed: c.Amount},
-	})
+	}
+	if c.Delivered {
+		ch.cause = DeliveredCause
+	}
+	return accept(v, c, ch)
 }
 
 // checkNotCharged rejects a second charge under the same job ID. Once a job is charged, only refunds and reclaims are
 // allowed, so its net amount is always its cost or zero.
 func checkNotCharged(row *Reservation, c *Command) *Rejection {
-	if a := row.Attempt(c.Attempt); a != nil && a.State != StateNone {
-		return illegalState(c, a, "none").Rejection
+	own := row.Attempt(c.Attempt)
+	unpaid := own.UnpaidCharge()
+	repeatsUnpaid := c.Delivered && unpaid != nil && !isAnonymized(c.Op, unpaid.Request) // it must not bring an erased name back
+	if own != nil && own.State != StateNone && !repeatsUnpaid {
+		return illegalState(c, own, "none").Rejection
 	}
 
 	for i := range row.Attempts {
@@ -90,6 +112,9 @@ func refund(v *View, c *Command, a *Attempt) Decision {
 func reclaimCharge(v *View, c *Command, a *Attempt) Decision {
 	if owed := a.OwedSettlements(); len(owed) > 0 {
 		return collectUnpaid(v, c, a, owed)
+	}
+	if a.UnpaidCharge() != nil {
+		return collectCharge(v, c, a)
 	}
 
 	switch a.State {

@@ -34,6 +34,9 @@ func (r *Receipt) describeOutcome() string {
 	if r.Rejection == "" {
 		return "the original request took effect"
 	}
+	if r.Delivered {
+		return "the original request is still to be paid"
+	}
 	return fmt.Sprintf("the original request was permanently rejected (%s)", r.Rejection)
 }
 
@@ -51,6 +54,9 @@ func (r *Receipt) Refusal(attempt uint32) *Rejection {
 		Message: fmt.Sprintf("attempt %d was permanently rejected for this reason", attempt),
 	}
 
+	if r.Delivered {
+		rej.Message = fmt.Sprintf("attempt %d is delivered, and still to be paid", attempt)
+	}
 	if r.Rejection == InsufficientBudget {
 		rej.Field, rej.Value, rej.Limit = "amount_minor", itoa(r.Requested), itoa(max(0, r.Available))
 		rej.Message = fmt.Sprintf("exceeded what %s had available; attempt %d is permanently rejected", r.Outcome.Bucket.Budget, attempt)
@@ -68,6 +74,9 @@ func (r *Receipt) Refusal(attempt uint32) *Rejection {
 func resolve(v *View, c *Command) Decision {
 	a := v.Row.Attempt(c.Attempt)
 	rc := a.receipt(c.Target, c.ID)
+	if rc == nil && c.Target == OpCharge { // a void would forgive delivered work
+		rc = a.UnpaidCharge()
+	}
 	if rc == nil {
 		return voidTarget(v, c, a)
 	}

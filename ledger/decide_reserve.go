@@ -55,6 +55,10 @@ func checkOpening(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 	if r := checkFitsBudget(v, c); r != nil {
 		return reject(r), true
 	}
+
+	if c.Delivered {
+		return checkDelivered(v, c, a)
+	}
 	return checkBudgetPays(v, c, a)
 }
 

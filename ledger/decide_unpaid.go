@@ -7,6 +7,13 @@ type UnpaidSettlement struct {
 	ID      string
 	Amount  int64
 	Partial bool
+	// Usage may be nil. It requires store format 9.
+	Usage *ModelUsage
+}
+
+// IsSame reports whether two settlements have the same request, of which their usage is no part.
+func (s UnpaidSettlement) IsSame(other UnpaidSettlement) bool {
+	return s.ID == other.ID && s.Amount == other.Amount && s.Partial == other.Partial
 }
 
 // RejectedSettlements returns the settlements that the attempt has recorded, even if they were paid since. A final one
@@ -76,7 +83,7 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 	}
 
 	next := *a
-	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial}, v.atLeast(6))
+	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: v.usageToRecord(c)}, v.atLeast(6))
 	next.CaseOpened = a.CaseOpened || holdEnded
 	if added || next.CaseOpened != a.CaseOpened {
 		d.Attempt = &next
@@ -88,7 +95,7 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 // corrects the previous final one. Without keepOthers, s replaces them all.
 func (a *Attempt) addUnpaid(s UnpaidSettlement, keepOthers bool) bool {
 	all := a.RejectedSettlements()
-	if slices.Contains(all, s) {
+	if slices.ContainsFunc(all, s.IsSame) {
 		return false
 	}
 
@@ -137,7 +144,7 @@ func collectUnpaid(v *View, c *Command, a *Attempt, owed []UnpaidSettlement) Dec
 
 	settle := *c
 	settle.Op, settle.ID = OpSettle, owed[0].ID
-	settle.Amount, settle.Partial = owed[0].Amount, owed[0].Partial
+	settle.Amount, settle.Partial, settle.Usage = owed[0].Amount, owed[0].Partial, owed[0].Usage
 
 	isLast := len(owed) == 1
 	if !isLast {
@@ -160,7 +167,7 @@ func collectUnpaid(v *View, c *Command, a *Attempt, owed []UnpaidSettlement) Dec
 	return d
 }
 
-// addCollectingReceipt adds the receipt of a ReclaimCharge that has collected settlements, which Late marks.
+// addCollectingReceipt adds the receipt of a ReclaimCharge that has collected settlements or a charge, which Late marks.
 func addCollectingReceipt(v *View, c *Command, next *Attempt) Result {
 	addReceiptWithoutEntry(v, c, next)
 
@@ -178,6 +185,9 @@ func (a *Attempt) outcomeOf(rc *Receipt) Outcome {
 		return o
 	}
 
+	if billed := a.receipt(OpCharge, ""); billed != nil {
+		o.Amount, o.Seq = billed.Outcome.Amount, billed.Outcome.Seq
+	}
 	for _, s := range a.RejectedSettlements() {
 		settled := a.receipt(OpSettle, s.ID)
 		if settled != nil && settled.Outcome.Late && settled.Outcome.At.Equal(o.At) {

@@ -61,6 +61,8 @@
 //     With Policy.SettleIntoDebt, the cap also applies to a settlement above its hold, which stays held if rejected.
 //   - Limits stop new work, so a settlement within its hold passes them, even a late one. Whatever rejects a settlement,
 //     its price is recorded, and a case opens once the hold has ended. A Reclaim then charges that price, not the hold.
+//   - A Charge with Delivered is like a late settlement without a hold. Beyond the cap, its retry or a Reclaim bills it.
+//   - A Charge or Settle may state its [ModelUsage], which never stops a bill.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.
 //
 // # Grants

@@ -133,7 +133,7 @@ func (r *Reservation) size() (n int) {
 	for i := range r.Attempts {
 		a := &r.Attempts[i]
 		for _, s := range a.RejectedSettlements() {
-			n += len(s.ID) + 16
+			n += len(s.ID) + s.Usage.size() + 16
 		}
 		for _, c := range a.RejectedCommits {
 			n += len(c.ID) + 16
@@ -150,7 +150,7 @@ func (r *Reservation) size() (n int) {
 }
 
 func (r *Receipt) size() int {
-	n := len(r.ID) + len(r.Request) + 48
+	n := len(r.ID) + len(r.Request) + r.Usage.size() + 48
 	if r.Adjustment != nil {
 		n += r.Adjustment.Quote.size()
 	}
@@ -206,6 +206,9 @@ type Receipt struct {
 	Adjustment *Adjustment
 	// Sale is set on the Commit that first spends a campaign in an order with a total. It requires store format 8.
 	Sale *OrderTotal
+	// Delivered and Usage are those of the command. They require store format 9.
+	Delivered bool
+	Usage     *ModelUsage
 }
 
 // OrderTotal is the total of an order's revision.

@@ -16,12 +16,11 @@ import (
 // decoded, nor their error to be encoded.
 
 // newWork lists the calls that are new work whatever their message says. Reserve is not among them, because its budget's
-// policy may turn a refusal into a success without the benefit.
+// policy may turn a refusal into a success without the benefit. Nor is Charge, whose work may be delivered.
 var newWork = map[string]shedding.Kind{
 	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.Hold,
 	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.Hold,
 	cofferv1connect.CreditServiceHoldProcedure:           shedding.Hold,
-	cofferv1connect.CreditServiceChargeProcedure:         shedding.Hold,
 	cofferv1connect.CouponServiceCheckCodeProcedure:      shedding.Check,
 }
 

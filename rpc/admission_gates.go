@@ -98,10 +98,10 @@ func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replie
 	return replies
 }
 
-// isNewWork reports whether a call consists only of HoldOrder, Reserve, Hold and Charge commands.
+// isNewWork reports whether a call consists only of HoldOrder, Reserve, Hold and Charge commands. Delivered work is not new.
 func isNewWork(cmds []ledger.Command) bool {
 	for i := range cmds {
-		if op := cmds[i].Op; op != ledger.OpHoldOrder && !op.Opens() {
+		if op := cmds[i].Op; op != ledger.OpHoldOrder && !op.Opens() || cmds[i].Delivered {
 			return false
 		}
 	}

@@ -149,7 +149,9 @@ func (s *creditService) addStoredTotals(ctx context.Context, req statementReques
 	}
 
 	for _, t := range v.Totals {
-		totals.groups[totalKey{t.Date, t.Value}] = &cofferv1.StatementTotal{Date: t.Date, Value: t.Value, Count: t.Count, SpentMinor: t.Spent}
+		totals.groups[totalKey{t.Date, t.Value}] = &cofferv1.StatementTotal{
+			Date: t.Date, Value: t.Value, Count: t.Count, SpentMinor: t.Spent, Usage: convert.UsageMessage(&ledger.ModelUsage{Tokens: t.Tokens}),
+		}
 	}
 	return convert.StatementOf(v, next), nil
 }
@@ -190,6 +192,9 @@ func (t statementTotals) add(rows []*cofferv1.StatementRow) {
 		}
 
 		key := totalKey{value: row.GetAttributes()[t.attribute]}
+		if t.attribute == ledger.ModelAttribute {
+			key.value = cmp.Or(row.GetUsage().GetModel(), key.value)
+		}
 		if t.zone != nil {
 			key.date = row.GetTime().AsTime().In(t.zone).Format(time.DateOnly)
 		}
@@ -199,6 +204,7 @@ func (t statementTotals) add(rows []*cofferv1.StatementRow) {
 
 		t.groups[key].Count++
 		t.groups[key].SpentMinor -= row.GetAmountMinor()
+		convert.AddTokens(t.groups[key], row.GetUsage())
 	}
 }
 

@@ -131,6 +131,28 @@ type orderRow struct {
 	CorrelationID  string `parquet:"correlation_id,optional"`
 	Attributes     string `parquet:"attributes,json,optional"`
 	CodeID         string `parquet:"code_id,optional"`
+
+	Model            string `parquet:"model,dict,optional"`
+	InputTokens      int64  `parquet:"input_tokens"`
+	OutputTokens     int64  `parquet:"output_tokens"`
+	CacheReadTokens  int64  `parquet:"cache_read_tokens"`
+	CacheWriteTokens int64  `parquet:"cache_write_tokens"`
+}
+
+// addUsage adds what an attempt has stated up to the export's cutoff.
+func (r *orderRow) addUsage(o *reports.Order) {
+	var last uint64
+	for i := range o.Attempt.Receipts {
+		rc := &o.Attempt.Receipts[i]
+		last = max(last, rc.Outcome.Seq)
+		if rc == o.Last {
+			break
+		}
+	}
+
+	u := o.Attempt.UsageIn(0, last)
+	r.InputTokens, r.OutputTokens, r.CacheReadTokens, r.CacheWriteTokens = u.Input, u.Output, u.CacheRead, u.CacheWrite
+	r.Model = u.Model
 }
 
 func (s *reportService) orderRows(ctx context.Context, q reports.Query, write func(*orderRow) error) error {
@@ -143,6 +165,8 @@ func (s *reportService) orderRows(ctx context.Context, q reports.Query, write fu
 			AmountMinor: a.AsOpened().Leg.Amount, ReservedMinor: state.Held, CommittedMinor: state.Committed, ReversedMinor: state.Reversed,
 			CorrelationID: a.Correlation, Attributes: exportedAttributes(ctx, a), CodeID: a.RedeemedCode(),
 		}
+		row.addUsage(o)
+
 		if b := o.Budget; b != nil {
 			row.Budget, row.Funder, row.Currency, row.Decimals = b.ID.String(), b.ID.Funder, b.Currency, decimals(b.Currency)
 		}

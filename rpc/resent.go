@@ -123,7 +123,7 @@ func isNewSpending(c *ledger.Command) bool {
 	case ledger.OpHoldOrder: // a cart without benefits is the fallback during an outage
 		return c.Cart != nil && len(c.Cart.Benefits) > 0
 	case ledger.OpReserve, ledger.OpHold, ledger.OpCharge, ledger.OpReclaim, ledger.OpReclaimCharge:
-		return true
+		return !c.Delivered
 	case ledger.OpTransferCredits, ledger.OpVoidGrant, ledger.OpDefund, ledger.OpClose: // closing includes merging
 		return true
 	default:

@@ -82,14 +82,21 @@ func (e *Executor) mayForward(c *chain) bool {
 		return false
 	}
 
-	// An older peer would refuse the mark of a gift card, together with the other commands in the same request.
-	if t.cmd.Cart.SellsGiftCard() && e.store.DB().KnownFormat() < schema.Format9 {
-		return false
-	}
+	return e.store.DB().KnownFormat() >= formatToForward(t.cmd)
+}
 
-	// An older peer does not know redemptions.
-	isRedemption := t.cmd.Grant != nil
-	return !isRedemption || e.store.DB().KnownFormat() >= schema.Format6
+// formatToForward returns the store format from which on every peer knows the fields of c. An older peer would refuse them,
+// together with the other commands in the same request.
+func formatToForward(c *ledger.Command) uint64 {
+	namesDate := c.Cart != nil && !c.Cart.CollectBy.IsZero()
+
+	switch {
+	case c.Usage != nil, c.Delivered, c.Cart.SellsGiftCard(), namesDate:
+		return schema.Format9
+	case c.Grant != nil:
+		return schema.Format6
+	}
+	return 0
 }
 
 func (e *Executor) isContendedWallet(id ledger.BudgetID) bool {

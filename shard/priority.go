@@ -17,7 +17,7 @@ func finishes(c *ledger.Command) bool {
 	}
 
 	actsOnExisting := !c.Op.Opens() && !c.Op.OnBudget()
-	return actsOnExisting || c.Step != nil
+	return actsOnExisting || c.Step != nil || c.Delivered
 }
 
 // ordinaryOrders counts the commands of the pending calls that are not urgent, by order.

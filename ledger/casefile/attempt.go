@@ -42,6 +42,8 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 		switch {
 		case a.Unpaid != nil:
 			c.Amount, format = a.Owed(), "work was delivered, and its settlement of %s was rejected"
+		case a.UnpaidCharge() != nil:
+			c.Amount = a.Leg.Amount
 		case a.State == ledger.StateReversed:
 			c.Amount = a.Leg.Reversed
 		case a.State == ledger.StateReleased:

@@ -25,8 +25,11 @@ func (b *batch) requireIfNamed(format uint64, feature string) error {
 	return b.require(format, feature)
 }
 
-// checkFeatureFormat rejects a command with an option of format 3, if the store's format is lower.
+// checkFeatureFormat rejects a command with an option that the store's format does not allow.
 func (b *batch) checkFeatureFormat(c *ledger.Command) error {
+	if c.Delivered {
+		return b.require(schema.Format9, "a charge for delivered work")
+	}
 	return b.requireIfNamed(schema.Format3, c.Format3Feature())
 }
 

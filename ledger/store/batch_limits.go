@@ -20,7 +20,7 @@ func (b *batch) loadLimits(c *ledger.Command, row *rows.Row, v *ledger.View) err
 		return r
 	}
 
-	claim := usage.Claim{Step: c.Step, Attributes: c.Attributes, Bucket: v.Bucket.ID, UpTo: c.UpTo}
+	claim := usage.Claim{Step: c.Step, Attributes: c.Attributes, Bucket: v.Bucket.ID, UpTo: c.UpTo, Force: c.Delivered}
 	for i := range views {
 		view := &views[i]
 		claim.Amount = view.Use.Opening(c.Amount)

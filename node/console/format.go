@@ -31,6 +31,7 @@ var templateFuncs = template.FuncMap{
 	"traits":        offerTraits,
 	"allows":        limitText,
 	"count":         count,
+	"number":        func(n int64) string { return money.Major(n, "") },
 	"state":         stateBadge,
 	"orderState":    orderState,
 	"label":         enumLabel,

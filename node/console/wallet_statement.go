@@ -3,9 +3,11 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -29,6 +31,8 @@ type walletStatement struct {
 	Views []link
 	// TotalBy is the attribute by which the statement is totalled, if any.
 	TotalBy string
+	// HasTokens is set if any of those totals has tokens.
+	HasTokens bool
 	// Next is the URL of the next page, or empty on the last.
 	Next string
 }
@@ -42,8 +46,11 @@ type statementRow struct {
 func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStatement, err error) {
 	s.View, s.TotalBy = v.arg("rows"), v.arg("total_by")
 	s.Views = []link{
-		{v.statementView(""), "charges and grants", s.View == ""},
-		{v.statementView(allEntries), "every entry", s.View == allEntries},
+		{v.statementView(""), "charges and grants", s.View == "" && s.TotalBy == ""},
+		{v.statementView(allEntries), "every entry", s.View == allEntries && s.TotalBy == ""},
+	}
+	if !v.Restricted() {
+		s.Views = append(s.Views, link{v.statementURL("total_by", ledger.ModelAttribute), "by model", s.TotalBy == ledger.ModelAttribute})
 	}
 
 	req := proto.CloneOf(period)
@@ -62,6 +69,7 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 		return s, err
 	}
 
+	s.HasTokens = slices.ContainsFunc(s.Statement.GetTotals(), func(t *cofferv1.StatementTotal) bool { return t.GetUsage() != nil })
 	for _, row := range s.Statement.GetRows() {
 		s.addRow(row)
 	}
@@ -72,7 +80,9 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 }
 
 // statementView returns the URL of the first page of another view of the same period.
-func (v *visit) statementView(view string) string {
+func (v *visit) statementView(view string) string { return v.statementURL("rows", view) }
+
+func (v *visit) statementURL(parameter, view string) string {
 	q := url.Values{}
 	for _, name := range []string{"id", "from", "to"} {
 		if value := v.r.URL.Query().Get(name); value != "" {
@@ -80,7 +90,7 @@ func (v *visit) statementView(view string) string {
 		}
 	}
 	if view != "" {
-		q.Set("rows", view)
+		q.Set(parameter, view)
 	}
 	return v.pageURL(v.Path(), q) + "#statement"
 }

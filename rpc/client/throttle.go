@@ -156,8 +156,10 @@ func (c *Client) throttleOf(ctx context.Context, req any) throttle {
 // opensWork reports whether a request begins a cart, a reservation or a charge.
 func opensWork(req any) bool {
 	switch req := req.(type) {
-	case *cofferv1.HoldCartRequest, *cofferv1.HoldOrderRequest, *cofferv1.ReserveRequest, *cofferv1.HoldRequest, *cofferv1.ChargeRequest:
+	case *cofferv1.HoldCartRequest, *cofferv1.HoldOrderRequest, *cofferv1.ReserveRequest, *cofferv1.HoldRequest:
 		return true
+	case *cofferv1.ChargeRequest:
+		return !req.GetDelivered()
 	case *encodedCommands:
 		return req.opensWork
 	default:

@@ -34,6 +34,7 @@ func JobCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
 func ChargeOf(tenant string, m *cofferv1.ChargeRequest) ledger.Command {
 	c := JobCommand(ledger.OpCharge, tenant, m)
 	c.Amount, c.Currency, c.Attributes = m.GetAmountMinor(), m.GetCurrency(), AttributesOf(m.GetAttributes())
+	c.Delivered, c.Usage = m.GetDelivered(), usageOf(m.GetUsage())
 	return c
 }
 
@@ -50,6 +51,7 @@ func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rej
 func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
 	c := JobCommand(ledger.OpSettle, tenant, m)
 	c.ID, c.Amount, c.Partial = m.GetOperationId(), m.GetAmountMinor(), m.GetPartial()
+	c.Usage = usageOf(m.GetUsage())
 	return c
 }
 

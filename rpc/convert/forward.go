@@ -142,7 +142,7 @@ func jobMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpCharge:
 		return &cofferv1.Command{Command: &cofferv1.Command_Charge{Charge: &cofferv1.ChargeRequest{
 			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: c.Amount, Currency: c.Currency,
-			Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
+			Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation, Delivered: c.Delivered, Usage: UsageMessage(c.Usage),
 		}}}
 	case ledger.OpRefund:
 		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: &cofferv1.RefundRequest{
@@ -160,6 +160,7 @@ func jobMessage(c *ledger.Command) *cofferv1.Command {
 	case ledger.OpSettle:
 		return &cofferv1.Command{Command: &cofferv1.Command_Settle{Settle: &cofferv1.SettleRequest{
 			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: c.Amount, Partial: c.Partial, OperationId: c.ID, CorrelationId: c.Correlation,
+			Usage: UsageMessage(c.Usage),
 		}}}
 	default:
 		return &cofferv1.Command{}
@@ -249,7 +250,7 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 func readResult(tenant string, o *cofferv1.Outcome) ledger.Result {
 	r := ledger.Result{
 		Key: ledger.OrderKey{Tenant: tenant, Order: o.GetOrderId(), Benefit: o.GetBenefitKey()}, Attempt: o.GetAttempt(),
-		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(),
+		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(), Warning: o.GetWarning(),
 		Outcome: ledger.Outcome{
 			State: states.From(o.GetState()), Amount: o.GetAmountMinor(), Held: o.GetHeldMinor(), Committed: o.GetCommittedMinor(),
 			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(), Expired: o.GetExpiredMinor(),

@@ -37,6 +37,8 @@ var fieldsOf = map[string][]ledger.Op{
 	"Wallet":     {ledger.OpReserve},
 	"ZeroCost":   {ledger.OpReserve, ledger.OpReverse},
 	"Increase":   {ledger.OpCommit},
+	"Delivered":  {ledger.OpCharge},
+	"Usage":      {ledger.OpCharge, ledger.OpSettle},
 	"Target":     {ledger.OpResolve},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
@@ -68,6 +70,9 @@ var domain = rapid.MakeConfig{
 		reflect.TypeFor[[]ledger.Funder]():     some[ledger.Funder](),
 		reflect.TypeFor[[]ledger.RefundLine](): some[ledger.RefundLine](),
 		reflect.TypeFor[[]string]():            some[string](),
+		reflect.TypeFor[*ledger.ModelUsage](): rapid.Custom(func(t *rapid.T) any {
+			return usageOf(UsageMessage(rapid.Make[*ledger.ModelUsage]().Draw(t, "usage")))
+		}),
 		reflect.TypeFor[[]ledger.Attribute](): rapid.Custom(func(t *rapid.T) any {
 			return AttributesOf(rapid.MapOfN(rapid.String(), rapid.String(), 0, 3).Draw(t, "attributes"))
 		}),

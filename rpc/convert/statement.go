@@ -22,7 +22,7 @@ func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 		m.Rows[i] = &cofferv1.StatementRow{
 			Time: Timestamp(e.Time), Type: entryTypes.To(e.Type), JobId: e.Order, Attempt: e.Attempt, AmountMinor: e.Delta.Available,
 			BalanceMinor: e.After.Available, EntrySeq: e.Seq, RefersTo: e.RefersTo, Cause: e.Cause, Grants: grantSharesOf(v.Grants[e.Seq]),
-			Attributes: attributesMessage(v.Attributes[e.Seq]), Kind: rowKindOf(&e.Entry),
+			Attributes: attributesMessage(v.Attributes[e.Seq]), Kind: rowKindOf(&e.Entry), Usage: UsageMessage(new(v.Usage[e.Seq])),
 		}
 		if e.Peer != nil {
 			m.Rows[i].OtherWallet = e.Peer.Budget.String()

@@ -57,6 +57,9 @@ func ResultOf(r *ledger.Result) *cofferv1.Outcome {
 	if o.Budget == "" {
 		o.Budget = r.Budget.String()
 	}
+	if r.Warning != "" {
+		o.Warning = new(r.Warning)
+	}
 	return o
 }
 
@@ -144,6 +147,7 @@ func withoutReceipts(now time.Time, r *ledger.Reservation) []*cofferv1.Reservati
 func receiptOf(key ledger.OrderKey, attempt uint32, r *ledger.Receipt) *cofferv1.Receipt {
 	m := &cofferv1.Receipt{
 		Operation: operations.To(r.Op), Id: r.ID, Void: r.Void, Rejection: string(r.Rejection), Outcome: outcomeOf(key, attempt, &r.Outcome),
+		Usage: UsageMessage(r.Usage),
 	}
 	if len(r.Request) > 0 {
 		hash := r.RequestHash()

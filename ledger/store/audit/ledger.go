@@ -115,7 +115,11 @@ func (a *audit) visitTransition(k *bucketAudit, e *schema.RawEntry) {
 // full. Reclaims for delivered work are exempt.
 func (a *audit) visitOverdraft(k *bucketAudit, e *schema.RawEntry) {
 	switch e.Kind {
-	case ledger.EntryCharge, ledger.EntryHold:
+	case ledger.EntryHold:
+	case ledger.EntryCharge:
+		if string(e.Cause) == ledger.DeliveredCause {
+			return // the walker checks the debt cap
+		}
 	case ledger.EntrySettle:
 		if k.budget.settledIntoDebt {
 			return // the walker checks the debt cap

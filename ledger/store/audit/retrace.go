@@ -80,7 +80,7 @@ func (t *trace) applyWithoutEntry(rc *ledger.Receipt) string {
 	case rc.Void:
 	case rc.Op == ledger.OpReclaimCharge && t.charged() && t.failed == 0 && rc.Outcome.Amount == 0:
 		t.delivered = true
-	case rc.Op.Opens() && rc.Rejection != "" && rc.Rejection.Info().Recorded && t.state == ledger.StateNone:
+	case rc.Op.Opens() && rc.Rejection != "" && (rc.Rejection.Info().Recorded || rc.Delivered) && t.state == ledger.StateNone:
 		t.state = ledger.StateRejected
 	case rc.Op == ledger.OpRelease && t.state == ledger.StateNone:
 		t.state = ledger.StateCancelled
@@ -110,6 +110,9 @@ func (t *trace) apply(a *ledger.Attempt, rc *ledger.Receipt) (step, string) {
 	switch kind {
 	case ledger.EntryCommit, ledger.EntryCharge, ledger.EntrySettle:
 		t.commitSeq = o.Seq
+		if rc.Delivered {
+			st.entry.Cause = ledger.DeliveredCause
+		}
 	case ledger.EntryReclaim:
 		if o.Late {
 			st.entry.Cause = "late_commit"
@@ -143,10 +146,7 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		}
 		t.state, t.held, t.amount = ledger.StateReserved, amount, amount
 	case ledger.EntryCharge:
-		if t.state != ledger.StateNone || amount != a.Leg.Amount || amount <= 0 {
-			violation = fmt.Sprintf("charges %d of %d in state %s", amount, a.Leg.Amount, t.state)
-		}
-		t.state, t.committed = ledger.StateCommitted, amount
+		violation = t.charge(a, rc)
 	case ledger.EntryCommit:
 		violation = t.commitBenefit(rc)
 	case ledger.EntrySettle:
@@ -187,6 +187,18 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		violation = "has an operation that writes no entry"
 	}
 	return kind, violation
+}
+
+// charge applies a charge. One for delivered work may be free, or follow its own rejection.
+func (t *trace) charge(a *ledger.Attempt, rc *ledger.Receipt) (violation string) {
+	amount := rc.Outcome.Amount
+	mayOpen := t.state == ledger.StateNone || t.state == ledger.StateRejected && rc.Delivered
+	if !mayOpen || amount != a.Leg.Amount || amount < 0 || amount == 0 && !rc.Delivered {
+		violation = fmt.Sprintf("charges %d of %d in state %s", amount, a.Leg.Amount, t.state)
+	}
+
+	t.state, t.committed, t.delivered = ledger.StateCommitted, amount, rc.Delivered
+	return violation
 }
 
 func settlesAtZero(rc *ledger.Receipt) bool {

@@ -58,5 +58,5 @@ func isCollected(a *ledger.Attempt, rc *ledger.Receipt) bool {
 	}
 
 	settlement := ledger.UnpaidSettlement{ID: rc.ID, Amount: rc.Outcome.Amount, Partial: rc.Partial()}
-	return slices.Contains(a.RejectedSettlements(), settlement)
+	return slices.ContainsFunc(a.RejectedSettlements(), settlement.IsSame)
 }

@@ -67,6 +67,7 @@ const (
 	reservationGrant
 	reservationRejectedCommits
 	reservationSales
+	reservationUsage
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

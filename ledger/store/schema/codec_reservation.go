@@ -67,6 +67,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.redeemedGrant(r)
 	e.rejectedCommits(r)
 	e.receiptSales(r)
+	e.usages(r)
 	return e
 }
 
@@ -186,6 +187,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.redeemedGrant(r)
 	d.rejectedCommits(r)
 	d.receiptSales(r)
+	d.usages(r)
 	return d.end()
 }
 

@@ -11,7 +11,7 @@ import (
 // entriesPerLookup is the size of an archive file whose scan costs about as much as looking up one order.
 const entriesPerLookup = 1024
 
-// describeRows adds what only the reservations know: their attributes, and the grants that paid.
+// describeRows adds what only the reservations know: their attributes and usage, and the grants that paid.
 func (st *statementReader) describeRows(ctx context.Context) error {
 	attempts, err := st.readAttempts(ctx)
 	if err != nil {
@@ -23,14 +23,23 @@ func (st *statementReader) describeRows(ctx context.Context) error {
 
 	v := st.view
 	v.Grants, v.Attributes = map[uint64][]ledger.Grant{}, map[uint64][]ledger.Attribute{}
+	v.Usage = map[uint64]ledger.ModelUsage{}
 	for i := range v.Rows {
 		seq := v.Rows[i].Seq
 		if a := attempts[seq]; a != nil {
 			v.Attributes[seq] = a.Attributes
 			v.Grants[seq] = st.grantsOf(a, seq)
+			v.Usage[seq] = st.usageOf(a, seq)
 		}
 	}
 	return nil
+}
+
+func (st *statementReader) usageOf(a *ledger.Attempt, seq uint64) ledger.ModelUsage {
+	if st.q.ByJob {
+		return a.UsageIn(st.first, st.last)
+	}
+	return a.UsageIn(seq, seq)
 }
 
 // readAttempts returns the attempt behind each of the page's entries, by sequence number. An archived one is nil unless

@@ -23,6 +23,7 @@ type StatementTotal struct {
 	// Date is the day, or "" if the totals are not by day.
 	Date, Value  string
 	Count, Spent int64
+	Tokens       ledger.Tokens
 }
 
 // StatementTotals returns a page of the sums of a statement by job, by the value of an attribute, and by day unless zone
@@ -178,7 +179,7 @@ func (st *totalsReader) addGap(ctx context.Context) error {
 		a := attempts[en.Seq]
 		l, counts := charges.LineOf(&en.Entry, a, first, last)
 		if a != nil {
-			l.Value = ledger.AttributeValue(a.Attributes, st.stored.Attribute)
+			l.Value = charges.ValueOf(a, st.stored.Attribute)
 		}
 		if counts && en.Order != "" {
 			st.addLine(l, st.stored.Date(en.Time))
@@ -211,6 +212,7 @@ func (st *totalsReader) addTotal(l charges.Line, date string) {
 	total := &st.view.Totals[st.groups[key]]
 	total.Count += l.Count
 	total.Spent += l.Spent
+	total.Tokens = total.Tokens.Plus(l.Tokens)
 }
 
 // addUndated looks up the days of the undated lines, and adds the lines.

@@ -100,6 +100,8 @@ type Statement struct {
 	Grants map[uint64][]ledger.Grant
 	// Attributes maps the sequence number of an entry to the current attributes of its charge or order.
 	Attributes map[uint64][]ledger.Attribute
+	// Usage maps the sequence number of a row to its job's model and its tokens.
+	Usage map[uint64]ledger.ModelUsage
 	// Days replaces Rows in a statement by day.
 	Days []StatementDay
 	// ArchiveOmitted reports that the statement starts at From because earlier entries are archived.

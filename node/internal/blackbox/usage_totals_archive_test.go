@@ -3,6 +3,7 @@ package blackbox
 import (
 	"context"
 	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -121,4 +122,40 @@ func TestArchivedUsageWaitsForAnEdit(t *testing.T) {
 	w.archiveAfter(24 * time.Hour)
 	w.expect("rows with a name", w.spansWith("member-"), 0)
 	w.expectTotalled("a day after the crash")
+}
+
+// The attribute model is erased with its customer. The model of a settlement's usage stays, and so do its tokens.
+func TestTokensByModelOutlastTheArchiveAndAnErasure(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	w := newLargeTeam(t, storetest.New(t))
+	w.statesUsage = true
+	w.meter(650, time.Hour)
+	w.Must(ledger.Command{Op: ledger.OpRefund, Key: ledger.JobKey("t1", "call-2"), ID: "goodwill", Amount: 10})
+	w.age(48 * time.Hour)
+	w.meter(150, time.Hour)
+
+	byModel := w.byMember()
+	byModel.attribute = ledger.ModelAttribute
+	each := ledger.Tokens{Input: 400 * 1200, Output: 400 * 31, CacheRead: 400 * 7, CacheWrite: 400}
+
+	check := func(stage string) {
+		t.Helper()
+		w.total()
+		w.expect("the totals are used "+stage, w.compare(stage, byModel), true)
+
+		got := w.fromTotals(byModel)
+		w.expect("credits "+stage, fmt.Sprint(got.totals), "map[used-0:[400 11990] used-1:[400 12000]]")
+		w.expect("tokens "+stage, fmt.Sprint(got.tokens), fmt.Sprint(map[string]ledger.Tokens{"used-0": each, "used-1": each}))
+	}
+	check("in the store")
+
+	w.ArchiveBudget("team", 24*time.Hour)
+	w.archiveAfter(0)
+	check("after archiving")
+
+	w.erase(7)
+	w.total()
+	w.archiveAfter(0)
+	check("after an erasure")
 }

@@ -22,6 +22,8 @@ type largeTeam struct {
 	*mall
 	wallet ledger.BudgetID
 	calls  int
+	// statesUsage makes each settlement name one of two models, and its tokens.
+	statesUsage bool
 }
 
 func newLargeTeam(t *testing.T, base *storetest.Store) *largeTeam {
@@ -60,13 +62,22 @@ func (w *largeTeam) meter(calls int, period time.Duration) {
 		var cmds []ledger.Command
 		for range perBlock {
 			cmds = append(cmds, w.newCall(ledger.OpHold, 50))
-			cmds = append(cmds, onCall(ledger.OpSettle, w.calls, 30))
+			cmds = append(cmds, w.settlement())
 		}
 		for _, applied := range w.Batch(ledger.BucketID{Budget: w.wallet}, cmds...) {
 			w.check(applied.Err)
 		}
 		w.Clock.Advance(period * perBlock / time.Duration(calls))
 	}
+}
+
+func (w *largeTeam) settlement() ledger.Command {
+	c := onCall(ledger.OpSettle, w.calls, 30)
+	if w.statesUsage {
+		tokens := ledger.Tokens{Input: 1200, Output: 31, CacheRead: 7, CacheWrite: 1}
+		c.Usage = &ledger.ModelUsage{Model: fmt.Sprint("used-", w.calls%2), Tokens: tokens}
+	}
+	return c
 }
 
 // buy pays 70 for an order of the member "buyer".
@@ -118,6 +129,7 @@ func (w *largeTeam) byMember() usageQuery {
 type usageAnswer struct {
 	// totals holds the count and the amount, by date and value.
 	totals map[string][2]int64
+	tokens map[string]ledger.Tokens
 	// heading is the period and the balances, or the rejection.
 	heading string
 	pages   int
@@ -125,7 +137,7 @@ type usageAnswer struct {
 
 func (w *largeTeam) sumPages(q usageQuery, read func(db.Page) (*views.Statement, string, error)) usageAnswer {
 	w.t.Helper()
-	a := usageAnswer{totals: map[string][2]int64{}}
+	a := usageAnswer{totals: map[string][2]int64{}, tokens: map[string]ledger.Tokens{}}
 	for p := (db.Page{Size: q.pageSize}); a.pages == 0 || p.Token != ""; a.pages++ {
 		v, next, err := read(p)
 		if err != nil {
@@ -139,6 +151,7 @@ func (w *largeTeam) sumPages(q usageQuery, read func(db.Page) (*views.Statement,
 		for _, t := range append(v.Totals, q.totalsOfRows(v)...) {
 			sum := a.totals[t.Date+t.Value]
 			a.totals[t.Date+t.Value] = [2]int64{sum[0] + t.Count, sum[1] + t.Spent}
+			a.tokens[t.Date+t.Value] = a.tokens[t.Date+t.Value].Plus(t.Tokens)
 		}
 	}
 	return a
@@ -147,6 +160,10 @@ func (w *largeTeam) sumPages(q usageQuery, read func(db.Page) (*views.Statement,
 func (q usageQuery) totalsOfRows(v *views.Statement) (totals []views.StatementTotal) {
 	for _, row := range v.Rows {
 		t := views.StatementTotal{Value: ledger.AttributeValue(v.Attributes[row.Seq], q.attribute), Count: 1, Spent: -row.Delta.Available}
+		usage := v.Usage[row.Seq]
+		if t.Tokens = usage.Tokens; q.attribute == ledger.ModelAttribute && usage.Model != "" {
+			t.Value = usage.Model
+		}
 		if q.zone != nil {
 			t.Date = row.Time.In(q.zone).Format(time.DateOnly)
 		}
@@ -179,7 +196,7 @@ func (w *largeTeam) compare(stage string, q usageQuery) (saved bool) {
 	scanReads := w.reads(func() { want = w.fromScan(q) })
 	reads := w.reads(func() { got = w.fromTotals(q) })
 
-	if got.heading != want.heading || !maps.Equal(got.totals, want.totals) {
+	if got.heading != want.heading || !maps.Equal(got.totals, want.totals) || !maps.Equal(got.tokens, want.tokens) {
 		w.t.Fatalf("%s, %+v in %s:\n got %v\nwant %v", stage, q, q.zone, got, want)
 	}
 	return reads+100 <= scanReads

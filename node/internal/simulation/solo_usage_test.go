@@ -28,6 +28,7 @@ func totalUsage(s *solo) {
 		call.received[wallet] = 2
 		request := call.chargeRequest(wallet, "cpu", 2)
 		request.Attributes["member"] = []string{"ann", "bob"}[i%2]
+		request.Usage, request.Delivered = &cofferv1.ModelUsage{Model: "small", InputTokens: 10}, i%3 == 0
 		commands = append(commands, &cofferv1.Command{Command: &cofferv1.Command_Charge{Charge: request}})
 	}
 	for batch := range slices.Chunk(commands, 43) {
@@ -55,13 +56,13 @@ func (s *solo) expectTotals(wallet, member string, spent int64) {
 		return page.GetNextPageToken() == ""
 	})
 
-	got := map[string][2]int64{}
+	got := map[string][3]int64{}
 	for _, total := range page.GetTotals() {
-		got[total.GetValue()] = [2]int64{total.GetCount(), total.GetSpentMinor()}
+		got[total.GetValue()] = [3]int64{total.GetCount(), total.GetSpentMinor(), total.GetUsage().GetInputTokens()}
 	}
 
-	half := [2]int64{usageCharges / 2, usageCharges}
-	if want := (map[string][2]int64{"ann": half, "bob": half, member: {1, spent}}); !maps.Equal(got, want) {
+	half := [3]int64{usageCharges / 2, usageCharges, usageCharges / 2 * 10}
+	if want := (map[string][3]int64{"ann": half, "bob": half, member: {1, spent}}); !maps.Equal(got, want) {
 		s.abort("the usage by member is %v, but the customer expects %v", got, want)
 	}
 }

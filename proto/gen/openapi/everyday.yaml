@@ -1343,6 +1343,29 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    ModelUsage:
+      description: ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is from 0 to a trillion.
+      properties:
+        cache_read_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        cache_write_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        input_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        model:
+          description: Up to 128 bytes. It is never erased, so keep personal data out of it.
+          type: string
+        output_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     OnUnavailable:
       description: OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not to have been written.
       enum:
@@ -1617,6 +1640,9 @@ components:
           description: When the command took effect.
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+        warning:
+          description: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
           type: string
       type: object
     OverCommit:
@@ -2240,6 +2266,8 @@ components:
         partial:
           description: If true, the remainder stays held for further settlements.
           type: boolean
+        usage:
+          $ref: '#/components/schemas/ModelUsage'
         wallet:
           description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257

@@ -1281,6 +1281,7 @@ components:
     ChargeRequest:
       properties:
         amount_minor:
+          description: The cost. It can be 0 only with delivered.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1300,10 +1301,20 @@ components:
           description: Must match the wallet's currency.
           maxLength: 12
           type: string
+        delivered:
+          description: |-
+            Set this if the work is done, so that it must be paid. The charge then passes limits and a freeze, may use the wallet's debt cap, and is not refunded for a failure.
+
+            Beyond the cap it bills nothing, and opens a case. Once there is room, repeat it or call Reclaim.
+          type: boolean
         job_id:
           description: A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
           maxLength: 128
           type: string
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/ModelUsage'
+          description: The model and its tokens, for statements and exports. The usage of the first request stands.
         wallet:
           description: The wallet that pays.
           maxLength: 257
@@ -1311,7 +1322,6 @@ components:
       required:
         - job_id
         - wallet
-        - amount_minor
         - currency
       type: object
     ChargeResponse:
@@ -6203,6 +6213,29 @@ components:
         currency:
           type: string
       type: object
+    ModelUsage:
+      description: ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is from 0 to a trillion.
+      properties:
+        cache_read_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        cache_write_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        input_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        model:
+          description: Up to 128 bytes. It is never erased, so keep personal data out of it.
+          type: string
+        output_tokens:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     MoneyInTransit:
       properties:
         amount_minor:
@@ -6737,6 +6770,9 @@ components:
           description: When the command took effect.
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+        warning:
+          description: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
           type: string
       type: object
     OverCommit:
@@ -7410,6 +7446,10 @@ components:
           description: The SHA-256 hash of the canonical request.
           format: byte
           type: string
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/ModelUsage'
+          description: What a charge or a settlement has stated, if anything.
         void:
           description: True if Resolve voided the command.
           type: boolean
@@ -9484,6 +9524,10 @@ components:
         partial:
           description: If true, the remainder stays held for further settlements.
           type: boolean
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/ModelUsage'
+          description: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over its settlements, and count for the model of the first.
         wallet:
           description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
@@ -10067,7 +10111,7 @@ components:
           maxLength: 64
           type: string
         total_by:
-          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages.
+          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages. For "model", the model of a job's usage comes before its attribute.
           maxLength: 128
           type: string
         wallet:
@@ -10223,6 +10267,10 @@ components:
             - ENTRY_TYPE_SCHEDULE
             - ENTRY_TYPE_UNDO_VOID
           type: string
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/ModelUsage'
+          description: The job's model and the row's tokens, if the job has stated its usage.
       type: object
     StatementTotal:
       description: StatementTotal sums the jobs and orders that have the same value of an attribute.
@@ -10240,6 +10288,10 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        usage:
+          allOf:
+            - $ref: '#/components/schemas/ModelUsage'
+          description: The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
         value:
           description: Empty for those that lack the attribute.
           type: string

@@ -3,7 +3,9 @@ package budgetcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
@@ -82,19 +84,24 @@ func (w *walletStatement) Run(c *cli.Context) error {
 func (w *walletStatement) printRows(c *cli.Context, res *cofferv1.StatementResponse) {
 	cur := res.GetCurrency()
 	columns := []string{"time", "what", "job", "amount", "balance", "entry", "cause", "grants", "attributes"}
+	if slices.ContainsFunc(res.GetRows(), func(r *cofferv1.StatementRow) bool { return r.GetUsage() != nil }) {
+		columns = append(columns, "usage")
+	}
+
 	hideFrom, hideTo := 0, 0
 	if w.ByJob { // a row stands for several entries
 		hideFrom, hideTo = slices.Index(columns, "entry"), slices.Index(columns, "cause")
 	}
+	width := len(columns)
 	t := c.Table(slices.Delete(columns, hideFrom, hideTo), "amount", "balance", "entry")
-	row := func(cells ...any) { t.Row(slices.Delete(cells, hideFrom, hideTo)...) }
+	row := func(cells ...any) { t.Row(slices.Delete(cells[:width], hideFrom, hideTo)...) }
 
 	closing := "closing balance"
 	if res.GetSnapshot() {
 		closing += " (snapshot)"
 	}
-	top := []any{terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "", ""}
-	bottom := []any{terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "", ""}
+	top := []any{terminal.Timestamp(res.GetFromTime()), "opening balance", "", "", terminal.Major(res.GetOpeningBalanceMinor(), cur), "", "", "", "", ""}
+	bottom := []any{terminal.Timestamp(res.GetCutoffTime()), closing, "", "", terminal.Major(res.GetClosingBalanceMinor(), cur), "", "", "", "", ""}
 	if w.Newest {
 		top, bottom = bottom, top
 	}
@@ -107,12 +114,27 @@ func (w *walletStatement) printRows(c *cli.Context, res *cofferv1.StatementRespo
 		}
 
 		row(terminal.Timestamp(r.GetTime()), rowName(r), r.GetJobId(), signed(r.GetAmountMinor(), cur), terminal.Major(r.GetBalanceMinor(), cur),
-			r.GetEntrySeq(), cause, sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()))
+			r.GetEntrySeq(), cause, sharesText(r.GetGrants(), cur), display.AttributesText(r.GetAttributes()), usageText(r.GetUsage()))
 	}
 	if res.GetNextPageToken() == "" {
 		row(bottom...)
 	}
 	t.Print()
+}
+
+// usageText returns a model and its tokens, such as "small; input 1,200; output 31".
+func usageText(u *cofferv1.ModelUsage) string {
+	var parts []string
+	if u.GetModel() != "" {
+		parts = append(parts, u.GetModel())
+	}
+
+	for i, count := range tokenCells(u) {
+		if count != "0" {
+			parts = append(parts, fmt.Sprint(tokenColumns[i], " ", count))
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 // rowName returns the type of a row's entry, or its kind where the type would mislead.

@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/convert"
 )
 
 // showTotals prints the totals of the whole period. If the archive cannot be read, it says where they begin.
@@ -52,6 +53,7 @@ func (w *walletStatement) readTotals(c *cli.Context, req *cofferv1.StatementRequ
 			key := [2]string{total.GetDate(), total.GetValue()}
 			total.Count += totals[key].GetCount()
 			total.SpentMinor += totals[key].GetSpentMinor()
+			convert.AddTokens(total, totals[key].GetUsage())
 			totals[key] = total
 		}
 		req.PageToken = res.GetNextPageToken()
@@ -73,10 +75,25 @@ func (w *walletStatement) printTotals(c *cli.Context, res *cofferv1.StatementRes
 		first = 0
 	}
 
-	t := c.Table([]string{"day", w.TotalBy, "charges", "spent"}[first:], "charges", "spent")
+	columns := []string{"day", w.TotalBy, "charges", "spent"}
+	if slices.ContainsFunc(res.GetTotals(), func(t *cofferv1.StatementTotal) bool { return t.GetUsage() != nil }) {
+		columns = append(columns, tokenColumns...)
+	}
+
+	t := c.Table(columns[first:], columns[2:]...)
 	for _, total := range res.GetTotals() {
 		cells := []any{total.GetDate(), cmp.Or(total.GetValue(), "(none)"), total.GetCount(), terminal.Major(total.GetSpentMinor(), res.GetCurrency())}
-		t.Row(cells[first:]...)
+		t.Row(append(cells, tokenCells(total.GetUsage())...)[first:len(columns)]...)
 	}
 	t.Print()
+}
+
+// tokenColumns are shown only if a charge has stated its usage.
+var tokenColumns = []string{"input", "output", "cache read", "cache write"}
+
+func tokenCells(u *cofferv1.ModelUsage) (cells []any) {
+	for _, count := range []int64{u.GetInputTokens(), u.GetOutputTokens(), u.GetCacheReadTokens(), u.GetCacheWriteTokens()} {
+		cells = append(cells, terminal.Major(count, ""))
+	}
+	return cells
 }

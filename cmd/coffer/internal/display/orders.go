@@ -23,6 +23,9 @@ func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.
 		return s.ExplainError(err)
 	}
 	warnOfRegion(c, o.GetRegion())
+	if o.GetWarning() != "" {
+		c.Notef("warning: %s\n", o.GetWarning())
+	}
 
 	return c.Show(o, func() {
 		switch {

@@ -54,15 +54,14 @@ func (j jobArgs) amountOf(ctx context.Context, s *cli.Server, f cli.AmountFlags)
 	return f.MinorUnits(s.KnownCurrency)
 }
 
-// chargeFlags holds the amount to charge and the wallet that pays.
+// chargeFlags holds the wallet that pays.
 type chargeFlags struct {
-	Wallet             string `help:"Wallet to charge." required:"" placeholder:"WALLET"`
-	cli.RequiredAmount `embed:""`
-	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
+	Wallet   string `help:"Wallet to charge." required:"" placeholder:"WALLET"`
+	Currency string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
 }
 
 // amountMinor returns the amount in minor units, fetching the wallet's currency if --currency is not set.
-func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server) (int64, error) {
+func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
 	if p.Currency == "" {
 		w, err := s.GetWallet(ctx, p.Wallet)
 		if err != nil {
@@ -71,13 +70,16 @@ func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server) (int64, er
 		p.Currency = w.GetCurrency()
 	}
 	s.KnownCurrency = p.Currency
-	return p.MinorUnits(p.Currency)
+	return f.MinorUnits(p.Currency)
 }
 
 type jobCharge struct {
 	jobArgs             `embed:""`
 	chargeFlags         `embed:""`
+	costFlags           `embed:""`
+	Delivered           bool `help:"The work is done: pass limits and a freeze, and use the debt cap. The cost may be zero."`
 	attributeFlag       `embed:""`
+	usageFlags          `embed:""`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -87,18 +89,23 @@ func (jobCharge) Help() string {
 rejected for insufficient credits stays rejected; add credits, then charge again with
 --attempt 2.
 
-Example:
-  coffer charge create j-1 --wallet acme --amount 30`
+With --delivered, a charge beyond the debt cap opens a case instead, and the same command bills
+it once the wallet has room.
+
+Examples:
+  coffer charge create j-1 --wallet acme --amount 30
+  coffer charge create j-2 --wallet acme --amount 80 --delivered --model small --input-tokens 1200`
 }
 
 func (j *jobCharge) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := j.amountMinor(ctx, s)
+		amount, err := j.amountMinor(ctx, s, cli.AmountFlags(j.costFlags))
 		if err != nil {
 			return err
 		}
 		req := &cofferv1.ChargeRequest{
 			JobId: j.Job, Attempt: j.Attempt, Wallet: j.Wallet, AmountMinor: amount, Currency: j.Currency, Attributes: j.Attribute, CorrelationId: j.Correlation,
+			Delivered: j.Delivered, Usage: j.usage(),
 		}
 		if j.DryRun {
 			return display.Preview(ctx, c, s, req)
@@ -172,6 +179,7 @@ func (j *jobReclaim) Run(c *cli.Context) error {
 type jobHold struct {
 	jobArgs             `embed:""`
 	chargeFlags         `embed:""`
+	cli.RequiredAmount  `embed:""`
 	TTL                 time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
 	attributeFlag       `embed:""`
 	cli.CorrelationFlag `embed:""`
@@ -188,7 +196,7 @@ Example:
 
 func (j *jobHold) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := j.amountMinor(ctx, s)
+		amount, err := j.amountMinor(ctx, s, j.AmountFlags)
 		if err != nil {
 			return err
 		}
@@ -222,6 +230,7 @@ type jobSettle struct {
 	costFlags           `embed:""`
 	Partial             bool   `help:"Keep the rest held for further settlements."`
 	Operation           string `help:"Operation ID that distinguishes a charge's settlements. Each ID settles once." placeholder:"ID"`
+	usageFlags          `embed:""`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
@@ -245,6 +254,7 @@ func (j *jobSettle) Run(c *cli.Context) error {
 		}
 		req := &cofferv1.SettleRequest{
 			JobId: j.Job, Attempt: j.Attempt, AmountMinor: amount, Partial: j.Partial, OperationId: j.Operation, CorrelationId: j.Correlation,
+			Usage: j.usage(),
 		}
 		if j.DryRun {
 			return display.Preview(ctx, c, s, req)

@@ -10,8 +10,8 @@
 //
 // A result has the response to each command, each balance that has changed, and each case that has opened or closed.
 // What a script does not mention must therefore not happen. Rejections, whole orders, their refunds, payments, facts and
-// checks of codes print a line, with the verdict if the order has a total. So do the marks "replayed", "deferred" and
-// "note". To see other fields, name them as --json does:
+// checks of codes print a line, with the verdict if the order has a total. So do the marks "replayed", "deferred",
+// "note" and "warning". To see other fields, name them as --json does:
 //
 //	wallet get ann | wallet.free_minor wallet.grants.0.amount_minor
 //	case list | id=cases.0.case_id

@@ -110,7 +110,7 @@ func marked(summary string, messages ...any) (lines []string) {
 		lines = append(lines, summary)
 	}
 
-	for _, mark := range []protoreflect.Name{"replayed", "deferred", "note"} {
+	for _, mark := range []protoreflect.Name{"replayed", "deferred", "note", "warning"} {
 		has := func(message any) bool {
 			m := message.(proto.Message).ProtoReflect()
 			f := m.Descriptor().Fields().ByName(mark)

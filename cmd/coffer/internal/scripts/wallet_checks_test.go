@@ -38,6 +38,7 @@ func (b *bill) hear(x exchange) {
 	switch r := x.request.(type) {
 	case *cofferv1.ChargeRequest:
 		b.estimate, b.priced = r.GetAmountMinor(), true
+		b.delivered = b.delivered || r.GetDelivered()
 	case *cofferv1.HoldRequest:
 		b.estimate = r.GetAmountMinor()
 	case *cofferv1.RefundRequest: // the report of a failure has no amount

@@ -138,7 +138,7 @@ func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry, arc
 		}
 
 		if l, counts := LineOf(en.Entry, a, leaf.first(), leaf.last()); counts {
-			parts = append(parts, totalsOf(l, a.Attributes, en.at))
+			parts = append(parts, totalsOf(l, a, en.at))
 		}
 	}
 	return merge(leaf, parts), nil

@@ -34,11 +34,18 @@ type totals struct {
 func noTotals() *totals { return &totals{from: math.MaxInt64, columns: map[string][]Line{}} }
 
 // totalsOf returns the totals of a single charge.
-func totalsOf(l Line, attributes []ledger.Attribute, at int64) *totals {
+func totalsOf(l Line, a *ledger.Attempt, at int64) *totals {
 	t := &totals{from: at, until: at, columns: map[string][]Line{unnamed: {l}}}
-	for _, a := range attributes {
-		l.Value = a.Value
-		t.columns[a.Name] = []Line{l}
+	add := func(name string) {
+		l.Value = ValueOf(a, name)
+		t.columns[name] = []Line{l}
+	}
+
+	for _, attribute := range a.Attributes {
+		add(attribute.Name)
+	}
+	if a.Model() != "" {
+		add(ledger.ModelAttribute)
 	}
 	return t
 }
@@ -89,7 +96,7 @@ func mergeColumn(s span, parts []*totals, name string) []Line {
 			}
 
 			sum := byValue[l.Value]
-			byValue[l.Value] = Line{Value: l.Value, Count: sum.Count + l.Count, Spent: sum.Spent + l.Spent}
+			byValue[l.Value] = Line{Value: l.Value, Count: sum.Count + l.Count, Spent: sum.Spent + l.Spent, Tokens: sum.Tokens.Plus(l.Tokens)}
 			count += l.Count
 		}
 	}
@@ -107,9 +114,9 @@ func mergeColumn(s span, parts []*totals, name string) []Line {
 
 // shrink leaves out the largest columns until the lines fit in room bytes.
 func (t *totals) shrink(room int) {
-	sizes := map[string]int{}
+	sizes, withTokens := map[string]int{}, t.hasTokens()
 	for name, lines := range t.columns {
-		sizes[name] = len(appendLines(nil, lines))
+		sizes[name] = len(appendLines(nil, lines, withTokens))
 	}
 
 	smallestFirst := func(x, y string) int { return cmp.Or(sizes[x]-sizes[y], cmp.Compare(x, y)) }

@@ -81,13 +81,15 @@ func (s *Desk) ChangeCases(v *ledger.View, d *ledger.Decision) error {
 	if v.Format >= schema.Format4 {
 		after = append(after, casefile.OfWalletHistory(v, d.Attempt)...)
 	}
-	if after == nil && !d.Attempt.CaseOpened {
+
+	stored := v.Row.Attempt(d.Attempt.Number)
+	if after == nil && !d.Attempt.CaseOpened && stored.UnpaidCharge() == nil {
 		return nil
 	}
 	if err := s.prefetchCases(); err != nil {
 		return err
 	}
-	before := casefile.OfAttempt(v.Row.Key, v.Row.Attempt(d.Attempt.Number))
+	before := casefile.OfAttempt(v.Row.Key, stored)
 	return s.cases.Change(s.tx, s.now, before, after, "the amount was later committed")
 }
 

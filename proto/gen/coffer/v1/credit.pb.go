@@ -3692,7 +3692,8 @@ type StatementRequest struct {
 	ByJob bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
 	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
 	// those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a
-	// next_page_token, add the totals of the following pages.
+	// next_page_token, add the totals of the following pages. For "model", the model of a job's usage comes before its
+	// attribute.
 	TotalBy string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
 	// If true, the rows or days run from the newest backwards. A page costs the same however long the history is.
 	NewestFirst bool `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
@@ -4066,7 +4067,9 @@ type StatementTotal struct {
 	// What they cost in the period, less refunds.
 	SpentMinor int64 `protobuf:"varint,3,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
 	// Set if the request has by_day, such as 2026-04-15.
-	Date          string `protobuf:"bytes,4,opt,name=date,proto3" json:"date,omitempty"`
+	Date string `protobuf:"bytes,4,opt,name=date,proto3" json:"date,omitempty"`
+	// The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
+	Usage         *ModelUsage `protobuf:"bytes,5,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4129,6 +4132,13 @@ func (x *StatementTotal) GetDate() string {
 	return ""
 }
 
+func (x *StatementTotal) GetUsage() *ModelUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
 type StatementRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
@@ -4152,7 +4162,9 @@ type StatementRow struct {
 	// What the row means. The type does not tell a transfer from a grant or a withdrawal.
 	Kind StatementRowKind `protobuf:"varint,12,opt,name=kind,proto3,enum=coffer.v1.StatementRowKind" json:"kind,omitempty"`
 	// The wallet that the credits came from or went to, if any.
-	OtherWallet   string `protobuf:"bytes,13,opt,name=other_wallet,json=otherWallet,proto3" json:"other_wallet,omitempty"`
+	OtherWallet string `protobuf:"bytes,13,opt,name=other_wallet,json=otherWallet,proto3" json:"other_wallet,omitempty"`
+	// The job's model and the row's tokens, if the job has stated its usage.
+	Usage         *ModelUsage `protobuf:"bytes,14,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4278,6 +4290,13 @@ func (x *StatementRow) GetOtherWallet() string {
 	return ""
 }
 
+func (x *StatementRow) GetUsage() *ModelUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
 type ChargeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// A new id for this charge. Generate it on your server, because Coffer treats a repeated id as a retry.
@@ -4286,13 +4305,21 @@ type ChargeRequest struct {
 	// rejected, voided or abandoned.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The wallet that pays.
-	Wallet      string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	// The cost. It can be 0 only with delivered.
+	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Must match the wallet's currency.
 	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
 	// determines which grants may pay. A retry must send the same attributes.
 	Attributes map[string]string `protobuf:"bytes,6,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The model and its tokens, for statements and exports. The usage of the first request stands.
+	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
+	// Set this if the work is done, so that it must be paid. The charge then passes limits and a freeze, may use the wallet's
+	// debt cap, and is not refunded for a failure.
+	//
+	// Beyond the cap it bills nothing, and opens a case. Once there is room, repeat it or call Reclaim.
+	Delivered bool `protobuf:"varint,8,opt,name=delivered,proto3" json:"delivered,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4369,6 +4396,20 @@ func (x *ChargeRequest) GetAttributes() map[string]string {
 		return x.Attributes
 	}
 	return nil
+}
+
+func (x *ChargeRequest) GetUsage() *ModelUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+func (x *ChargeRequest) GetDelivered() bool {
+	if x != nil {
+		return x.Delivered
+	}
+	return false
 }
 
 func (x *ChargeRequest) GetCorrelationId() string {
@@ -4843,6 +4884,9 @@ type SettleRequest struct {
 	// Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
 	// are a replay, and different values are a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
+	// The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
+	// its settlements, and count for the model of the first.
+	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4919,6 +4963,13 @@ func (x *SettleRequest) GetOperationId() string {
 		return x.OperationId
 	}
 	return ""
+}
+
+func (x *SettleRequest) GetUsage() *ModelUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
 }
 
 func (x *SettleRequest) GetCorrelationId() string {
@@ -5748,13 +5799,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0erefunded_minor\x18\x03 \x01(\x03R\rrefundedMinor\x12!\n" +
 	"\ffunded_minor\x18\x04 \x01(\x03R\vfundedMinor\x12#\n" +
 	"\rbalance_minor\x18\x05 \x01(\x03R\fbalanceMinor\x12#\n" +
-	"\rexpired_minor\x18\x06 \x01(\x03R\fexpiredMinor\"q\n" +
+	"\rexpired_minor\x18\x06 \x01(\x03R\fexpiredMinor\"\x9e\x01\n" +
 	"\x0eStatementTotal\x12\x14\n" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\x12\x1f\n" +
 	"\vspent_minor\x18\x03 \x01(\x03R\n" +
 	"spentMinor\x12\x12\n" +
-	"\x04date\x18\x04 \x01(\tR\x04date\"\xbc\x04\n" +
+	"\x04date\x18\x04 \x01(\tR\x04date\x12+\n" +
+	"\x05usage\x18\x05 \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\"\xe9\x04\n" +
 	"\fStatementRow\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12(\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x14.coffer.v1.EntryTypeR\x04type\x12\x15\n" +
@@ -5771,21 +5823,24 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"attributes\x18\v \x03(\v2'.coffer.v1.StatementRow.AttributesEntryR\n" +
 	"attributes\x12/\n" +
 	"\x04kind\x18\f \x01(\x0e2\x1b.coffer.v1.StatementRowKindR\x04kind\x12!\n" +
-	"\fother_wallet\x18\r \x01(\tR\votherWallet\x1a=\n" +
+	"\fother_wallet\x18\r \x01(\tR\votherWallet\x12+\n" +
+	"\x05usage\x18\x0e \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd2\x03\n" +
 	"\rChargeRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\"\n" +
 	"\x06wallet\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\vamountMinor\x12%\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12%\n" +
 	"\bcurrency\x18\x05 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12R\n" +
 	"\n" +
 	"attributes\x18\x06 \x03(\v2(.coffer.v1.ChargeRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
-	"attributes\x12/\n" +
+	"attributes\x12+\n" +
+	"\x05usage\x18\a \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x12\x1c\n" +
+	"\tdelivered\x18\b \x01(\bR\tdelivered\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -5827,7 +5882,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
 	"\fHoldResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x92\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xbf\x02\n" +
 	"\rSettleRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
@@ -5835,7 +5890,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12*\n" +
 	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12+\n" +
-	"\foperation_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12/\n" +
+	"\foperation_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12+\n" +
+	"\x05usage\x18\a \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x0eSettleResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xd1\x01\n" +
@@ -6023,11 +6079,12 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(BudgetState)(0),                     // 69: coffer.v1.BudgetState
 	(*timestamppb.Timestamp)(nil),        // 70: google.protobuf.Timestamp
 	(*BudgetLimits)(nil),                 // 71: coffer.v1.BudgetLimits
-	(EntryType)(0),                       // 72: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 73: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 74: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 75: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 76: coffer.v1.TimelineEvent
+	(*ModelUsage)(nil),                   // 72: coffer.v1.ModelUsage
+	(EntryType)(0),                       // 73: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 74: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 75: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 76: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 77: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
 	66,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
@@ -6097,79 +6154,83 @@ var file_coffer_v1_credit_proto_depIdxs = []int32{
 	46,  // 64: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
 	45,  // 65: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
 	44,  // 66: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	70,  // 67: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	72,  // 68: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	73,  // 69: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	63,  // 70: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 71: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	64,  // 72: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	74,  // 73: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 74: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 75: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 76: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	65,  // 77: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	74,  // 78: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 79: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	74,  // 80: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 81: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	70,  // 82: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	70,  // 83: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	75,  // 84: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	59,  // 85: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	76,  // 86: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	9,   // 87: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	11,  // 88: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	13,  // 89: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	15,  // 90: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	17,  // 91: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	19,  // 92: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	21,  // 93: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	23,  // 94: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	25,  // 95: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	27,  // 96: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	29,  // 97: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	31,  // 98: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	33,  // 99: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	35,  // 100: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	37,  // 101: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	40,  // 102: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	42,  // 103: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	47,  // 104: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	49,  // 105: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	51,  // 106: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	53,  // 107: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	55,  // 108: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	57,  // 109: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	60,  // 110: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	10,  // 111: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	12,  // 112: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	14,  // 113: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	16,  // 114: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	18,  // 115: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	20,  // 116: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	22,  // 117: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	24,  // 118: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	26,  // 119: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	28,  // 120: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	30,  // 121: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	32,  // 122: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	34,  // 123: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	36,  // 124: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	38,  // 125: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	41,  // 126: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	43,  // 127: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	48,  // 128: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	50,  // 129: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	52,  // 130: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	54,  // 131: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	56,  // 132: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	58,  // 133: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	61,  // 134: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	111, // [111:135] is the sub-list for method output_type
-	87,  // [87:111] is the sub-list for method input_type
-	87,  // [87:87] is the sub-list for extension type_name
-	87,  // [87:87] is the sub-list for extension extendee
-	0,   // [0:87] is the sub-list for field type_name
+	72,  // 67: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
+	70,  // 68: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	73,  // 69: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	74,  // 70: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	63,  // 71: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 72: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	72,  // 73: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
+	64,  // 74: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	72,  // 75: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
+	75,  // 76: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 77: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 78: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	68,  // 79: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	65,  // 80: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	75,  // 81: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	72,  // 82: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
+	75,  // 83: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 84: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 85: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	70,  // 86: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	70,  // 87: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	76,  // 88: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	59,  // 89: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	77,  // 90: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	9,   // 91: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	11,  // 92: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	13,  // 93: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	15,  // 94: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	17,  // 95: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	19,  // 96: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	21,  // 97: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	23,  // 98: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	25,  // 99: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	27,  // 100: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	29,  // 101: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	31,  // 102: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	33,  // 103: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	35,  // 104: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	37,  // 105: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	40,  // 106: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	42,  // 107: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	47,  // 108: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	49,  // 109: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	51,  // 110: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	53,  // 111: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	55,  // 112: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	57,  // 113: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	60,  // 114: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	10,  // 115: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	12,  // 116: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	14,  // 117: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	16,  // 118: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	18,  // 119: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	20,  // 120: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	22,  // 121: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	24,  // 122: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	26,  // 123: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	28,  // 124: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	30,  // 125: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	32,  // 126: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	34,  // 127: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	36,  // 128: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	38,  // 129: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	41,  // 130: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	43,  // 131: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	48,  // 132: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	50,  // 133: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	52,  // 134: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	54,  // 135: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	56,  // 136: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	58,  // 137: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	61,  // 138: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	115, // [115:139] is the sub-list for method output_type
+	91,  // [91:115] is the sub-list for method input_type
+	91,  // [91:91] is the sub-list for extension type_name
+	91,  // [91:91] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }

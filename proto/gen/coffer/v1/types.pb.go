@@ -645,7 +645,9 @@ type Outcome struct {
 	// The part of what returned to a wallet that had expired, and is therefore not in its balance.
 	ExpiredMinor int64 `protobuf:"varint,17,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
 	// Set if the command has moved nothing, because the order or charge is in this other region. Send the call there.
-	Region        string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
+	Region string `protobuf:"bytes,18,opt,name=region,proto3" json:"region,omitempty"`
+	// Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed regardless.
+	Warning       *string `protobuf:"bytes,19,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -806,6 +808,92 @@ func (x *Outcome) GetRegion() string {
 	return ""
 }
 
+func (x *Outcome) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
+}
+
+// ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is from 0 to
+// a trillion.
+type ModelUsage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Up to 128 bytes. It is never erased, so keep personal data out of it.
+	Model            string `protobuf:"bytes,1,opt,name=model,proto3" json:"model,omitempty"`
+	InputTokens      int64  `protobuf:"varint,2,opt,name=input_tokens,json=inputTokens,proto3" json:"input_tokens,omitempty"`
+	OutputTokens     int64  `protobuf:"varint,3,opt,name=output_tokens,json=outputTokens,proto3" json:"output_tokens,omitempty"`
+	CacheReadTokens  int64  `protobuf:"varint,4,opt,name=cache_read_tokens,json=cacheReadTokens,proto3" json:"cache_read_tokens,omitempty"`
+	CacheWriteTokens int64  `protobuf:"varint,5,opt,name=cache_write_tokens,json=cacheWriteTokens,proto3" json:"cache_write_tokens,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *ModelUsage) Reset() {
+	*x = ModelUsage{}
+	mi := &file_coffer_v1_types_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ModelUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ModelUsage) ProtoMessage() {}
+
+func (x *ModelUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_types_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ModelUsage.ProtoReflect.Descriptor instead.
+func (*ModelUsage) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ModelUsage) GetModel() string {
+	if x != nil {
+		return x.Model
+	}
+	return ""
+}
+
+func (x *ModelUsage) GetInputTokens() int64 {
+	if x != nil {
+		return x.InputTokens
+	}
+	return 0
+}
+
+func (x *ModelUsage) GetOutputTokens() int64 {
+	if x != nil {
+		return x.OutputTokens
+	}
+	return 0
+}
+
+func (x *ModelUsage) GetCacheReadTokens() int64 {
+	if x != nil {
+		return x.CacheReadTokens
+	}
+	return 0
+}
+
+func (x *ModelUsage) GetCacheWriteTokens() int64 {
+	if x != nil {
+		return x.CacheWriteTokens
+	}
+	return 0
+}
+
 // Reservation is the current state of one attempt to reserve a benefit.
 type Reservation struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
@@ -839,7 +927,7 @@ type Reservation struct {
 
 func (x *Reservation) Reset() {
 	*x = Reservation{}
-	mi := &file_coffer_v1_types_proto_msgTypes[2]
+	mi := &file_coffer_v1_types_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -851,7 +939,7 @@ func (x *Reservation) String() string {
 func (*Reservation) ProtoMessage() {}
 
 func (x *Reservation) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[2]
+	mi := &file_coffer_v1_types_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -864,7 +952,7 @@ func (x *Reservation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reservation.ProtoReflect.Descriptor instead.
 func (*Reservation) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Reservation) GetOrderId() string {
@@ -1016,7 +1104,7 @@ type Allocation struct {
 
 func (x *Allocation) Reset() {
 	*x = Allocation{}
-	mi := &file_coffer_v1_types_proto_msgTypes[3]
+	mi := &file_coffer_v1_types_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1028,7 +1116,7 @@ func (x *Allocation) String() string {
 func (*Allocation) ProtoMessage() {}
 
 func (x *Allocation) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[3]
+	mi := &file_coffer_v1_types_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1041,7 +1129,7 @@ func (x *Allocation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Allocation.ProtoReflect.Descriptor instead.
 func (*Allocation) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Allocation) GetQuoteId() string {
@@ -1095,7 +1183,7 @@ type AllocationLine struct {
 
 func (x *AllocationLine) Reset() {
 	*x = AllocationLine{}
-	mi := &file_coffer_v1_types_proto_msgTypes[4]
+	mi := &file_coffer_v1_types_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1195,7 @@ func (x *AllocationLine) String() string {
 func (*AllocationLine) ProtoMessage() {}
 
 func (x *AllocationLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[4]
+	mi := &file_coffer_v1_types_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1208,7 @@ func (x *AllocationLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllocationLine.ProtoReflect.Descriptor instead.
 func (*AllocationLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AllocationLine) GetLineId() string {
@@ -1177,7 +1265,7 @@ type FunderShare struct {
 
 func (x *FunderShare) Reset() {
 	*x = FunderShare{}
-	mi := &file_coffer_v1_types_proto_msgTypes[5]
+	mi := &file_coffer_v1_types_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1277,7 @@ func (x *FunderShare) String() string {
 func (*FunderShare) ProtoMessage() {}
 
 func (x *FunderShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[5]
+	mi := &file_coffer_v1_types_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1290,7 @@ func (x *FunderShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunderShare.ProtoReflect.Descriptor instead.
 func (*FunderShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FunderShare) GetFunderId() string {
@@ -1245,7 +1333,7 @@ type AllocationRefund struct {
 
 func (x *AllocationRefund) Reset() {
 	*x = AllocationRefund{}
-	mi := &file_coffer_v1_types_proto_msgTypes[6]
+	mi := &file_coffer_v1_types_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1345,7 @@ func (x *AllocationRefund) String() string {
 func (*AllocationRefund) ProtoMessage() {}
 
 func (x *AllocationRefund) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[6]
+	mi := &file_coffer_v1_types_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1358,7 @@ func (x *AllocationRefund) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllocationRefund.ProtoReflect.Descriptor instead.
 func (*AllocationRefund) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *AllocationRefund) GetRefundId() string {
@@ -1314,7 +1402,7 @@ type AllocationRefundLine struct {
 
 func (x *AllocationRefundLine) Reset() {
 	*x = AllocationRefundLine{}
-	mi := &file_coffer_v1_types_proto_msgTypes[7]
+	mi := &file_coffer_v1_types_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1414,7 @@ func (x *AllocationRefundLine) String() string {
 func (*AllocationRefundLine) ProtoMessage() {}
 
 func (x *AllocationRefundLine) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[7]
+	mi := &file_coffer_v1_types_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1427,7 @@ func (x *AllocationRefundLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AllocationRefundLine.ProtoReflect.Descriptor instead.
 func (*AllocationRefundLine) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *AllocationRefundLine) GetLineId() string {
@@ -1385,14 +1473,16 @@ type Receipt struct {
 	Outcome   *Outcome `protobuf:"bytes,6,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's general
 	// balance.
-	Grants        []*GrantShare `protobuf:"bytes,7,rep,name=grants,proto3" json:"grants,omitempty"`
+	Grants []*GrantShare `protobuf:"bytes,7,rep,name=grants,proto3" json:"grants,omitempty"`
+	// What a charge or a settlement has stated, if anything.
+	Usage         *ModelUsage `protobuf:"bytes,8,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Receipt) Reset() {
 	*x = Receipt{}
-	mi := &file_coffer_v1_types_proto_msgTypes[8]
+	mi := &file_coffer_v1_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1494,7 @@ func (x *Receipt) String() string {
 func (*Receipt) ProtoMessage() {}
 
 func (x *Receipt) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[8]
+	mi := &file_coffer_v1_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1507,7 @@ func (x *Receipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Receipt.ProtoReflect.Descriptor instead.
 func (*Receipt) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Receipt) GetOperation() Operation {
@@ -1469,6 +1559,13 @@ func (x *Receipt) GetGrants() []*GrantShare {
 	return nil
 }
 
+func (x *Receipt) GetUsage() *ModelUsage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
 // GrantShare is the effect of an entry on one grant of a wallet.
 type GrantShare struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1482,7 +1579,7 @@ type GrantShare struct {
 
 func (x *GrantShare) Reset() {
 	*x = GrantShare{}
-	mi := &file_coffer_v1_types_proto_msgTypes[9]
+	mi := &file_coffer_v1_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1494,7 +1591,7 @@ func (x *GrantShare) String() string {
 func (*GrantShare) ProtoMessage() {}
 
 func (x *GrantShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[9]
+	mi := &file_coffer_v1_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1507,7 +1604,7 @@ func (x *GrantShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantShare.ProtoReflect.Descriptor instead.
 func (*GrantShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GrantShare) GetGrant() string {
@@ -1559,7 +1656,7 @@ type Entry struct {
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_coffer_v1_types_proto_msgTypes[10]
+	mi := &file_coffer_v1_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1668,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[10]
+	mi := &file_coffer_v1_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1681,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Entry) GetBudget() string {
@@ -1746,7 +1843,7 @@ type TimelineEvent struct {
 
 func (x *TimelineEvent) Reset() {
 	*x = TimelineEvent{}
-	mi := &file_coffer_v1_types_proto_msgTypes[11]
+	mi := &file_coffer_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1855,7 @@ func (x *TimelineEvent) String() string {
 func (*TimelineEvent) ProtoMessage() {}
 
 func (x *TimelineEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[11]
+	mi := &file_coffer_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1868,7 @@ func (x *TimelineEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimelineEvent.ProtoReflect.Descriptor instead.
 func (*TimelineEvent) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *TimelineEvent) GetTime() *timestamppb.Timestamp {
@@ -1917,7 +2014,7 @@ type ErrorDetail struct {
 
 func (x *ErrorDetail) Reset() {
 	*x = ErrorDetail{}
-	mi := &file_coffer_v1_types_proto_msgTypes[12]
+	mi := &file_coffer_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2026,7 @@ func (x *ErrorDetail) String() string {
 func (*ErrorDetail) ProtoMessage() {}
 
 func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[12]
+	mi := &file_coffer_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2039,7 @@ func (x *ErrorDetail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErrorDetail.ProtoReflect.Descriptor instead.
 func (*ErrorDetail) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ErrorDetail) GetReason() string {
@@ -2118,7 +2215,7 @@ type BenefitError struct {
 
 func (x *BenefitError) Reset() {
 	*x = BenefitError{}
-	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	mi := &file_coffer_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2227,7 @@ func (x *BenefitError) String() string {
 func (*BenefitError) ProtoMessage() {}
 
 func (x *BenefitError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[13]
+	mi := &file_coffer_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2240,7 @@ func (x *BenefitError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BenefitError.ProtoReflect.Descriptor instead.
 func (*BenefitError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BenefitError) GetBenefitKey() string {
@@ -2178,7 +2275,7 @@ type LimitUsage struct {
 
 func (x *LimitUsage) Reset() {
 	*x = LimitUsage{}
-	mi := &file_coffer_v1_types_proto_msgTypes[14]
+	mi := &file_coffer_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2190,7 +2287,7 @@ func (x *LimitUsage) String() string {
 func (*LimitUsage) ProtoMessage() {}
 
 func (x *LimitUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[14]
+	mi := &file_coffer_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2203,7 +2300,7 @@ func (x *LimitUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitUsage.ProtoReflect.Descriptor instead.
 func (*LimitUsage) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *LimitUsage) GetLimit() string {
@@ -2261,7 +2358,7 @@ type RegionConfirmations struct {
 
 func (x *RegionConfirmations) Reset() {
 	*x = RegionConfirmations{}
-	mi := &file_coffer_v1_types_proto_msgTypes[15]
+	mi := &file_coffer_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2370,7 @@ func (x *RegionConfirmations) String() string {
 func (*RegionConfirmations) ProtoMessage() {}
 
 func (x *RegionConfirmations) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_types_proto_msgTypes[15]
+	mi := &file_coffer_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2383,7 @@ func (x *RegionConfirmations) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegionConfirmations.ProtoReflect.Descriptor instead.
 func (*RegionConfirmations) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RegionConfirmations) GetConfirmed() []string {
@@ -2313,7 +2410,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0favailable_minor\x18\x02 \x01(\x03R\x0eavailableMinor\x12%\n" +
 	"\x0ereserved_minor\x18\x03 \x01(\x03R\rreservedMinor\x12'\n" +
 	"\x0fcommitted_minor\x18\x04 \x01(\x03R\x0ecommittedMinor\x12%\n" +
-	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\xe5\x04\n" +
+	"\x0ereversed_minor\x18\x05 \x01(\x03R\rreversedMinor\"\x90\x05\n" +
 	"\aOutcome\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2336,7 +2433,17 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\breplayed\x18\x0f \x01(\bR\breplayed\x12\x18\n" +
 	"\askipped\x18\x10 \x01(\bR\askipped\x12#\n" +
 	"\rexpired_minor\x18\x11 \x01(\x03R\fexpiredMinor\x12\x16\n" +
-	"\x06region\x18\x12 \x01(\tR\x06region\"\xb6\x06\n" +
+	"\x06region\x18\x12 \x01(\tR\x06region\x12\x1d\n" +
+	"\awarning\x18\x13 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"\xc4\x01\n" +
+	"\n" +
+	"ModelUsage\x12\x14\n" +
+	"\x05model\x18\x01 \x01(\tR\x05model\x12!\n" +
+	"\finput_tokens\x18\x02 \x01(\x03R\vinputTokens\x12#\n" +
+	"\routput_tokens\x18\x03 \x01(\x03R\foutputTokens\x12*\n" +
+	"\x11cache_read_tokens\x18\x04 \x01(\x03R\x0fcacheReadTokens\x12,\n" +
+	"\x12cache_write_tokens\x18\x05 \x01(\x03R\x10cacheWriteTokens\"\xb6\x06\n" +
 	"\vReservation\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1f\n" +
 	"\vbenefit_key\x18\x02 \x01(\tR\n" +
@@ -2400,7 +2507,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\aline_id\x18\x01 \x01(\tR\x06lineId\x12\x1a\n" +
 	"\bquantity\x18\x02 \x01(\x03R\bquantity\x12!\n" +
 	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x120\n" +
-	"\x14funder_amounts_minor\x18\x04 \x03(\x03R\x12funderAmountsMinor\"\xff\x01\n" +
+	"\x14funder_amounts_minor\x18\x04 \x03(\x03R\x12funderAmountsMinor\"\xac\x02\n" +
 	"\aReceipt\x122\n" +
 	"\toperation\x18\x01 \x01(\x0e2\x14.coffer.v1.OperationR\toperation\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12!\n" +
@@ -2408,7 +2515,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x04void\x18\x04 \x01(\bR\x04void\x12\x1c\n" +
 	"\trejection\x18\x05 \x01(\tR\trejection\x12,\n" +
 	"\aoutcome\x18\x06 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\x12-\n" +
-	"\x06grants\x18\a \x03(\v2\x15.coffer.v1.GrantShareR\x06grants\"E\n" +
+	"\x06grants\x18\a \x03(\v2\x15.coffer.v1.GrantShareR\x06grants\x12+\n" +
+	"\x05usage\x18\b \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\"E\n" +
 	"\n" +
 	"GrantShare\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
@@ -2596,7 +2704,7 @@ func file_coffer_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_coffer_v1_types_proto_goTypes = []any{
 	(ReservationState)(0),         // 0: coffer.v1.ReservationState
 	(Operation)(0),                // 1: coffer.v1.Operation
@@ -2606,63 +2714,65 @@ var file_coffer_v1_types_proto_goTypes = []any{
 	(ReversalWallets)(0),          // 5: coffer.v1.ReversalWallets
 	(*Balances)(nil),              // 6: coffer.v1.Balances
 	(*Outcome)(nil),               // 7: coffer.v1.Outcome
-	(*Reservation)(nil),           // 8: coffer.v1.Reservation
-	(*Allocation)(nil),            // 9: coffer.v1.Allocation
-	(*AllocationLine)(nil),        // 10: coffer.v1.AllocationLine
-	(*FunderShare)(nil),           // 11: coffer.v1.FunderShare
-	(*AllocationRefund)(nil),      // 12: coffer.v1.AllocationRefund
-	(*AllocationRefundLine)(nil),  // 13: coffer.v1.AllocationRefundLine
-	(*Receipt)(nil),               // 14: coffer.v1.Receipt
-	(*GrantShare)(nil),            // 15: coffer.v1.GrantShare
-	(*Entry)(nil),                 // 16: coffer.v1.Entry
-	(*TimelineEvent)(nil),         // 17: coffer.v1.TimelineEvent
-	(*ErrorDetail)(nil),           // 18: coffer.v1.ErrorDetail
-	(*BenefitError)(nil),          // 19: coffer.v1.BenefitError
-	(*LimitUsage)(nil),            // 20: coffer.v1.LimitUsage
-	(*RegionConfirmations)(nil),   // 21: coffer.v1.RegionConfirmations
-	nil,                           // 22: coffer.v1.Reservation.AttributesEntry
-	nil,                           // 23: coffer.v1.LimitUsage.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 25: google.protobuf.Duration
+	(*ModelUsage)(nil),            // 8: coffer.v1.ModelUsage
+	(*Reservation)(nil),           // 9: coffer.v1.Reservation
+	(*Allocation)(nil),            // 10: coffer.v1.Allocation
+	(*AllocationLine)(nil),        // 11: coffer.v1.AllocationLine
+	(*FunderShare)(nil),           // 12: coffer.v1.FunderShare
+	(*AllocationRefund)(nil),      // 13: coffer.v1.AllocationRefund
+	(*AllocationRefundLine)(nil),  // 14: coffer.v1.AllocationRefundLine
+	(*Receipt)(nil),               // 15: coffer.v1.Receipt
+	(*GrantShare)(nil),            // 16: coffer.v1.GrantShare
+	(*Entry)(nil),                 // 17: coffer.v1.Entry
+	(*TimelineEvent)(nil),         // 18: coffer.v1.TimelineEvent
+	(*ErrorDetail)(nil),           // 19: coffer.v1.ErrorDetail
+	(*BenefitError)(nil),          // 20: coffer.v1.BenefitError
+	(*LimitUsage)(nil),            // 21: coffer.v1.LimitUsage
+	(*RegionConfirmations)(nil),   // 22: coffer.v1.RegionConfirmations
+	nil,                           // 23: coffer.v1.Reservation.AttributesEntry
+	nil,                           // 24: coffer.v1.LimitUsage.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
-	24, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
-	24, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	25, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
+	25, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.Reservation.state:type_name -> coffer.v1.ReservationState
-	24, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
-	24, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
-	14, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
-	9,  // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
-	22, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
+	25, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
+	25, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
+	15, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
+	10, // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
+	23, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
 	3,  // 9: coffer.v1.Allocation.rounding:type_name -> coffer.v1.Rounding
-	10, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
-	12, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
-	11, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
-	13, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
+	11, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
+	13, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
+	12, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
+	14, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
 	1,  // 14: coffer.v1.Receipt.operation:type_name -> coffer.v1.Operation
 	7,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
-	15, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
-	2,  // 17: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
-	24, // 18: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
-	6,  // 19: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
-	6,  // 20: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
-	24, // 21: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
-	1,  // 22: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
-	16, // 23: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
-	24, // 24: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
-	7,  // 25: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
-	20, // 26: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
-	19, // 27: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
-	25, // 28: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
-	18, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
-	23, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	24, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	16, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
+	8,  // 17: coffer.v1.Receipt.usage:type_name -> coffer.v1.ModelUsage
+	2,  // 18: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
+	25, // 19: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
+	6,  // 20: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
+	6,  // 21: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
+	25, // 22: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
+	1,  // 23: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
+	17, // 24: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
+	25, // 25: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
+	7,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
+	21, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
+	20, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
+	26, // 29: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
+	19, // 30: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	24, // 31: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	25, // 32: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_types_proto_init() }
@@ -2670,13 +2780,14 @@ func file_coffer_v1_types_proto_init() {
 	if File_coffer_v1_types_proto != nil {
 		return
 	}
+	file_coffer_v1_types_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_types_proto_rawDesc), len(file_coffer_v1_types_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1140,7 +1140,8 @@ class CreditService(AsyncService):
 
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
         its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000.
-        If it has a next_page_token, add the totals of the following pages.
+        If it has a next_page_token, add the totals of the following pages. For "model", the model of a job's usage
+        comes before its attribute.
 
         newest_first: If true, the rows or days run from the newest backwards. A page costs the same however long
         the history is.
@@ -1179,9 +1180,11 @@ class CreditService(AsyncService):
         job_id: str,
         attempt: int | None = None,
         wallet: str,
-        amount_minor: int,
+        amount_minor: int | None = None,
         currency: str,
         attributes: Dict[str, str] | None = None,
+        usage: messages.ModelUsage | None = None,
+        delivered: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.ChargeResponse:
         """Charge takes a known price from a wallet before the work starts. Call Refund if the work fails, and
@@ -1198,10 +1201,19 @@ class CreditService(AsyncService):
 
         wallet: The wallet that pays.
 
+        amount_minor: The cost. It can be 0 only with delivered.
+
         currency: Must match the wallet's currency.
 
         attributes: The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such
         as kind: gpu, determines which grants may pay. A retry must send the same attributes.
+
+        usage: The model and its tokens, for statements and exports. The usage of the first request stands.
+
+        delivered: Set this if the work is done, so that it must be paid. The charge then passes limits and a
+        freeze, may use the wallet's debt cap, and is not refunded for a failure.
+
+        Beyond the cap it bills nothing, and opens a case. Once there is room, repeat it or call Reclaim.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -1212,6 +1224,8 @@ class CreditService(AsyncService):
             "amount_minor": amount_minor,
             "currency": currency,
             "attributes": attributes,
+            "usage": usage,
+            "delivered": delivered,
             "correlation_id": correlation_id,
         })
 
@@ -1339,6 +1353,7 @@ class CreditService(AsyncService):
         amount_minor: int | None = None,
         partial: bool | None = None,
         operation_id: str | None = None,
+        usage: messages.ModelUsage | None = None,
         correlation_id: str | None = None,
     ) -> messages.SettleResponse:
         """Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until
@@ -1366,6 +1381,9 @@ class CreditService(AsyncService):
         operation_id: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency
         key: the same values are a replay, and different values are a conflict.
 
+        usage: The model and its tokens, for statements and exports. The usage of the first request stands. A job's
+        tokens add up over its settlements, and count for the model of the first.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("CreditService/Settle", messages.SettleResponse, {
@@ -1375,6 +1393,7 @@ class CreditService(AsyncService):
             "amount_minor": amount_minor,
             "partial": partial,
             "operation_id": operation_id,
+            "usage": usage,
             "correlation_id": correlation_id,
         })
 

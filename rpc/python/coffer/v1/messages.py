@@ -1032,6 +1032,18 @@ StatementRowKind = Literal[
 ]
 
 
+class ModelUsage(TypedDict, total=False):
+    """ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is
+    from 0 to a trillion.
+    """
+    #: Up to 128 bytes. It is never erased, so keep personal data out of it.
+    model: str
+    input_tokens: int
+    output_tokens: int
+    cache_read_tokens: int
+    cache_write_tokens: int
+
+
 class StatementRow(TypedDict):
     time: NotRequired[str]
     type: EntryType
@@ -1055,6 +1067,8 @@ class StatementRow(TypedDict):
     kind: StatementRowKind
     #: The wallet that the credits came from or went to, if any.
     other_wallet: str
+    #: The job's model and the row's tokens, if the job has stated its usage.
+    usage: NotRequired[ModelUsage]
 
 
 class StatementTotal(TypedDict):
@@ -1068,6 +1082,8 @@ class StatementTotal(TypedDict):
     spent_minor: int
     #: Set if the request has by_day, such as 2026-04-15.
     date: str
+    #: The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
+    usage: NotRequired[ModelUsage]
 
 
 class StatementDay(TypedDict):
@@ -1170,6 +1186,9 @@ class Outcome(TypedDict):
     #: Set if the command has moved nothing, because the order or charge is in this other region. Send the call
     #: there.
     region: str
+    #: Set if the usage of a charge or settlement was not recorded as you have stated it. The cost is billed
+    #: regardless.
+    warning: NotRequired[str]
 
 
 class ChargeResponse(TypedDict):
@@ -1275,6 +1294,8 @@ class Receipt(TypedDict):
     #: For a job, the amounts that individual grants paid or were refunded. Any remainder applies to the wallet's
     #: general balance.
     grants: List[GrantShare]
+    #: What a charge or a settlement has stated, if anything.
+    usage: NotRequired[ModelUsage]
 
 
 class Job(TypedDict):
@@ -2875,12 +2896,20 @@ class ChargeRequest(TypedDict, total=False):
     attempt: int
     #: The wallet that pays.
     wallet: str
+    #: The cost. It can be 0 only with delivered.
     amount_minor: int
     #: Must match the wallet's currency.
     currency: str
     #: The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
     #: determines which grants may pay. A retry must send the same attributes.
     attributes: Dict[str, str]
+    #: The model and its tokens, for statements and exports. The usage of the first request stands.
+    usage: ModelUsage
+    #: Set this if the work is done, so that it must be paid. The charge then passes limits and a freeze, may use
+    #: the wallet's debt cap, and is not refunded for a failure.
+    #:
+    #: Beyond the cap it bills nothing, and opens a case. Once there is room, repeat it or call Reclaim.
+    delivered: bool
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2943,6 +2972,9 @@ class SettleRequest(TypedDict, total=False):
     #: Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same
     #: values are a replay, and different values are a conflict.
     operation_id: str
+    #: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens
+    #: add up over its settlements, and count for the model of the first.
+    usage: ModelUsage
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
