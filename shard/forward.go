@@ -82,7 +82,7 @@ func (e *Executor) mayForward(c *chain) bool {
 		return false
 	}
 
-	return e.store.DB().KnownFormat() >= formatToForward(t.cmd)
+	return e.store.DB().KnownFormat() >= formatToForward(&t.cmd)
 }
 
 // formatToForward returns the store format from which on every peer knows the fields of c. An older peer would refuse them,
