@@ -6,13 +6,18 @@ the same idempotency keys. So webhooks may repeat, arrive in any order or run co
 
 from __future__ import annotations
 
+import contextlib
 import json
+import logging
 import uuid
 from dataclasses import dataclass
-from datetime import timedelta
-from typing import Protocol
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Iterator, Protocol
 
 from coffer import Client, CofferError
+
+if TYPE_CHECKING:
+    from coffer.v1.messages import PreviewResponse
 
 CURRENCY = "CREDIT"
 MAX_KEY_BYTES = 128  # of a grant's name
@@ -21,6 +26,16 @@ MAX_KEY_BYTES = 128  # of a grant's name
 # expiry would refuse work and buy a top-up.
 RENEWAL_GRACE = timedelta(days=4)
 
+# A renewal ends the credits that it replaces after this time, because a new expiry must be in the future when it arrives.
+RENEWAL_OVERLAP = timedelta(seconds=3)
+
+# The life of the free credits that pay for the spent part of a refund. They expire first, so they are spent first.
+FORGIVEN_FOR = timedelta(minutes=2)
+
+DAILY_TOP_UPS = 3  # for each wallet, so that a runaway client cannot drain a card
+
+log = logging.getLogger(__name__)
+
 
 @dataclass(frozen=True)
 class Reversal:
@@ -28,11 +43,12 @@ class Reversal:
 
     id: str  # a dispute and its win may share one
     amount: int
+    refund: bool = False  # you chose to pay it back, so spent credits are forgiven; a dispute takes them back
 
 
 @dataclass(frozen=True)
 class Payment:
-    """A payment as your provider has it now. Store wallet, credits and valid_for in its metadata when you create it."""
+    """A payment as your provider has it now. Store wallet, credits, valid_for and replaces in its metadata when you create it."""
 
     id: str
     wallet: str
@@ -43,6 +59,7 @@ class Payment:
     reversals: tuple[Reversal, ...] = ()  # oldest first
     currency: str | None = None  # of the price, such as USD; without it, the credits earn no revenue
     tax: int = 0  # the part of the price that is no revenue
+    replaces: tuple[str, ...] = ()  # for a renewal, the IDs of the last period's invoice and its upgrades
 
 
 class Provider(Protocol):
@@ -54,6 +71,9 @@ class Provider(Protocol):
     def last_top_up(self, wallet: str) -> Payment | None:
         """Returns the latest payment that buy_top_up has created for the wallet, in any state."""
 
+    def top_ups_today(self, wallet: str) -> int:
+        """Counts the payments that buy_top_up has created for the wallet in the last 24 hours."""
+
     def has_reversal(self, wallet: str) -> bool:
         """Reports whether the wallet has had a refund, or a dispute that you have not won, since its customer last agreed to top-ups."""
 
@@ -64,9 +84,11 @@ class Provider(Protocol):
 class Billing:
     """Keeps wallets in step with their payments. If a method raises, fail the webhook, so that it is sent again."""
 
-    def __init__(self, coffer: Client, provider: Provider) -> None:
+    def __init__(self, coffer: Client, provider: Provider, daily_top_ups: int = DAILY_TOP_UPS) -> None:
         self._credits = coffer.credits
+        self._coffer = coffer
         self._provider = provider
+        self._daily_top_ups = daily_top_ups
 
     def sync(self, payment_id: str) -> None:
         """Call this for every webhook about a payment, its refunds or its disputes.
@@ -93,12 +115,18 @@ class Billing:
             if not last.paid:
                 return
 
-        if self._provider.has_reversal(wallet) or not self._has_run_low(wallet):
+        if self._provider.has_reversal(wallet) or not self._has_run_low(wallet) or self._is_at_ceiling(wallet):
             return
 
         # Whoever has seen the same last top-up sends the same key, so concurrent calls buy once.
         key = _key("top-up", wallet, last.id if last else "")
         self._apply(self._provider.buy_top_up(wallet, key))
+
+    def _is_at_ceiling(self, wallet: str) -> bool:
+        if not hasattr(self._provider, "top_ups_today"):
+            log.warning("top-ups have no daily ceiling, because the provider's adapter lacks top_ups_today")
+            return False
+        return self._provider.top_ups_today(wallet) >= self._daily_top_ups
 
     def _has_run_low(self, wallet: str) -> bool:
         """Reports whether the wallet is below its alert, and no void has a part in that."""
@@ -126,10 +154,11 @@ class Billing:
         if not payment.paid:
             return
 
-        grant = f"payment/{payment.id}"
-        if len(grant.encode()) > MAX_KEY_BYTES:
-            grant = f"payment/{_key(payment.id)}"
+        grant = _grant_name(payment)
         wallet = self._grant(payment, payment.wallet, grant)
+
+        for replaced in payment.replaces:
+            self._end(self._provider.payment(replaced))
 
         # A void takes less than it asks for if somebody has taken credits by hand. Its replay reports the same amount.
         taken = 0
@@ -138,12 +167,100 @@ class Billing:
             uses_of_id = sum(earlier.id == reversal.id for earlier in payment.reversals[:count])
             key = f"reversal/{_key(payment.id, reversal.id, uses_of_id)}"
 
-            if due > 0:
-                void = self._credits.void_grant(wallet=wallet, grant=grant, amount_minor=due, up_to=True, into_debt=True, idempotency_key=key)
-                taken += void["removed_minor"] + void["expired_minor"]
+            if reversal.refund and reversal.amount > 0:
+                taken += self._refund(payment, count, wallet, key)
+            elif due > 0:
+                taken += self._void(wallet, grant, due, key)
             elif due < 0:
-                self._credits.undo_void(wallet=wallet, grant=grant, amount_minor=-due, up_to=True, idempotency_key=key)
+                with _done_if("IDEMPOTENCY_CONFLICT"):
+                    self._credits.undo_void(wallet=wallet, grant=grant, amount_minor=-due, up_to=True, idempotency_key=key)
                 taken += due
+
+    def _end(self, payment: Payment) -> None:
+        """Lets the credits of a period expire, because the next period is paid."""
+        if not payment.paid:
+            return
+
+        # The period's own webhook may be late, and must not start it afterwards.
+        grant = _grant_name(payment)
+        wallet = self._current(self._grant(payment, payment.wallet, grant))
+
+        # A repetition has another time, or finds that the grant has expired.
+        with _done_if("IDEMPOTENCY_CONFLICT", "GRANT_NOT_FOUND"):
+            end = self._now(wallet) + RENEWAL_OVERLAP
+            self._credits.update_grant(wallet=wallet, grant=grant, expire_time=end, idempotency_key=f"renewal/{_key(payment.id)}")
+
+    def _refund(self, payment: Payment, count: int, wallet: str, key: str) -> int:
+        """Takes back the credits of a payment's reversal number count, which is a refund, and returns how many they are."""
+        grant = _grant_name(payment)
+        refunded = _credits_reversed(payment, count) - _credits_reversed(payment, count - 1)
+        paid_for = payment.credits - _credits_reversed(payment, count)
+
+        # Support has voided 200 of 1,000 by hand, and refunds their price. The 800 that are left are paid for, so none is due.
+        left = self._voidable(wallet, grant, payment.credits, into_debt=True)
+        due = min(refunded, left - paid_for)
+
+        if due > 0:
+            self._forgive(wallet, grant, due, key)
+            self._void(wallet, grant, due, key)
+        return refunded
+
+    def _forgive(self, wallet: str, grant: str, due: int, key: str) -> None:
+        """Grants as many free credits as the void will find spent, so that it takes nothing from other packs.
+
+        A month of 1,000 is refunded after 600 were used. The void takes the other 400, and 600 free credits.
+        """
+        current = self._current(wallet)
+        unspent = self._voidable(wallet, grant, due, into_debt=False)
+
+        # A void that is already done changes no wallet. One that needs approval would come after the free credits' end.
+        preview = self._preview_void(wallet, grant, due, key, into_debt=True, up_to=True)
+        change = next((change for change in preview["wallets"] if change["after"]["wallet"] == current), None)
+        if change is None or preview["approvals_required"]:
+            return
+
+        spent = change["before"]["balance_minor"] - change["after"]["balance_minor"] - unspent
+        is_granted = any(other["grant"].startswith(f"forgiven/{key}/") for other in change["before"]["grants"])
+        if spent <= 0 or is_granted:
+            return
+
+        # Concurrent webhooks share the key. After a crash before the void, the credits expire, and a retry needs a new key.
+        name = f"forgiven/{key}/{self._now(current):%Y%m%dT%H%M}"
+        with _done_if("IDEMPOTENCY_CONFLICT"):
+            self._credits.grant(wallet=current, amount_minor=spent, currency=CURRENCY, free=True, expires_in=FORGIVEN_FOR, idempotency_key=name)
+
+    def _void(self, wallet: str, grant: str, due: int, key: str) -> int:
+        """Takes back up to due credits of a grant, spent or not, and returns how many."""
+        with _done_if("IDEMPOTENCY_CONFLICT"):  # an earlier look has found another amount due
+            void = self._credits.void_grant(wallet=wallet, grant=grant, amount_minor=due, up_to=True, into_debt=True, idempotency_key=key)
+            return void["removed_minor"] + void["expired_minor"]
+        return due
+
+    def _voidable(self, wallet: str, grant: str, most: int, into_debt: bool) -> int:
+        """Returns how many credits a void could take, up to most. Without into_debt, those are the wallet's unspent ones."""
+        preview = self._preview_void(wallet, grant, most, str(uuid.uuid4()), into_debt)
+        error = preview.get("result", {}).get("error")
+        if not error:
+            return most
+
+        if error["detail"]["reason"] not in ("INSUFFICIENT_BUDGET", "GRANT_ILLEGAL_STATE"):  # too few are left, or it is void
+            raise CofferError({"code": error["code"], **error["detail"]}, attempts=1, unknown=False)
+        return error["detail"]["available_minor"]
+
+    def _preview_void(self, wallet: str, grant: str, amount: int, key: str, into_debt: bool, up_to: bool = False) -> PreviewResponse:
+        return self._coffer.reservations.preview(
+            void_grant={"wallet": wallet, "grant": grant, "amount_minor": amount, "into_debt": into_debt, "up_to": up_to, "idempotency_key": key},
+        )
+
+    def _current(self, wallet: str) -> str:
+        """Returns the wallet that has this wallet's credits after all merges."""
+        successor = self._credits.get_wallet(wallet=wallet)["wallet"]["merged_into"]
+        return self._current(successor) if successor else wallet
+
+    def _now(self, wallet: str) -> datetime:
+        """Returns Coffer's time, which may differ from this machine's."""
+        cutoff = self._credits.statement(wallet=wallet, newest_first=True, page_size=1)["cutoff_time"]
+        return datetime.fromisoformat(cutoff.replace("Z", "+00:00"))
 
     def _grant(self, payment: Payment, wallet: str, grant: str) -> str:
         """Grants a payment's credits to a wallet, or to the one that it was merged into before, and returns which."""
@@ -166,6 +283,21 @@ class Billing:
             if not successor:
                 raise
         return self._grant(payment, successor, grant)
+
+
+@contextlib.contextmanager
+def _done_if(*reasons: str) -> Iterator[None]:
+    """Ignores the rejections which mean that a command has nothing left to do."""
+    try:
+        yield
+    except CofferError as error:
+        if error.reason not in reasons:
+            raise
+
+
+def _grant_name(payment: Payment) -> str:
+    name = f"payment/{payment.id}"
+    return name if len(name.encode()) <= MAX_KEY_BYTES else f"payment/{_key(payment.id)}"
 
 
 def _key(*parts: str | int) -> str:

@@ -1,4 +1,4 @@
-"""The payment provider and the failing client of test_billing.py."""
+"""The payment provider and the failing client of the tests of billing.py."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ class FakeProvider:
         self.wallet = wallet
         self.payments: dict[str, Payment] = {}
         self.top_ups: dict[str, str] = {}  # payment IDs by idempotency key
+        self.top_ups_before_today = 0
         self.webhooks: list[str] = []
         self.forgiven = 0  # the money that had gone back when the customer last agreed to top-ups
         self.pays_at_once = True
@@ -44,12 +45,19 @@ class FakeProvider:
         earlier = self.payments[payment_id].reversals
         self.change(payment_id, reversals=(*earlier, Reversal(reversal_id or f"r-{len(earlier)}", amount)))
 
+    def refund(self, payment_id: str, amount: int) -> None:
+        earlier = self.payments[payment_id].reversals
+        self.change(payment_id, reversals=(*earlier, Reversal(f"r-{len(earlier)}", amount, refund=True)))
+
     def payment(self, payment_id: str) -> Payment:
         return self.payments[payment_id]
 
     def last_top_up(self, wallet: str) -> Payment | None:
         with self._lock:
             return self.payments[list(self.top_ups.values())[-1]] if self.top_ups else None
+
+    def top_ups_today(self, wallet: str) -> int:
+        return len(self.top_ups) - self.top_ups_before_today
 
     def has_reversal(self, wallet: str) -> bool:
         return sum(r.amount for p in list(self.payments.values()) for r in p.reversals) > self.forgiven
@@ -78,6 +86,7 @@ class Crashing:
 
     def __init__(self, coffer: Client, rng: random.Random) -> None:
         self.credits = self
+        self.reservations = coffer.reservations
         self._credits, self._rng = coffer.credits, rng
 
     def __getattr__(self, name: str) -> Callable[..., Any]:

@@ -13,6 +13,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from typing import Any, Callable
+from unittest import mock
 
 from billing import RENEWAL_GRACE, Billing
 from billing_fakes import TOP_UP, Crash, Crashing, FakeProvider
@@ -29,7 +30,7 @@ def new_key() -> str:
 
 
 @unittest.skipUnless(SERVER, "COFFER_TEST_SERVER is not set")
-class Purchases(unittest.TestCase):
+class BillingCase(unittest.TestCase):
     def setUp(self) -> None:
         self.coffer = Client(SERVER)
         self.addCleanup(self.coffer.close)
@@ -59,6 +60,11 @@ class Purchases(unittest.TestCase):
         self.deliver()
         return payment_id
 
+    def void_by_hand(self, payment_id: str, **fields: Any) -> None:
+        self.coffer.credits.void_grant(wallet=self.wallet, grant=f"payment/{payment_id}", idempotency_key=new_key(), **fields)
+
+
+class Purchases(BillingCase):
     def test_only_money_that_has_arrived_buys_credits(self) -> None:
         debit = self.provider.create(100, 2000, paid=False)
         self.assertEqual(self.deliver(), 0)
@@ -136,6 +142,27 @@ class Purchases(unittest.TestCase):
                 list(pool.map(handle_alert, [self.wallet] * 16))
             self.assertEqual(len(self.provider.top_ups), purchases)
             self.assertEqual(self.deliver(), 40 + TOP_UP)
+
+    def use_up_packs(self, times: int) -> None:
+        for _ in range(times):
+            self.billing.top_up(self.wallet)
+            self.try_to_spend(TOP_UP)
+
+    def test_top_ups_have_a_daily_ceiling(self) -> None:
+        self.use_up_packs(12)
+        self.assertEqual(len(self.provider.top_ups), 3)
+
+        self.provider.top_ups_before_today = 3
+        self.billing = Billing(self.coffer, self.provider, daily_top_ups=5)
+        self.use_up_packs(12)
+        self.assertEqual(len(self.provider.top_ups), 8)
+
+    def test_an_adapter_that_counts_no_top_ups_works_with_a_warning(self) -> None:
+        adapter = mock.Mock(wraps=self.provider, spec=["payment", "last_top_up", "has_reversal", "buy_top_up"])
+        self.billing = Billing(self.coffer, adapter)
+        with self.assertLogs("billing"):
+            self.use_up_packs(4)
+        self.assertEqual(len(self.provider.top_ups), 4)
 
     def test_holds_buy_nothing(self) -> None:
         self.buy(100)
@@ -237,9 +264,6 @@ class Purchases(unittest.TestCase):
 
         self.billing.top_up(self.wallet)
         self.assertEqual(self.provider.top_ups, {})
-
-    def void_by_hand(self, payment_id: str, **fields: Any) -> None:
-        self.coffer.credits.void_grant(wallet=self.wallet, grant=f"payment/{payment_id}", idempotency_key=new_key(), **fields)
 
     def test_chargeback_takes_what_is_left_and_a_win_restores_that(self) -> None:
         def defund(_: str) -> None:

@@ -103,8 +103,10 @@ func TestPythonBilling(t *testing.T) {
 	t.Parallel()
 	s := dev(t, io.Discard, "--temp")
 
-	out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", "test_billing")
-	contains(t, out, "\nOK\n") // and so nothing was skipped
+	for _, module := range []string{"test_billing", "test_billing_refunds"} {
+		out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", module)
+		contains(t, out, "\nOK\n") // and so nothing was skipped
+	}
 }
 
 func runGo(t *testing.T, source string) string {

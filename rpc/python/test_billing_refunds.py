@@ -1,0 +1,238 @@
+"""Tests the renewals and refunds of billing.py. See test_billing.py for the server."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from datetime import timedelta
+from unittest import mock
+
+from billing import FORGIVEN_FOR, RENEWAL_GRACE, RENEWAL_OVERLAP, Billing
+from billing_fakes import Crash
+from coffer import Client
+from test_billing import MONTH, SERVER, BillingCase, new_key
+
+
+class SubscriptionCase(BillingCase):
+    def invoice(self, credits: int, *replaces: str) -> str:
+        payment_id = self.provider.create(credits, 2000, valid_for=MONTH + RENEWAL_GRACE)
+        self.provider.change(payment_id, replaces=replaces)
+        return payment_id
+
+    def wait(self, duration: timedelta) -> int:
+        """Returns the balance after some time."""
+        self.coffer.operator.advance_clock(duration=duration, idempotency_key=new_key())
+        return self.balance()
+
+    def merge(self) -> None:
+        successor = f"w-{new_key()}"
+        self.coffer.credits.create_wallet(wallet=successor, currency="CREDIT")
+        self.coffer.credits.merge_wallets(wallet=self.wallet, into=successor, idempotency_key=new_key())
+        self.wallet = successor
+
+    def assert_webhooks_change_nothing(self) -> None:
+        before = self.coffer.credits.statement(wallet=self.wallet, page_size=1000)["rows"]
+        self.provider.webhooks += self.provider.payments
+        self.deliver()
+        self.assertEqual(self.coffer.credits.statement(wallet=self.wallet, page_size=1000)["rows"], before)
+
+
+class Renewals(SubscriptionCase):
+    def test_a_renewal_ends_the_last_period_and_its_upgrade_but_no_pack(self) -> None:
+        self.buy(70)
+        first = self.invoice(1000)
+        self.deliver()
+        self.spend(100)
+
+        upgrade = self.invoice(300)
+        self.deliver()
+        self.assertEqual(self.wait(MONTH), 1270)
+
+        self.invoice(1000, first, upgrade)
+        self.deliver()
+        self.assertEqual(self.wait(RENEWAL_OVERLAP), 1070)
+        self.assert_webhooks_change_nothing()
+
+    def test_a_late_webhook_does_not_start_a_replaced_period(self) -> None:
+        first = self.invoice(1000)
+        self.billing.sync(self.invoice(1000, first))
+        self.wait(RENEWAL_OVERLAP)
+        self.assertEqual(self.deliver(), 1000)
+
+    def test_an_unpaid_renewal_ends_nothing(self) -> None:
+        self.provider.change(self.invoice(300, self.invoice(1000)), paid=False)
+        self.deliver()
+        self.assertEqual(self.wait(RENEWAL_OVERLAP), 1000)
+
+    def test_a_renewal_follows_a_period_that_is_gone(self) -> None:
+        endings = {
+            "spent": lambda _: self.spend(1000),
+            "expired": lambda _: self.wait(2 * MONTH),
+            "void": self.void_by_hand,
+            "unpaid": lambda invoice: (self.void_by_hand(invoice), self.provider.change(invoice, paid=False)),
+        }
+        for name, end in endings.items():
+            with self.subTest(name):
+                self.open_wallet()
+                first = self.buy(1000, MONTH)
+                end(first)
+
+                self.invoice(300, first)
+                self.assertEqual(self.deliver(), 300)
+
+    def test_a_won_dispute_does_not_revive_a_replaced_period(self) -> None:
+        first = self.invoice(1000)
+        self.provider.reverse(first, 2000)
+        self.deliver()
+        self.invoice(300, first)
+        self.deliver()
+        self.wait(RENEWAL_OVERLAP)
+
+        self.provider.reverse(first, -2000)
+        self.assertEqual(self.deliver(), 300)
+
+    def test_a_renewal_follows_a_merge(self) -> None:
+        first = self.buy(1000, MONTH)
+        self.merge()
+        self.invoice(300, first)
+        self.deliver()
+        self.assertEqual(self.wait(RENEWAL_OVERLAP), 300)
+
+
+class Refunds(SubscriptionCase):
+    def month_and_pack(self, used: int) -> str:
+        """Buys a month of 1,000 for 20.00 and a pack of 1,250, and returns the month."""
+        month = self.buy(1000, MONTH)
+        self.buy(1250)
+        self.spend(used)
+        return month
+
+    def assert_balance_is_bought(self, balance: int) -> None:
+        self.deliver()
+        wallet = self.coffer.credits.get_wallet(wallet=self.wallet)["wallet"]
+        self.assertEqual((wallet["balance_minor"], wallet["free_minor"]), (balance, 0))
+        self.assert_webhooks_change_nothing()
+
+    def test_a_refund_leaves_other_packs_alone(self) -> None:
+        for used, refunded, balance in (1000, 2000, 1250), (600, 2000, 1250), (600, 1000, 1250), (100, 1000, 1650):
+            with self.subTest(used=used, refunded=refunded):
+                self.open_wallet()
+                self.provider.refund(self.month_and_pack(used), refunded)
+                self.assert_balance_is_bought(balance)
+
+                self.wait(FORGIVEN_FOR)
+                self.assert_balance_is_bought(balance)
+
+    def test_a_refund_leaves_the_next_period_alone(self) -> None:
+        month = self.month_and_pack(600)
+        self.wait(MONTH)
+        self.invoice(1000, month)
+        self.deliver()
+
+        self.provider.refund(month, 2000)
+        self.assert_balance_is_bought(2250)
+
+    def test_a_chargeback_takes_what_was_spent(self) -> None:
+        self.provider.reverse(self.month_and_pack(1000), 2000)
+        self.assert_balance_is_bought(250)
+
+    def test_a_refund_forgives_no_other_debt(self) -> None:
+        month = self.month_and_pack(600)
+        self.wait(MONTH)
+        self.coffer.credits.update_wallet(wallet=self.wallet, overdraft_minor=50, debt_cap_minor=50, idempotency_key=new_key())
+        self.spend(1300)
+
+        self.provider.refund(month, 2000)
+        self.assert_balance_is_bought(-50)
+
+    def test_a_refund_follows_a_merge(self) -> None:
+        month = self.month_and_pack(600)
+        self.merge()
+        self.provider.refund(month, 2000)
+        self.assert_balance_is_bought(1250)
+
+    def test_a_failed_refund_returns_only_the_unspent_credits(self) -> None:
+        month = self.month_and_pack(600)
+        self.provider.refund(month, 2000)
+        self.deliver()
+        self.wait(FORGIVEN_FOR)
+
+        self.provider.refund(month, -2000)
+        self.assert_balance_is_bought(1650)
+
+    def test_a_crash_before_the_void_forgives_once(self) -> None:
+        for pause in timedelta(seconds=1), FORGIVEN_FOR / 2, FORGIVEN_FOR, timedelta(hours=1):
+            with self.subTest(pause=pause):
+                self.open_wallet()
+                self.provider.refund(self.month_and_pack(600), 2000)
+                with mock.patch.object(self.coffer.credits, "void_grant", side_effect=Crash), self.assertRaises(Crash):
+                    self.deliver()
+
+                self.wait(pause)
+                self.assert_balance_is_bought(1250)
+
+    def test_concurrent_webhooks_forgive_once(self) -> None:
+        def handle(payment_id: str) -> None:
+            with contextlib.closing(Client(SERVER)) as coffer:
+                Billing(coffer, self.provider).sync(payment_id)
+
+        months = [self.buy(500, MONTH), self.month_and_pack(1500)]
+        for month in months:
+            self.provider.refund(month, 2000)
+
+        # The webhooks begin with a minute, which is part of the free credits' key.
+        second = int(self.coffer.operator.get_clock()["ledger_time"][17:19])
+        self.wait(timedelta(seconds=60 - second))
+        with ThreadPoolExecutor(8) as pool:
+            list(pool.map(handle, months * 4))
+        self.assert_balance_is_bought(1250)
+
+    def test_credits_that_were_voided_by_hand_are_taken_once(self) -> None:
+        for used, by_hand, balance in (800, 200, 0), (100, 200, 700), (100, 150, 700), (100, 300, 600):
+            with self.subTest(used=used, by_hand=by_hand):
+                self.open_wallet()
+                pack = self.buy(1000)
+                self.spend(used)
+                self.void_by_hand(pack, amount_minor=by_hand)
+
+                self.provider.refund(pack, 400)
+                self.assert_balance_is_bought(balance)
+
+                self.provider.reverse(pack, 1600)
+                self.assert_balance_is_bought(-used)
+                self.provider.reverse(pack, -1600)
+                self.assert_balance_is_bought(balance)
+
+    def test_a_refund_follows_the_void_of_a_whole_grant(self) -> None:
+        for keep_spent, balance in (True, 1250), (False, 650):
+            with self.subTest(keep_spent=keep_spent):
+                self.open_wallet()
+                month = self.month_and_pack(600)
+                self.void_by_hand(month, keep_spent=keep_spent)
+
+                self.provider.refund(month, 2000)
+                self.assert_balance_is_bought(balance)
+
+    def test_a_void_of_an_earlier_release_is_recognized_by_its_key(self) -> None:
+        month = self.month_and_pack(1000)
+        key = "reversal/" + str(uuid.uuid5(uuid.NAMESPACE_OID, f'["{month}", "r-0", 1]'))
+        self.coffer.credits.void_grant(wallet=self.wallet, grant=f"payment/{month}", amount_minor=500, up_to=True, into_debt=True, idempotency_key=key)
+
+        self.provider.reverse(month, 1000)
+        self.assert_balance_is_bought(750)
+
+    def test_an_adapter_that_begins_to_mark_refunds_changes_no_earlier_one(self) -> None:
+        for by_hand, balance in (1, 1450), (200, 1251), (900, 1150):
+            with self.subTest(by_hand=by_hand):
+                self.open_wallet()
+                month = self.month_and_pack(100)
+                self.void_by_hand(month, amount_minor=by_hand)
+                for amount in 400, 998, 602, -602:
+                    self.provider.reverse(month, amount)
+                self.assertEqual(self.deliver(), balance)
+
+                reversals = self.provider.payment(month).reversals
+                self.provider.change(month, reversals=(*(dataclasses.replace(r, refund=True) for r in reversals[:2]), *reversals[2:]))
+                self.assert_webhooks_change_nothing()
