@@ -1,4 +1,4 @@
-"""Meters streamed model calls against prepaid wallets. Copy this file into your service.
+"""Meters streamed model calls against prepaid wallets. Copy this file and meter_history.py into your service.
 
 Each call is held in Coffer before it starts. What it owes is written to a SQLite file as it runs, and a background task
 settles it from there. So neither a cancelled request, nor an outage of Coffer, nor a crash of the process loses a charge.
@@ -13,40 +13,33 @@ import logging
 import sqlite3
 import time
 import uuid
-from typing import TYPE_CHECKING, AsyncIterator, NamedTuple
+from datetime import timedelta
+from typing import AsyncIterator
 
+import meter_history as history
 from coffer import AsyncClient, CofferError
 
-if TYPE_CHECKING:
-    from coffer.v1.messages import Reservation
-
 CURRENCY = "CREDIT"  # the unit of your wallets
-HOLD_TTL = "15m"  # longer than your longest call
+HOLD_TTL = "15m"  # longer than your longest call, unless that call sets its own
 RETRY_SECONDS = 30
 MAX_RETRY_SECONDS = 24 * 3600
 BATCH = 50  # concurrent settlements
 
+# The rejections of a hold for which the holds of ended calls may be to blame.
+NO_ROOM = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED"}
 # The rejections of a settlement that may concern only what it takes beyond its hold.
-TOO_MUCH = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED", "OVER_COMMIT"}
+TOO_MUCH = NO_ROOM | {"OVER_COMMIT"}
 NOT_APPROVED = {"APPROVAL_REQUIRED", "APPROVAL_REJECTED"}
 
 log = logging.getLogger(__name__)
-
-
-class _Refund(NamedTuple):
-    charge_id: str
-    id: str
-    amount: int
 
 
 class Meter:
     """Holds and settles the charges of one process. Give each process its own file, on a disk that outlives it."""
 
     def __init__(self, coffer: AsyncClient, path: str) -> None:
+        self._coffer = coffer
         self._credits = coffer.credits
-        self._reservations = coffer.reservations
-        self._ledger = coffer.ledger
-        self._approvals = coffer.approvals
         self._db = sqlite3.connect(path, isolation_level=None, timeout=0)
 
         # A second process would settle the calls that this one is still running, so it must fail to open the file.
@@ -62,7 +55,7 @@ class Meter:
         self._db.execute("UPDATE charges SET due = 0")  # the calls of the previous process have ended
 
         # owed is the final cost, less what the call is known to have paid. pause is the wait after the next rejection.
-        # asked is the call's _revision when a refund began to wait for approval.
+        # asked is the call's revision when a refund began to wait for approval.
         self._db.execute("""CREATE TABLE IF NOT EXISTS finals
                             (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER)""")
         self._db.execute("CREATE INDEX IF NOT EXISTS finals_by_due ON finals (due)")
@@ -70,22 +63,38 @@ class Meter:
         self._db.execute("CREATE TEMP VIEW open_overruns AS SELECT rowid AS position, * FROM overruns WHERE id NOT IN (SELECT id FROM finals)")
 
     @contextlib.asynccontextmanager
-    async def charge(self, wallet: str, at_most: int, attributes: dict[str, str] | None = None) -> AsyncIterator[str]:
+    async def charge(self, wallet: str, at_most: int, attributes: dict[str, str] | None = None, ttl: str | timedelta | None = None) -> AsyncIterator[str]:
         """Holds the most that a call can cost, and yields the charge's ID. Raises CofferError if the call must not start.
 
         If you bill the prompt, include it in at_most, and add it once the provider has accepted the request. Do not
         await a settlement of your own in a finally block: a second cancellation or an outage would lose it.
         """
-        # The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
-        charge_id = str(uuid.uuid4())
-        self._db.execute("INSERT INTO charges VALUES (?, 0, NULL)", [charge_id])
+        hold = functools.partial(self._hold, wallet, at_most, attributes, ttl or HOLD_TTL)
+        had_ended_calls = self._has_ended_calls()  # run() may settle them between a refusal and its response
 
         try:
-            await self._hold(charge_id, wallet, at_most, attributes)
+            charge_id = await hold()
+        except CofferError as error:
+            if error.reason not in NO_ROOM or not (had_ended_calls or self._has_ended_calls()):
+                raise
+
+            # Of 1,100 credits, the last call still holds 620, although it cost 40. Its settlement makes room for this one.
+            await asyncio.shield(self.flush())
+            charge_id = await hold()
+
+        try:
             yield charge_id
         finally:
-            # Nothing is awaited here, so no cancellation can interrupt it. It also covers a hold that got no response.
-            self._db.execute("UPDATE charges SET due = 0 WHERE id = ?", [charge_id])
+            self._end(charge_id)  # nothing is awaited here, so no cancellation can interrupt it
+
+    def keep_hold(self, charge_id: str) -> None:
+        """Keeps a running call's hold until its final cost or the end of its ttl, beyond its block and any restart.
+
+        Call this once the provider has accepted a task that ends by webhook. Only set_final_cost bills that task.
+        """
+        forgotten = self._db.execute("DELETE FROM charges WHERE id = ? AND due IS NULL AND cost = 0", [charge_id])
+        if not forgotten.rowcount:
+            raise ValueError(f"charge {charge_id} is not running, or has a count")
 
     def add(self, charge_id: str, cost: int) -> None:
         """Adds to the cost of a running call. Do so before you pass its output on."""
@@ -103,12 +112,13 @@ class Meter:
         difference, state what the call has paid.
         """
         _check_cost(cost)
-        self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, 0, ?, NULL)", [charge_id, cost, cost, RETRY_SECONDS])
+        self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, ?, ?, NULL)", [charge_id, cost, cost, time.time(), RETRY_SECONDS])
 
     def succeeded_late(self, charge_id: str, cost: int) -> None:
         """Bills a call that you gave up on before it had cost anything. It is safe to repeat. Prefer set_final_cost."""
         _check_cost(cost)
-        self._db.execute("INSERT INTO charges VALUES (?, ?, 0) ON CONFLICT (id) DO UPDATE SET cost = excluded.cost WHERE cost = 0", [charge_id, cost])
+        bill = "INSERT INTO charges VALUES (?, ?, ?) ON CONFLICT (id) DO UPDATE SET cost = excluded.cost WHERE cost = 0"
+        self._db.execute(bill, [charge_id, cost, time.time()])
 
     async def run(self) -> None:
         """Settles charges until it is cancelled. Run it as a task for the life of the process."""
@@ -167,15 +177,29 @@ class Meter:
     def _flushing(self) -> asyncio.Lock:
         return asyncio.Lock()  # before Python 3.10, a lock must be created in its event loop
 
-    async def _hold(self, charge_id: str, wallet: str, at_most: int, attributes: dict[str, str] | None) -> None:
+    async def _hold(self, wallet: str, at_most: int, attributes: dict[str, str] | None, ttl: str | timedelta) -> str:
+        # The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
+        charge_id = str(uuid.uuid4())
+        self._db.execute("INSERT INTO charges VALUES (?, 0, NULL)", [charge_id])
+
         try:
-            await self._credits.hold(job_id=charge_id, wallet=wallet, amount_minor=at_most, currency=CURRENCY, ttl=HOLD_TTL, attributes=attributes)
-        except CofferError as error:
+            await self._credits.hold(job_id=charge_id, wallet=wallet, amount_minor=at_most, currency=CURRENCY, ttl=ttl, attributes=attributes)
+            return charge_id
+        except BaseException as error:
             # Releases are never throttled, so 1,000 refused holds must not become 1,000 releases of nothing.
-            nothing_held = error.reason == "OVERLOADED" and not error.unknown
+            nothing_held = isinstance(error, CofferError) and error.reason in {"OVERLOADED", *NO_ROOM} and not error.unknown
             if nothing_held:
                 self._db.execute("DELETE FROM charges WHERE id = ?", [charge_id])
+            else:
+                self._end(charge_id)
             raise
+
+    def _end(self, charge_id: str) -> None:
+        self._db.execute("UPDATE charges SET due = ? WHERE id = ?", [time.time(), charge_id])
+
+    def _has_ended_calls(self) -> bool:
+        due = "SELECT 1 FROM counts WHERE due <= :now UNION ALL SELECT 1 FROM finals WHERE due <= :now LIMIT 1"
+        return self._db.execute(due, {"now": time.time()}).fetchone() is not None
 
     async def _finish(self, charge_id: str, cost: int) -> None:
         try:
@@ -266,28 +290,28 @@ class Meter:
 
         Each ID is numbered by what was read. So two processes that both find 80 missing send one command, which applies once.
         """
-        charges = await self._read_charges(charge_id)
-        paid = sum(charge["committed_minor"] - sum(_own_refunds(charge)) for charge in charges)
+        charges = await history.read_charges(self._coffer, charge_id)
+        paid = sum(charge["committed_minor"] - sum(history.own_refunds(charge)) for charge in charges)
         owed = cost - paid
         self._db.execute("UPDATE finals SET owed = ? WHERE id = ? AND cost = ?", [owed, charge_id, cost])
 
         # Waiting for approval must not make a cost the last one. It ends with the refund, or once another cost has acted.
         (asked,) = self._db.execute("SELECT asked FROM finals WHERE id = ?", [charge_id]).fetchone()
-        if asked is not None and (owed >= 0 or asked != _revision(charges)):
+        if asked is not None and (owed >= 0 or asked != history.revision(charges)):
             return True
 
         # 50 were paid, and a refund of 30 awaits approval. If the cost is 50 after all, nobody may approve that any more.
-        refund = _next_refund(charges, owed)
-        for requested in await self._requested_refunds(charges):
+        refund = history.next_refund(charges, owed)
+        for requested in await history.requested_refunds(self._coffer, charges):
             if requested != refund:
                 self._db.execute("UPDATE finals SET asked = NULL WHERE id = ?", [charge_id])
-                await self._reservations.resolve(order_id=requested.charge_id, benefit_key="$job", operation="OPERATION_REFUND", id=requested.id)
+                await self._coffer.reservations.resolve(order_id=requested.charge_id, benefit_key="$job", operation="OPERATION_REFUND", id=requested.id)
                 return False
 
         if owed > 0:
             # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
             call = charges[0]
-            next_id = _difference_id(charge_id, len(charges))
+            next_id = history.difference_id(charge_id, len(charges))
             await self._credits.charge(job_id=next_id, wallet=call["budget"], amount_minor=owed, currency=call["currency"], attributes=call["attributes"])
             return False
 
@@ -298,86 +322,9 @@ class Meter:
             await self._credits.refund(job_id=refund.charge_id, amount_minor=refund.amount, refund_id=refund.id)
         except CofferError as error:
             if error.reason in NOT_APPROVED:
-                self._db.execute("UPDATE finals SET asked = ? WHERE id = ? AND cost = ?", [_revision(charges), charge_id, cost])
+                self._db.execute("UPDATE finals SET asked = ? WHERE id = ? AND cost = ?", [history.revision(charges), charge_id, cost])
             raise
         return False
-
-    async def _requested_refunds(self, charges: list[Reservation]) -> list[_Refund]:
-        """Returns the refunds for which any meter has asked for approval. A rejected or expired request can be reopened."""
-        refunds: list[_Refund] = []
-
-        for charge in _refundable(charges):
-            timeline = (await self._ledger.explain_order(order_id=charge["order_id"]))["timeline"]
-            for approval_id in {event["about_id"] for event in timeline if event["about"] == "approval"}:
-                request = (await self._approvals.get_approval(approval_id=approval_id))["approval"]
-                if request["id"] == _next_refund_id(charge):
-                    refunds.append(_Refund(charge["order_id"], request["id"], request["amount_minor"]))
-
-        return refunds
-
-    async def _read_charges(self, charge_id: str) -> list[Reservation]:
-        """Returns the call's charge, and then those of its differences, including the rejected ones."""
-        charges: list[Reservation] = []
-        next_id = charge_id
-
-        while True:
-            try:
-                # Unlike get_job, this returns the attributes.
-                found = await self._reservations.get_reservation(order_id=next_id, benefit_key="$job")
-            except CofferError as error:
-                if charges and error.reason == "RESERVATION_NOT_FOUND":
-                    return charges
-                raise
-
-            charges.append(found["attempts"][-1])
-            next_id = _difference_id(charge_id, len(charges))
-
-
-def _difference_id(charge_id: str, number: int) -> str:
-    return f"{charge_id}-final-{number}"
-
-
-def _revision(charges: list[Reservation]) -> int:
-    """Counts a call's charges and voided refunds. While a cost only refunds, a rise shows that another cost was stated."""
-    return len(charges) + sum(_own_refunds(charge).count(0) for charge in charges)
-
-
-def _refundable(charges: list[Reservation]) -> list[Reservation]:
-    return [charge for charge in charges if charge["committed_minor"] > charge["reversed_minor"]]
-
-
-def _next_refund(charges: list[Reservation], owed: int) -> _Refund | None:
-    refundable = _refundable(charges)
-    if owed >= 0 or not refundable:
-        return None
-
-    last = refundable[-1]
-    amount = min(-owed, last["committed_minor"] - last["reversed_minor"])
-    return _Refund(last["order_id"], _next_refund_id(last), amount)
-
-
-def _next_refund_id(charge: Reservation) -> str:
-    return _difference_id(charge["order_id"], len(_own_refunds(charge)) + 1)
-
-
-def _own_refunds(charge: Reservation) -> list[int]:
-    """Returns the meter's refunds of a charge, with 0 for a voided one.
-
-    If support gives back 20 of 90, repeating the 90 must not bill them again.
-    """
-    refunds: list[int] = []
-    before = 0
-
-    for receipt in charge["receipts"]:
-        if receipt["rejection"] and not receipt["void"]:
-            continue
-
-        after = before if receipt["void"] else receipt["outcome"]["reversed_minor"]
-        if receipt["id"] == _difference_id(charge["order_id"], len(refunds) + 1):
-            refunds.append(after - before)
-        before = after
-
-    return refunds
 
 
 def _check_cost(cost: int) -> None:

@@ -91,8 +91,8 @@ func TestPythonMeter(t *testing.T) {
 	args = append(args, "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest")
 
 	// On a busy machine, all classes together could outlast the time limit of one program.
-	for _, class := range []string{"Metering", "FinalCosts", "Approvals", "AnyOrder"} {
-		out := foreign(t, "Python", append(args, "test_meter."+class)...)
+	for _, class := range []string{"test_meter.Metering", "test_meter.FinalCosts", "test_meter.Approvals", "test_meter.AnyOrder", "test_meter_holds"} {
+		out := foreign(t, "Python", append(args, class)...)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}
 }
