@@ -48,11 +48,6 @@ func listsAreCurrent(at *position) *fault {
 	v := at.seen
 	want := listing{toCollect: v.toCollect, collectBy: v.collectBy, overdue: v.listed.overdue, owed: v.owed}
 
-	// What no line can take of an accepted excess is owed, and only the order's next command lists that.
-	if at.till.accepted {
-		want.owed = min(want.owed, v.listed.owed)
-	}
-
 	switch {
 	case v.listed != want:
 		return at.fault("the lists", "want %+v", want)

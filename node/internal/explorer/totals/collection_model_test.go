@@ -39,6 +39,10 @@ func (m *collectionModel) movesOnlyMoney(payment int, v view) bool {
 // covers reports whether the rules decide the last event of a position. They do not say whether a first date awaits an accepted
 // shortfall, if a return or an edit has been priced on that, and money has gone back as well.
 func (m *collectionModel) covers(at *position) bool {
+	if at.seen.paid == 0 && at.previous.seen.paid != 0 { // a reversal has ended the purchase
+		return false
+	}
+
 	t := &at.previous.till
 	isFirstDate := at.last.kind == defers && m.revisions[at.previous.seen.paid].date == 0
 	return !isFirstDate || !t.accepted || !t.isDisputed() || t.sent == 1 && t.last == 1

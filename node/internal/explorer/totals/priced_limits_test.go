@@ -17,15 +17,6 @@ func isBeyondRules(at *position) bool {
 	case t.repriced, t.unlisted != 0: // the line for an amount is gone
 		return true
 
-	case emptiesPayment && !e.keep && !creditOf(at).movesOnlyMoney: // the gift card returns
-		return true
-
-	case e.ofOffer && at.previous.seen.owed > 0 && e.amount > at.previous.seen.due: // what an exchange has used may be owed again
-		return true
-
-	case e.kind == writesOff && at.seen.difference > 0: // a late collection may pay either
-		return true
-
 	case e.kind == accepts, e.kind == writesOff:
 		hasNoRoom := m.table.money() == 0 || max(e.amount, -at.previous.seen.excess()) > m.table.money()+m.withdrawn.sum()
 		return hasNoRoom || m.accepted != 0
@@ -49,6 +40,46 @@ func isBeyondRules(at *position) bool {
 	default: // an edit may or may not replace a coupon that a chargeback has returned
 		return m.unbacked && (e.kind == holds || e.ofOffer)
 	}
+}
+
+// isBeyondDates is like isBeyondRules, for what only the searches with dates send. collectionModel follows it all the same.
+func isBeyondDates(at *position, w world) bool {
+	e, m, before := at.last, &at.priced, at.previous.seen
+	returned, _ := at.till.returned()
+
+	switch {
+	case w.strict, at.collection.lost: // the model spends every benefit
+		return true
+
+	case e.kind == reverses: // benefits return, as they do without a date
+		return at.till.standing(e.payment) == 0 && !creditOf(at).movesOnlyMoney
+
+	case e.kind == writesOff: // a late collection may pay a difference instead
+		return at.seen.difference > 0
+
+	case m.accepted < 0 && returned > 0 && before.toCollect == 0 && at.seen.owed > 0: // late money may be owed instead
+		return true
+
+	case e.kind == pays && at.seen.paid > 1: // what an exchange has used may be owed again
+		return returned > 0 && e.amount > before.due
+
+	default:
+		return false
+	}
+}
+
+// isLeftOut reports whether the searches with dates skip an event, because it leads to a corner of concessions. They undo no
+// goodwill during an edit, accept no excess, and do not mix an acceptance with the undo of a return.
+func isLeftOut(from *position, e event) bool {
+	if e.kind == undoes && from.till.messages[e.refund].goodwill && from.till.offer > 0 {
+		return true
+	}
+
+	accepted, restored := e.kind == accepts, e.undone == returns
+	for at := from; at != nil; at = at.previous {
+		accepted, restored = accepted || at.last.kind == accepts, restored || at.last.undone == returns
+	}
+	return accepted && restored || e.kind == accepts && from.seen.verdict == overpaid
 }
 
 // adoptSplit lets the product say how much is owed and how much is overpaid, if a further payment has crossed a reversal

@@ -46,7 +46,7 @@ func (s *search) tryPriced(from *position, e event) (*position, *fault) {
 	}
 
 	complete, possible := from.till.complete(e, from.seen)
-	if !possible {
+	if !possible || s.world.dated && isLeftOut(from, complete) {
 		return from, nil
 	}
 
@@ -77,8 +77,7 @@ func (s *search) stepPriced(from *position, e event) (*position, *fault) {
 		}
 	}
 
-	// The model spends every benefit.
-	at.priced.lost = at.priced.lost || s.world.strict || at.collection.lost || isBeyondRules(at)
+	at.priced.lost = at.priced.lost || isBeyondRules(at) || s.world.dated && isBeyondDates(at, s.world)
 	if at.priced.lost {
 		return at, nil
 	}
