@@ -9,15 +9,21 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import json
 import logging
 import sqlite3
 import time
 import uuid
 from datetime import timedelta
-from typing import AsyncIterator
+from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, TypeVar
 
 import meter_history as history
 from coffer import AsyncClient, CofferError
+
+if TYPE_CHECKING:
+    from coffer.v1.messages import ModelUsage, Reservation
+
+Response = TypeVar("Response")
 
 CURRENCY = "CREDIT"  # the unit of your wallets
 HOLD_TTL = "15m"  # longer than your longest call, unless that call sets its own
@@ -30,6 +36,8 @@ NO_ROOM = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED"}
 # The rejections of a settlement that may concern only what it takes beyond its hold.
 TOO_MUCH = NO_ROOM | {"OVER_COMMIT"}
 NOT_APPROVED = {"APPROVAL_REQUIRED", "APPROVAL_REJECTED"}
+# The rejections of a field that the server or its store is too old for, or that is invalid.
+NOT_ACCEPTED = {"INVALID_ARGUMENT", "UPGRADE_REQUIRED"}
 
 log = logging.getLogger(__name__)
 
@@ -59,6 +67,7 @@ class Meter:
         self._db.execute("""CREATE TABLE IF NOT EXISTS finals
                             (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER)""")
         self._db.execute("CREATE INDEX IF NOT EXISTS finals_by_due ON finals (due)")
+        self._db.execute("CREATE TABLE IF NOT EXISTS usages (id TEXT PRIMARY KEY, usage TEXT NOT NULL)")  # of final costs, as JSON
         self._db.execute("CREATE TEMP VIEW counts AS SELECT * FROM charges WHERE id NOT IN (SELECT id FROM finals)")
         self._db.execute("CREATE TEMP VIEW open_overruns AS SELECT rowid AS position, * FROM overruns WHERE id NOT IN (SELECT id FROM finals)")
 
@@ -104,14 +113,18 @@ class Meter:
         if not updated.rowcount:
             raise ValueError(f"charge {charge_id} is not running")
 
-    def set_final_cost(self, charge_id: str, cost: int) -> None:
+    def set_final_cost(self, charge_id: str, cost: int, usage: ModelUsage | None = None) -> None:
         """States what a call cost in all, which replaces its count. Any process may do so, at any time and repeatedly.
 
         If the call is settled, the meter charges or refunds the difference. Of two different final costs, the last to
         reach Coffer stands, and voids a refund of the other that awaits approval. So to write off a rejected
-        difference, state what the call has paid.
+        difference, state what the call has paid, and close its case.
+
+        usage has the call's model and tokens. The first usage to reach Coffer stands.
         """
         _check_cost(cost)
+        if usage:
+            self._db.execute("INSERT OR REPLACE INTO usages VALUES (?, ?)", [charge_id, json.dumps(usage, default=str)])
         self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, ?, ?, NULL)", [charge_id, cost, cost, time.time(), RETRY_SECONDS])
 
     def succeeded_late(self, charge_id: str, cost: int) -> None:
@@ -245,9 +258,10 @@ class Meter:
 
     async def _finish_final(self, charge_id: str, cost: int) -> None:
         try:
-            done = await self._settle_final(charge_id, cost)
-            while not done:
-                done = await self._correct(charge_id, cost)
+            if not await self._settle_final(charge_id, cost):
+                while not await self._correct(charge_id, cost):
+                    pass
+                await self._add_usage(charge_id)
         except CofferError as error:
             log.warning("the final cost %d of charge %s failed: %s", cost, charge_id, error)
 
@@ -261,11 +275,13 @@ class Meter:
         self._db.execute("DELETE FROM charges WHERE id = ?", [charge_id])
         self.close_overrun(charge_id)
         self._db.execute("DELETE FROM finals WHERE id = ? AND cost = ?", [charge_id, cost])
+        self._db.execute("DELETE FROM usages WHERE id = ? AND id NOT IN (SELECT id FROM finals)", [charge_id])
 
     async def _settle_final(self, charge_id: str, cost: int) -> bool:
         """Settles the call, even at 0, so that no count can be billed later. Returns False if a difference may be left."""
         try:
-            settled = await self._credits.settle(job_id=charge_id, amount_minor=cost)
+            settle = functools.partial(self._credits.settle, job_id=charge_id, amount_minor=cost)
+            settled = await _send_with(settle, usage=self._usage(charge_id))
             return not settled["outcome"]["replayed"]
         except CofferError as error:
             if error.reason == "IDEMPOTENCY_CONFLICT":
@@ -309,10 +325,7 @@ class Meter:
                 return False
 
         if owed > 0:
-            # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
-            call = charges[0]
-            next_id = history.difference_id(charge_id, len(charges))
-            await self._credits.charge(job_id=next_id, wallet=call["budget"], amount_minor=owed, currency=call["currency"], attributes=call["attributes"])
+            await self._charge_difference(charges, owed)
             return False
 
         if refund is None:
@@ -325,6 +338,59 @@ class Meter:
                 self._db.execute("UPDATE finals SET asked = ? WHERE id = ? AND cost = ?", [history.revision(charges), charge_id, cost])
             raise
         return False
+
+    async def _charge_difference(self, charges: list[Reservation], amount: int) -> None:
+        """Bills more for a settled call. The work is delivered, so only the debt cap can stop that."""
+        call = charges[0]
+        job_id = history.difference_id(call["order_id"], len(charges))
+
+        # 80 exceeded the debt cap, and have a case. Under a new ID, the repair of that case would bill them twice.
+        unpaid = history.unpaid(charges)
+        if unpaid:
+            job_id, amount = unpaid["order_id"], unpaid["amount_minor"]
+
+        # A call's tokens count once, and all of its credits count for their model.
+        stated = history.stated_usage(charges)
+        usage = {"model": stated["model"]} if stated else self._usage(call["order_id"])
+
+        # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
+        charge = functools.partial(self._credits.charge, job_id=job_id, wallet=call["budget"], amount_minor=amount,
+                                   currency=call["currency"], attributes=call["attributes"])
+        await _send_with(charge, delivered=True, usage=usage)
+
+    async def _add_usage(self, charge_id: str) -> None:
+        """States a settled call's tokens with a charge of 0, if no difference has carried them."""
+        if not self._usage(charge_id):
+            return
+
+        charges = await history.read_charges(self._coffer, charge_id)
+        if history.stated_usage(charges) or history.unpaid(charges):
+            return
+
+        try:
+            await self._charge_difference(charges, 0)
+        except CofferError as error:
+            if error.unanswered:
+                raise
+            log.warning("the usage of charge %s is not recorded: %s", charge_id, error)
+
+    def _usage(self, charge_id: str) -> ModelUsage | None:
+        row = self._db.execute("SELECT usage FROM usages WHERE id = ?", [charge_id]).fetchone()
+        return json.loads(row[0], parse_float=str, parse_constant=str) if row else None  # the client sends no floats
+
+
+async def _send_with(send: Callable[..., Awaitable[Response]], **optional: Any) -> Response:
+    """Sends a bill with optional fields. While Coffer does not accept them, it drops the last one and tries again."""
+    fields = {name: value for name, value in optional.items() if value}
+
+    while fields:
+        try:
+            return await send(**fields)
+        except CofferError as error:
+            if error.reason not in NOT_ACCEPTED:
+                raise
+            log.warning("billing without %s: %s", fields.popitem()[0], error)
+    return await send()
 
 
 def _check_cost(cost: int) -> None:

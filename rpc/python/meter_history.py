@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from coffer import AsyncClient, CofferError
 
 if TYPE_CHECKING:
-    from coffer.v1.messages import Reservation
+    from coffer.v1.messages import ModelUsage, Reservation
 
 
 class Refund(NamedTuple):
@@ -53,6 +53,20 @@ async def read_charges(coffer: AsyncClient, charge_id: str) -> list[Reservation]
 
 def difference_id(charge_id: str, number: int) -> str:
     return f"{charge_id}-final-{number}"
+
+
+def unpaid(charges: list[Reservation]) -> Reservation | None:
+    """Returns the difference that has a case, because it exceeded the debt cap."""
+    for charge in charges[1:]:
+        is_stopped = any(receipt["rejection"] == "DEBT_CAP" for receipt in charge["receipts"])
+        if is_stopped and charge["committed_minor"] == 0:
+            return charge
+    return None
+
+
+def stated_usage(charges: list[Reservation]) -> ModelUsage | None:
+    """Returns the usage that Coffer has recorded for a call, if any."""
+    return next((receipt["usage"] for charge in charges for receipt in charge["receipts"] if "usage" in receipt), None)
 
 
 def revision(charges: list[Reservation]) -> int:

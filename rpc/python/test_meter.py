@@ -314,17 +314,6 @@ class FinalCosts(MeterCase):
         await self.grant(100)
         await self.assert_spent(140)
 
-    async def test_a_difference_beyond_a_limit_is_listed_until_it_is_written_off(self) -> None:
-        await self.coffer.limits.create_limit(limit={"limit": self.wallet, "currency": "CREDIT", "max": 60})
-        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": [self.wallet]})
-        charge = await self.use(10)
-        with self.assertLogs("meter"):
-            await self.state(charge, 90)
-        self.assertEqual(self.meter.unsettled(), {charge: 80})
-
-        await self.state(charge, 10)
-        await self.assert_spent(10)
-
     async def test_a_refund_that_awaits_approval_is_listed(self) -> None:
         charge = await self.use(50)
         waiting = CofferError({"code": "failed_precondition", "reason": "APPROVAL_REQUIRED"}, 1, False)

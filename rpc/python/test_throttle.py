@@ -208,6 +208,12 @@ class Throttling(unittest.TestCase):
         for method in HOLDS:
             self.assertEqual(self.offer(client, 20, DONE, method), 0, method)
 
+    def test_a_delivered_charge_is_no_new_work(self) -> None:
+        client = self.engaged()
+
+        self.assertEqual(self.offer(client, 20, DONE, "CreditService/Charge", delivered=True), 20)
+        self.assertEqual(self.offer(client, 20, DONE, "CreditService/Charge", delivered=False), 0)
+
     def test_the_refusals_of_other_calls_do_not_count(self) -> None:
         client = self.client()
         for method in OTHERS:

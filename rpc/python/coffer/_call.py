@@ -16,7 +16,7 @@ from ._codec import encode
 from ._durations import with_seconds
 from ._error import REJECTIONS, CofferError
 from ._options import Options
-from ._throttle import NEW_WORK, overflow
+from ._throttle import new_work, overflow
 from .v1.services import DURATIONS, READ_ONLY
 
 _FIRST_DELAY, _MAX_DELAY = 0.02, 2.0  # seconds
@@ -80,7 +80,7 @@ class UnaryCall(Call):
         #: The transport sets this as soon as the current attempt may reach the server.
         self.sent: bool = False
         #: The call's class if it is new work, which may be throttled. Otherwise None.
-        self.new_work: str | None = None if options.resent else NEW_WORK.get(method)
+        self.new_work: str | None = None if options.resent else new_work(method, fields)
         self._is_command: bool = method not in READ_ONLY
         self._end: float = math.inf if options.deadline is None else monotonic() + options.deadline
         if first is not None:

@@ -35,6 +35,11 @@ _FLOOD_DELAY_MS: int = 6000
 _RATE_LIMITS: frozenset[str] = frozenset({"key", "rate"})
 
 
+def new_work(method: str, fields: Mapping[str, Any]) -> str | None:
+    """Returns the class of a call that starts new work, or None. A delivered charge bills work that is done."""
+    return None if fields.get("delivered") else NEW_WORK.get(method)
+
+
 class Throttles:
     """The throttles of one tenant at one server: at most one for each class. It is safe for use by multiple threads."""
 

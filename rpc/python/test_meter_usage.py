@@ -1,0 +1,166 @@
+"""Tests the tokens and the delivered charges of meter.py. See test_meter.py for the server."""
+
+import sqlite3
+import uuid
+from unittest import mock
+
+from coffer import CofferError
+from meter import Meter
+from test_meter import MeterCase
+
+USAGE = {"model": "small", "input_tokens": 1200, "output_tokens": 31}
+TOKENS = {"small": (1200, 31)}
+
+
+class UsageCase(MeterCase):
+    async def state(self, charge, cost, usage=None):
+        self.meter.set_final_cost(charge, cost, usage)
+        await self.meter.flush()
+
+    async def totals(self):
+        return (await self.coffer.credits.statement(wallet=self.wallet, total_by="model"))["totals"]
+
+    async def assert_billed(self, cost, tokens):
+        await self.assert_spent(cost)
+        used = {total["value"]: total["usage"] for total in await self.totals() if "usage" in total}
+        self.assertEqual({model: (usage["input_tokens"], usage["output_tokens"]) for model, usage in used.items()}, tokens)
+
+
+class Tokens(UsageCase):
+    async def test_one_settlement_states_the_cost_and_the_tokens_after_a_restart(self):
+        async with self.meter.charge(self.wallet, 50) as charge:
+            self.meter.set_final_cost(charge, 30, USAGE)
+        self.meter.close()
+        self.meter = Meter(self.coffer, self.path)
+
+        with mock.patch.object(self.coffer.reservations, "get_reservation", side_effect=AssertionError):
+            await self.assert_billed(30, TOKENS)
+
+    async def test_the_tokens_of_a_settled_call_count_once(self):
+        for calls, cost in enumerate([10, 20, 30], 1):
+            charge = await self.use(20)
+            for _ in range(2):
+                await self.state(charge, cost, USAGE)
+            await self.assert_billed(sum([10, 20, 30][:calls]), {"small": (1200 * calls, 31 * calls)})
+
+    async def test_a_second_final_cost_counts_for_the_same_model(self):
+        charge = await self.use(0)
+        await self.state(charge, 30, USAGE)
+        await self.state(charge, 45, {**USAGE, "output_tokens": 99})
+
+        await self.assert_billed(45, TOKENS)
+        self.assertEqual([(total["value"], total["spent_minor"]) for total in await self.totals()], [("small", 45)])
+
+    async def test_a_free_call_has_tokens(self):
+        async with self.meter.charge(self.wallet, 50) as charge:
+            self.meter.set_final_cost(charge, 0, USAGE)
+        await self.assert_billed(0, TOKENS)
+
+    async def test_invalid_usage_stops_no_bill(self):
+        await self.grant(100)
+        with self.assertLogs("meter"):
+            for usage in {"input_tokens": 1.5}, {"input_tokens": object()}, {"input_tokens": "many"}, {"tokens": 5}:
+                await self.state(await self.use(0), 10, usage)
+                await self.state(await self.use(5), 10, usage)
+        await self.assert_billed(80, {})
+
+    async def test_a_journal_of_release_0_8_is_settled(self):
+        counted, final = await self.use(0), await self.use(10)
+
+        old = sqlite3.connect(self.path + "-old", isolation_level=None)
+        old.executescript(f"""
+            CREATE TABLE charges (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, due REAL);
+            CREATE TABLE overruns (id TEXT PRIMARY KEY, wallet TEXT NOT NULL, cost INTEGER NOT NULL);
+            CREATE TABLE finals (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER);
+            INSERT INTO charges VALUES ('{counted}', 7, NULL);
+            INSERT INTO finals VALUES ('{final}', 30, 30, 0, 30, NULL);""")
+        old.close()
+
+        self.meter.close()
+        self.meter = Meter(self.coffer, self.path + "-old")
+        await self.assert_billed(37, {})
+
+
+class Delivered(UsageCase):
+    async def limit_to(self, most):
+        await self.coffer.limits.create_limit(limit={"limit": self.wallet, "currency": "CREDIT", "max": most})
+        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": [self.wallet]})
+
+    async def unpaid_call(self):
+        """Returns a call that has paid 10 of 200, and its one case."""
+        charge = await self.use(10)
+        with self.assertLogs("meter"):
+            for _ in range(3):
+                await self.state(charge, 200, USAGE)
+        self.assertEqual(self.meter.unsettled(), {charge: 190})
+
+        (case,) = await self.cases()
+        self.assertEqual(case["amount_minor"], 190)
+        return charge, case
+
+    async def cases(self):
+        return (await self.coffer.cases.list_cases(state="CASE_STATE_OPEN"))["cases"]
+
+    def older_server(self, reason):
+        """Rejects the fields that a server of release 0.8.0, or a store before format 9, does not accept."""
+        def rejecting(send):
+            async def request(**fields):
+                is_unknown = fields.get("usage") and reason == "INVALID_ARGUMENT"
+                if fields.get("delivered") or is_unknown:
+                    raise CofferError({"code": "failed_precondition", "reason": reason}, 1, False)
+                return await send(**{**fields, "usage": None})
+
+            return request
+
+        credits = self.coffer.credits
+        return mock.patch.multiple(credits, charge=rejecting(credits.charge), settle=rejecting(credits.settle))
+
+    async def test_a_difference_passes_a_limit_and_a_freeze_and_becomes_debt(self):
+        await self.limit_to(60)
+        charge = await self.use(10)
+        await self.coffer.budgets.freeze_budget(budget=self.wallet, idempotency_key=uuid.uuid4().hex)
+
+        await self.state(charge, 120, USAGE)
+        await self.assert_billed(120, TOKENS)
+
+    async def test_a_difference_beyond_the_debt_cap_is_billed_once_there_is_room(self):
+        await self.unpaid_call()
+        await self.grant(1000)
+        with mock.patch("meter.time", time=lambda: 2**40):
+            await self.meter.flush()
+
+        await self.assert_billed(200, TOKENS)
+        self.assertEqual(await self.cases(), [])
+
+    async def test_a_difference_that_was_reclaimed_is_not_billed_again(self):
+        charge, case = await self.unpaid_call()
+        await self.grant(1000)
+        await self.coffer.credits.reclaim(job_id=case["order_id"])
+
+        await self.state(charge, 200, USAGE)
+        await self.assert_billed(200, TOKENS)
+
+    async def test_another_cost_leaves_no_case_that_would_bill_more(self):
+        charge, _ = await self.unpaid_call()
+        await self.grant(1000)
+
+        await self.state(charge, 150, USAGE)
+        await self.assert_billed(150, TOKENS)
+        self.assertEqual(await self.cases(), [])
+
+    async def test_an_older_server_bills_without_tokens(self):
+        for calls, reason in enumerate(["UPGRADE_REQUIRED", "INVALID_ARGUMENT"], 1):
+            with self.older_server(reason), mock.patch("meter.log"):
+                for count in 0, 5, 10:
+                    await self.state(await self.use(count), 10, USAGE)
+                await self.assert_billed(30 * calls, {})
+
+    async def test_a_difference_that_an_older_server_rejects_is_listed_until_it_is_written_off(self):
+        await self.limit_to(60)
+        charge = await self.use(10)
+        with self.older_server("UPGRADE_REQUIRED"), self.assertLogs("meter"):
+            await self.state(charge, 90)
+        self.assertEqual(self.meter.unsettled(), {charge: 80})
+
+        await self.state(charge, 10)
+        await self.assert_spent(10)
