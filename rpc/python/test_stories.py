@@ -1,0 +1,189 @@
+"""Plays ../testdata/credit-stories.txt with billing.py and meter.py. See test_meter.py for the server."""
+
+import asyncio
+import contextlib
+import itertools
+import os
+import time
+import uuid
+from collections import Counter
+from datetime import timedelta
+from pathlib import Path
+from unittest import mock
+
+from billing import Billing
+from billing_fakes import Crash, FakeProvider
+from coffer import Client, CofferError
+from meter import Meter
+from test_meter import NO_RESPONSE, SERVER, MeterCase
+
+STORIES = Path(__file__).parent.parent / "testdata" / "credit-stories.txt"
+PRICE, TAX = 2400, 400
+USAGE = {"model": "small", "output_tokens": 7}
+
+
+class Stories(MeterCase):
+    async def test_each_call_is_billed_once_and_the_books_match_the_cash(self):
+        lines = [line for line in STORIES.read_text().splitlines() if line and not line.startswith("#")]
+        self.service = Client(SERVER, token=os.environ["COFFER_TEST_TOKEN_SERVICE"], tenant=self.tenant)
+        self.addCleanup(self.service.close)
+        outcomes, net_cash = Counter(), {}
+        first_day = (await self.coffer.operator.get_clock())["ledger_time"][:10]
+
+        for line in lines:
+            seed, steps = line.split(": ")
+            with self.subTest(seed=seed), mock.patch("meter.log"), mock.patch("meter.time", time=lambda: time.time() + self.waited):
+                await self.begin(seed)
+                for step in steps.split("; "):
+                    name, *words = step.split()
+                    await getattr(self, f"step_{name}")(*(int(word) for word in words if word.isdigit()))
+
+                await self.finish()
+                outcomes += await self.check_calls()
+                await self.check_repeated_webhooks()
+                net_cash[self.wallet] = self.net_cash()
+
+        # A report waits for the current second to end, so all are read at once.
+        net_sold = await asyncio.gather(*(self.net_sold(wallet, first_day) for wallet in net_cash))
+        self.assertEqual(dict(zip(net_cash, net_sold)), net_cash)
+
+        self.assertGreater(outcomes["billed"], 100)
+        self.assertGreater(outcomes["case"], 5)
+
+    async def begin(self, seed):
+        self.wallet = f"story-{seed}"
+        await self.coffer.credits.create_wallet(wallet=self.wallet, currency="CREDIT", policy={"debt_cap_minor": 300})
+
+        self.provider = FakeProvider(self.wallet)
+        self.billing = Billing(self.service, self.provider)
+        self.payments, self.period, self.costs, self.waited = [], [], {}, 0
+
+        self.path = os.path.join(os.path.dirname(self.path), self.wallet)
+        self.restart()
+
+    def restart(self):
+        self.meter.close()
+        self.meter = Meter(self.coffer, self.path)
+
+    def pay(self, **fields):
+        self.payments.append(self.provider.create(1000, PRICE))
+        self.provider.change(self.payments[-1], tax=TAX, **fields)
+        return self.payments[-1]
+
+    async def step_pack(self):
+        self.pay()
+
+    async def step_renew(self):
+        self.period = [self.pay(valid_for=timedelta(days=35), replaces=tuple(self.period))]
+
+    async def step_upgrade(self):
+        self.period.append(self.pay(valid_for=timedelta(days=35)))
+
+    async def step_refund(self, payment, amount):
+        self.provider.refund(self.payments[payment], amount)
+
+    async def step_dispute(self, payment, amount):
+        self.provider.reverse(self.payments[payment], amount)
+
+    async def step_win(self, payment, amount):
+        self.provider.reverse(self.payments[payment], -amount)
+
+    async def step_webhook(self, payment, last_request=0):
+        numbers, send = itertools.count(1), self.service._transport.unary
+
+        def send_and_die(*request):
+            response = send(*request)
+            if next(numbers) == last_request:
+                raise Crash
+            return response
+
+        with mock.patch.object(self.service._transport, "unary", send_and_die), contextlib.suppress(Crash):
+            self.billing.sync(self.payments[payment])
+
+    @contextlib.contextmanager
+    def unless_refused(self):
+        try:
+            yield
+        except CofferError as error:
+            self.assertEqual(error.reason, "INSUFFICIENT_BUDGET")
+
+    def state(self, charge, cost):
+        self.meter.set_final_cost(charge, cost, USAGE)
+        self.costs[charge] = cost
+
+    async def step_call(self, hold, count, final=None):
+        with self.unless_refused():
+            async with self.meter.charge(self.wallet, hold) as charge:
+                self.meter.add(charge, count)
+                self.costs[charge] = count
+            if final is not None:
+                self.state(charge, final)
+
+    async def step_killed(self, hold, count):
+        with self.unless_refused(), mock.patch.object(self.meter, "_end"):
+            await self.step_call(hold, count)
+        self.restart()
+
+    async def step_task(self, hold, final):
+        with self.unless_refused():
+            async with self.meter.charge(self.wallet, hold, ttl="2h") as charge:
+                self.meter.keep_hold(charge)
+            self.restart()
+            self.state(charge, final)
+
+    async def step_flush(self, first_lost=float("inf")):
+        numbers, send = itertools.count(1), self.coffer._transport.unary
+
+        async def send_until_the_outage(*request):
+            number = next(numbers)
+            if number < first_lost:
+                return await send(*request)
+            if number == first_lost:
+                with contextlib.suppress(CofferError):
+                    await send(*request)
+            raise NO_RESPONSE
+
+        with mock.patch.object(self.coffer._transport, "unary", send_until_the_outage):
+            await self.meter.flush()
+
+    async def step_wait(self, hours):
+        await self.coffer.operator.advance_clock(duration=timedelta(hours=hours), idempotency_key=uuid.uuid4().hex)
+        self.waited += hours * 3600
+
+    async def finish(self):
+        for payment_id in self.payments:
+            self.billing.sync(payment_id)
+        await self.step_wait(24)
+        await self.meter.flush()
+
+    async def rows(self):
+        return (await self.coffer.credits.statement(wallet=self.wallet, by_job=True, page_size=1000))["rows"]
+
+    async def check_calls(self):
+        """Returns how many calls are billed, and how many have a case."""
+        rows = await self.rows()
+        cases = (await self.coffer.cases.list_cases(state="CASE_STATE_OPEN", budget=self.wallet, kind="UNPAID_WORK"))["cases"]
+        outcomes = Counter()
+
+        for charge, cost in self.costs.items():
+            billed = -sum(row["amount_minor"] for row in rows if row["job_id"].startswith(charge))
+            own_cases = sum(case["order_id"].startswith(charge) for case in cases)
+
+            self.assertLessEqual(billed, cost)
+            self.assertEqual(own_cases, 1 if billed < cost else 0, f"{charge} has paid {billed} of {cost}")
+            outcomes["case" if own_cases else "billed"] += 1
+        return outcomes
+
+    async def check_repeated_webhooks(self):
+        before = await self.rows()
+        for payment_id in reversed(self.payments):
+            self.billing.sync(payment_id)
+        self.assertEqual(await self.rows(), before)
+
+    def net_cash(self):
+        cash = sum(PRICE - sum(reversal.amount for reversal in payment.reversals) for payment in self.provider.payments.values())
+        return cash * (PRICE - TAX) // PRICE
+
+    async def net_sold(self, wallet, first_day):
+        months = (await self.coffer.reports.get_report(scope={"budget": wallet, "period_start": first_day}, revenue=True))["revenue"]
+        return sum(month["sold_minor"] - month["taken_back_minor"] for month in months)
