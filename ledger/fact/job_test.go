@@ -89,7 +89,7 @@ func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 		if k.isJob() || k == RefundSucceeded {
 			continue // a charge fact, or one that requires lines
 		}
-		if k == PaymentReversed || k == OrderUnbalanced || k == OrderOwes {
+		if k == PaymentReversed || k == OrderUnbalanced || k.AwaitsDate() {
 			continue // the whole order decides it, and leaves charges out of its benefits
 		}
 		v := jobView(ledger.StateReserved)
