@@ -23,10 +23,13 @@ USAGE = {"model": "small", "output_tokens": 7}
 
 
 class Stories(MeterCase):
-    async def test_each_call_is_billed_once_and_the_books_match_the_cash(self):
-        lines = [line for line in STORIES.read_text().splitlines() if line and not line.startswith("#")]
+    async def asyncSetUp(self):
+        await super().asyncSetUp()
         self.service = Client(SERVER, token=os.environ["COFFER_TEST_TOKEN_SERVICE"], tenant=self.tenant)
         self.addCleanup(self.service.close)
+
+    async def test_each_call_is_billed_once_and_the_books_match_the_cash(self):
+        lines = [line for line in STORIES.read_text().splitlines() if line and not line.startswith("#")]
         outcomes, net_cash = Counter(), {}
         first_day = (await self.coffer.operator.get_clock())["ledger_time"][:10]
 
@@ -49,6 +52,19 @@ class Stories(MeterCase):
 
         self.assertGreater(outcomes["billed"], 100)
         self.assertGreater(outcomes["case"], 5)
+
+    async def test_a_refund_that_awaits_approval_grants_no_free_credits(self):
+        await self.begin("approval")
+        await self.step_pack()
+        await self.step_webhook(0)
+        await self.step_call(600, 600)
+        await self.step_flush()
+        await self.coffer.approvals.set_approval_policy(policy={"rules": [{"operation": "APPROVAL_OPERATION_DEFUND"}]})
+
+        await self.step_refund(0, PRICE)
+        with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"):
+            await self.step_webhook(0)
+        self.assertEqual([row["amount_minor"] for row in await self.rows()], [1000, -600])
 
     async def begin(self, seed):
         self.wallet = f"story-{seed}"
