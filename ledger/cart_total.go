@@ -36,6 +36,8 @@ type Bill struct {
 	// ToCollect is what the customer has yet to pay by the date CollectBy, which is zero if that is nothing.
 	ToCollect int64
 	CollectBy time.Time
+	// WrittenOff is what a person has given up collecting of an order with a date.
+	WrittenOff int64
 }
 
 // CodeType is what a checkout takes a code for. The zero value accepts any code.

@@ -18,6 +18,8 @@ type Sale struct {
 	Discounts, Wallets, Payments, StoreCredit int64
 	// ToCollect is the part of a negative Difference that has a date. The archive has no such order, and does not store it.
 	ToCollect int64
+	// WrittenOff is what Total has lost because a person has given up collecting it. The archive does not store it either.
+	WrittenOff int64
 }
 
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
@@ -36,7 +38,7 @@ func (o *Order) Sale() *Sale {
 	sale := &Sale{
 		Verdict: summary.Order.Bill.Verdict, Currency: a.Price.Currency,
 		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount - a.ToCollect, ToCollect: a.ToCollect,
-		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited,
+		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited, WrittenOff: a.WrittenOff(),
 	}
 
 	for _, res := range o.Benefits {

@@ -36,9 +36,8 @@ func (v *visit) confirmCollection() (*confirmation, error) {
 		Title: "Record a collection for order " + o.GetOrderId(), Area: "Orders", Button: "Record collection", Back: v.To("order", "id", o.GetOrderId()),
 		Text: "Record money that you have received. If your shop reports collections to Coffer, you need not record them here.",
 		Fields: []field{
-			{Name: "amount", Label: "Amount in " + o.GetCurrency(), Value: inputAmount(o.GetToCollectMinor(), o.GetCurrency()), Max: 30},
+			{Name: "amount", Label: "Amount in " + o.GetCurrency(), Value: inputAmount(cmp.Or(o.GetToCollectMinor(), s.unpaid()), o.GetCurrency()), Max: 30},
 			{Name: "payment", Label: "Payment ID", Max: maxIDBytes, Hint: "Such as the courier's receipt or the bank's reference. Each collection needs its own"},
-			reasonField(v, "Saved with the order"),
 		},
 	}
 	v.restoreValues(form.Fields)
@@ -61,8 +60,8 @@ func (v *visit) previewCollection(form *confirmation, s orderSummary) error {
 			"If this is another collection, give it its own ID.")
 	}
 
-	if o := s.GetOrder(); m.GetAmountMinor() > o.GetToCollectMinor() {
-		form.Notes = append(form.Notes, "The amount is more than the "+money.Text(o.GetToCollectMinor(), o.GetCurrency())+" to collect.")
+	if m.GetAmountMinor() > s.unpaid() {
+		form.Notes = append(form.Notes, "The amount is more than the "+money.Text(s.unpaid(), s.GetOrder().GetCurrency())+" to collect.")
 	}
 	return nil
 }
@@ -77,10 +76,9 @@ func (v *visit) collectionRequest(s orderSummary) (*cofferv1.CommitOrderRequest,
 		return nil, formError("Enter a payment ID, so that the collection counts once.")
 	}
 
-	reason, err := v.attributedReason()
 	return &cofferv1.CommitOrderRequest{
-		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), Paid: true, PaymentId: v.arg("payment"), AmountMinor: &amount, CorrelationId: reason,
-	}, err
+		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), Paid: true, PaymentId: v.arg("payment"), AmountMinor: &amount,
+	}, nil
 }
 
 func (v *visit) recordCollection() (string, error) { return v.sendCommit(v.collectionRequest) }
@@ -97,7 +95,6 @@ func (v *visit) confirmCollectBy() (*confirmation, error) {
 		Text: "With a date, the order ships although its money is not collected yet. A case opens if any is left after that day.",
 		Fields: []field{
 			{Name: "until", Label: "Last day to collect", Kind: "date", Hint: "In " + v.Zone() + ", and up to a year ahead. A date cannot be moved earlier"},
-			reasonField(v, "Saved with the order"),
 		},
 	}
 	if s.AwaitsMoney() {
@@ -146,10 +143,9 @@ func (v *visit) collectByRequest(s orderSummary) (*cofferv1.CommitOrderRequest, 
 	}
 
 	o := s.GetOrder()
-	reason, err := v.attributedReason()
 	return &cofferv1.CommitOrderRequest{
-		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), AmountMinor: new(int64), CollectByTime: date, CorrelationId: reason,
-	}, err
+		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), AmountMinor: new(int64), CollectByTime: date,
+	}, nil
 }
 
 func (v *visit) setCollectBy() (string, error) { return v.sendCommit(v.collectByRequest) }
@@ -176,7 +172,7 @@ func toCollectChange(before, after *cofferv1.Order) change {
 
 // verdictText returns an order's state with its difference, such as "overpaid by 10.00 USD".
 func verdictText(o *cofferv1.Order) string {
-	state := orderState(o.GetVerdict(), o.GetToCollectMinor())
+	state := orderState(o)
 	if o.GetDifferenceMinor() > 0 {
 		state += " by " + money.Text(o.GetDifferenceMinor(), o.GetCurrency())
 	}

@@ -302,7 +302,7 @@ func combiningText(d *cofferv1.Discount) string {
 	case d.GetCombines():
 		return "it combines with all of them"
 	}
-	return "it applies only beside those that combine"
+	return "a cart gets only one discount that does not combine, even on different goods"
 }
 
 func (v *visit) launchCampaign() (string, error) {

@@ -121,21 +121,20 @@ func TestRecordCollections(t *testing.T) {
 
 	form := b.open("collect?id=invoice")
 	form.has(t, `value="90.00"`)
-	b.preview(form, "reason", "cash").has(t, "Enter a payment ID")
-	b.preview(form, "payment", "r-1", "amount", "0", "reason", "cash").has(t, "The amount is 0")
-	b.preview(form, "payment", "r-1").has(t, "Enter a reason")
+	b.preview(form).has(t, "Enter a payment ID")
+	b.preview(form, "payment", "r-1", "amount", "0").has(t, "The amount is 0")
 
-	first := b.preview(form, "payment", "r-1", "amount", "50", "reason", "cash")
+	first := b.preview(form, "payment", "r-1", "amount", "50")
 	first.has(t, changeRow("To collect", "90.00", "40.00"))
 	first.omits(t, `role="note"`)
 	for range 2 {
 		b.fill(first).has(t, "The collection was recorded.", "Ship, and collect 40.00 BRL by 14 March.")
 	}
 
-	b.preview(form, "payment", "r-1", "amount", "40", "reason", "cash").has(t, "do not add up", changeRow("To collect", "40.00", "40.00"))
-	b.preview(form, "payment", "r-2", "amount", "45", "reason", "cash").has(t, "more than the 40.00 BRL to collect", "overpaid by 5.00 BRL")
+	b.preview(form, "payment", "r-1", "amount", "40").has(t, "do not add up", changeRow("To collect", "40.00", "40.00"))
+	b.preview(form, "payment", "r-2", "amount", "45").has(t, "more than the 40.00 BRL to collect", "overpaid by 5.00 BRL")
 
-	last := b.preview(form, "payment", "r-2", "amount", "40", "reason", "cash")
+	last := b.preview(form, "payment", "r-2", "amount", "40")
 	for range 2 {
 		p := b.fill(last)
 		p.has(t, ">paid<", "nothing is left to do", "r-1", "r-2", "with its money to be collected later")
@@ -177,7 +176,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	for day, want := range map[string]string{
 		"": "Enter the last day", "2026-03-14": "Enter a day after 14 March", "2026-03-15": "will be overdue", "2028-01-01": "is too late",
 	} {
-		b.preview(form, "until", day, "reason", "asked").has(t, want)
+		b.preview(form, "until", day).has(t, want)
 	}
 
 	b.perform(b.overdueCase(), "collect-by", "until", "2026-03-31").has(t, "Ship, and collect 5.00 BRL by 31 March.")
@@ -192,13 +191,14 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	writeOff.has(t, "Write off 3.00 BRL")
 	for range 2 {
 		p = b.fill(writeOff, "reason", "too small")
-		p.has(t, "The amount was written off.", "Total</dt><dd>97.00")
+		p.has(t, "The amount was written off.", "Total</dt><dd>97.00", "3.00 BRL were written off.", ">written off<")
 		p.omits(t, "<dt>To collect", "Open case")
 	}
 
 	s.catchUp()
 	b.open("to-collect").omits(t, invoicePage)
 	b.open("orders?customer=c-90").part("<tbody>", "</tbody>").omits(t, "to collect")
+	b.open("orders?customer=c-90").part("<tbody>", "</tbody>").has(t, "written off")
 }
 
 func TestRefusedParcelOwesNothing(t *testing.T) {
@@ -227,7 +227,7 @@ func TestUnderpaidOrderGetsADate(t *testing.T) {
 	p.has(t, ">underpaid<", "Collect later…")
 	p.omits(t, "refund the order")
 
-	preview := b.preview(b.open("collect-by?id=invoice"), "until", "2026-03-14", "reason", "an invoice")
+	preview := b.preview(b.open("collect-by?id=invoice"), "until", "2026-03-14")
 	preview.has(t, changeRow("To collect", "0.00", "90.00"), "underpaid by 90.00 BRL", "<b>14 March")
 	for range 2 {
 		p = b.fill(preview)
@@ -248,8 +248,17 @@ func TestChargebackIsNotMoneyToCollect(t *testing.T) {
 
 	p := b.open(invoicePage)
 	p.has(t, ">underpaid<", "90.00 BRL too little")
-	p.omits(t, "refund the order", `href="collect`)
-	b.preview(b.open("collect-by?id=invoice"), "until", "2026-03-31", "reason", "asked").has(t, "has nothing to collect")
+	p.omits(t, "refund the order", `href="collect-by`, "<dt>To collect")
+	b.preview(b.open("collect-by?id=invoice"), "until", "2026-03-31").has(t, "has nothing to collect")
+
+	// The customer pays again.
+	p.has(t, `href="collect?`, "Nothing more is owed to the customer.")
+	form := b.open("collect?id=invoice")
+	form.has(t, `value="90.00"`)
+
+	again := b.preview(form, "payment", "r-2", "amount", "90")
+	again.omits(t, `role="note"`)
+	b.fill(again).has(t, ">paid<")
 }
 
 // collectAnInvoice follows an invoice through an instalment, a missed date and a write-off.
@@ -276,10 +285,15 @@ func collectAnInvoice(t *testing.T, ctx context.Context) { //nolint:revive // t 
 	openInvoice()
 	u.sees(shipAndWait)
 	u.looksRight("invoice")
-	u.submit("Record collection…", []string{"Amount in BRL", "85", "Payment ID", "receipt-1"}, "Preview")
+	u.click("Record collection…")
+	u.fill("Amount in BRL", "85", "Payment ID", "receipt-1")
+	u.click("Preview")
 	u.looksRight("collection")
 	u.click("Record collection")
-	u.submit("Extend date…", []string{"Last day to collect", "2026-03-16"}, "Preview", "Save date")
+	u.click("Extend date…")
+	u.fill("Last day to collect", "2026-03-16")
+	u.click("Preview")
+	u.click("Save date")
 	u.sees("Ship, and collect 5.00 BRL by 16 March.")
 
 	s.missDate()

@@ -79,7 +79,7 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"bundle", "shared",
 			[]string{"buy", "2", "get", "1", "code", "SAVE"},
-			"Buy 2, get 1 free, with the code SAVE.", "only beside those that combine",
+			"Buy 2, get 1 free, with the code SAVE.", "only one discount that does not combine",
 			[]string{"off"},
 			10000,
 		},

@@ -18,6 +18,8 @@ const (
 	collectionOverdue = "COLLECTION_OVERDUE"
 	// toCollect is the state of an order that ships, and awaits its money.
 	toCollect = "to collect"
+	// writtenOff is the state of an order that a person has given up collecting, in full or in part.
+	writtenOff = "written off"
 )
 
 func (v *visit) ordersToCollect() (*page, error) {
@@ -56,12 +58,41 @@ func (v *visit) hasPassed(t *timestamppb.Timestamp) bool {
 	return t != nil && !v.now.Before(t.AsTime())
 }
 
-// orderState returns the label of a verdict. An order that ships is "paid" only once nothing is left to collect.
-func orderState(verdict cofferv1.OrderVerdict, uncollected int64) string {
-	if verdict == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP && uncollected > 0 {
+// judgedOrder is an order, or its row in a list.
+type judgedOrder interface {
+	GetVerdict() cofferv1.OrderVerdict
+	GetToCollectMinor() int64
+	GetWrittenOffMinor() int64
+}
+
+// orderState returns the label of a verdict. An order that ships is "paid" only if all its money is collected.
+func orderState(o judgedOrder) string {
+	ships := o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP
+
+	switch {
+	case ships && o.GetToCollectMinor() > 0:
 		return toCollect
+	case ships && o.GetWrittenOffMinor() > 0:
+		return writtenOff
 	}
-	return enumLabel(verdict)
+	return enumLabel(o.GetVerdict())
+}
+
+// TakesCollection reports whether the customer has yet to pay for what the order has bought, as after a bounced instalment.
+func (s orderSummary) TakesCollection() bool {
+	o := s.GetOrder()
+	underpaid := o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID && !s.lacksBenefit()
+	return s.HasLines() && (s.AwaitsMoney() || underpaid || o.GetWrittenOffMinor() > 0)
+}
+
+// unpaid returns what the customer has yet to pay, whether or not it has a date.
+func (s orderSummary) unpaid() int64 {
+	o := s.GetOrder()
+	amount := o.GetToCollectMinor() + o.GetWrittenOffMinor()
+	if o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID && !s.lacksBenefit() {
+		amount += o.GetDifferenceMinor()
+	}
+	return amount
 }
 
 // AwaitsMoney reports whether the order has anything to collect.

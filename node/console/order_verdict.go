@@ -123,6 +123,10 @@ func (s orderSummary) adviseShipping() advice {
 	case !s.HasTotal() && s.hasRefundedDuplicate():
 		a.Heading = "Ship the revision of the payment that you kept."
 		a.Text = "The order was paid twice, and the duplicate is refunded."
+	case s.GetOrder().GetWrittenOffMinor() > 0:
+		a.Label = writtenOff
+		a.Heading = money.Text(s.GetOrder().GetWrittenOffMinor(), s.GetOrder().GetCurrency()) + " were written off."
+		a.Text = "The customer has not paid them, and the order's total is lower by that amount."
 	case paid != 0 && paid < s.GetOrder().GetRevision():
 		a.Heading = fmt.Sprintf("Ship only revision %d.", paid)
 		a.Text = "The order was edited afterwards, and the edit is not paid."

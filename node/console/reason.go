@@ -39,7 +39,7 @@ func (v *visit) reason() *schema.Reason {
 	r := &schema.Reason{Tenant: v.Tenant, ID: v.key, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
-	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath, collectPath, collectByPath}, v.Path())
+	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath}, v.Path())
 	if v.arg("benefit") != "" || onWholeOrder {
 		r.Order = id
 	} else {

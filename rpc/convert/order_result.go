@@ -22,8 +22,9 @@ func OrderOf(r *ledger.Result) *cofferv1.Order {
 		Currency:   bill.Currency,
 		HoldsEnded: bill.HoldsEnded,
 
-		ToCollectMinor: bill.ToCollect,
-		CollectByTime:  Timestamp(bill.CollectBy),
+		ToCollectMinor:  bill.ToCollect,
+		CollectByTime:   Timestamp(bill.CollectBy),
+		WrittenOffMinor: unlessZero(bill.WrittenOff),
 
 		Verdict:         orderVerdicts.To(bill.Verdict),
 		VerdictRevision: bill.Revision,
@@ -85,8 +86,9 @@ func readBill(m *cofferv1.Order) ledger.Bill {
 		Currency:   m.GetCurrency(),
 		HoldsEnded: m.GetHoldsEnded(),
 
-		ToCollect: m.GetToCollectMinor(),
-		CollectBy: collectBy,
+		ToCollect:  m.GetToCollectMinor(),
+		CollectBy:  collectBy,
+		WrittenOff: m.GetWrittenOffMinor(),
 
 		Verdict:    orderVerdicts.From(m.GetVerdict()),
 		Revision:   m.GetVerdictRevision(),
@@ -128,4 +130,12 @@ func readRefusals(tenant string, messages []*cofferv1.BenefitError) (refusals []
 		refusals = append(refusals, ledger.Refusal{Benefit: m.GetBenefitKey(), Rejection: readRejection(tenant, m.GetDetail())})
 	}
 	return refusals
+}
+
+// unlessZero leaves a field unset if its value is 0.
+func unlessZero(amount int64) *int64 {
+	if amount == 0 {
+		return nil
+	}
+	return &amount
 }

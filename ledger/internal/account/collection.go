@@ -50,6 +50,14 @@ func (m Money) HandedOver(currency string, selected func(Payment) bool) (sum int
 // WriteOff returns the concessions once a person has given up what is to collect.
 func (a Account) WriteOff() Concessions { return a.Returns.waive(a.ToCollect) }
 
+// WrittenOff returns what a person has given up of an order with a date.
+func (a Account) WrittenOff() int64 {
+	if !a.Collection.Dated {
+		return 0
+	}
+	return max(0, a.Returns.Waived)
+}
+
 // unneededWaiver returns how much of an accepted shortfall the order no longer lacks.
 func (a Account) unneededWaiver() int64 {
 	if !a.Collection.Dated {

@@ -12,7 +12,8 @@ import (
 // total and what is due are those of the edit, while the verdict and what is owed are those of the paid revision.
 func (s Standing) Bill(now time.Time) ledger.Bill {
 	current, paid := s.history.Current(), s.Paid
-	bill := ledger.Bill{HoldsEnded: s.holdsEnded(current, now), Owed: s.Owed, ToCollect: s.Account.ToCollect, CollectBy: s.CollectBy()}
+	bill := ledger.Bill{HoldsEnded: s.holdsEnded(current, now), Owed: s.Owed}
+	bill.ToCollect, bill.CollectBy, bill.WrittenOff = s.Account.ToCollect, s.CollectBy(), s.Account.WrittenOff()
 
 	shown := current
 	onOffer := s.history.Payments.Unpaid(current.Number) && current.End != Released

@@ -58,6 +58,9 @@ func (t withTotal) describe(s Standing) (parts []string) {
 	if a.ToCollect > 0 {
 		parts = append(parts, text(a.ToCollect)+" are still to collect")
 	}
+	if a.ToCollect > 0 && a.Gap.Amount < 0 {
+		parts = append(parts, "another "+text(-a.Gap.Amount)+" are missing")
+	}
 	if a.Returns.HasLines && a.Gap.Amount < 0 && a.PaidBack() > a.Returns.InMoney {
 		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order return)")
 	}

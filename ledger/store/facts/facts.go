@@ -153,7 +153,12 @@ func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	if old != nil {
 		before = old.Cases()
 	}
-	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, "the fact was later applied"))
+
+	resolution := "the fact was later applied"
+	if next.Kind == fact.OrderToCollect {
+		resolution = next.Reason
+	}
+	return s.cases.Change(tx, s.db.Now(), before, next.Cases(), cmp.Or(next.Resolution, resolution))
 }
 
 // putFacts replaces each fact old[i] with next[i]. It prefetches the facts' cases in one round trip.

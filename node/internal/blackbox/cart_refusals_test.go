@@ -215,7 +215,7 @@ func TestOneRowForEachCodeAndExactReason(t *testing.T) {
 
 	w.wantRows(w.client, "o",
 		"1 code NEW of campaign NEW was refused: the cart lacks the tag first-order",
-		"1 code NEW of campaign NEW was refused: it does not combine with another discount of the cart, or adds nothing to it",
+		"1 code NEW of campaign NEW was refused: it does not combine with the discount of campaign TEN",
 		"1 code …1234 was refused: no such code exists",
 		"2 code …1234 was refused: no such code exists; 2 times")
 }

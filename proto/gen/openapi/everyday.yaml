@@ -1442,6 +1442,11 @@ components:
           example: "42"
           pattern: ^[0-9]+$
           type: string
+        written_off_minor:
+          description: What a person has given up collecting of such an order, if anything. The total is lower by that amount.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     OrderPayment:
       additionalProperties: true

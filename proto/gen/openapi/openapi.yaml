@@ -6457,6 +6457,11 @@ components:
           example: "42"
           pattern: ^[0-9]+$
           type: string
+        written_off_minor:
+          description: What a person has given up collecting of such an order, if anything. The total is lower by that amount.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     OrderAnswer:
       description: OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the fields are in the order in which they decide whose order it is.
@@ -6855,6 +6860,11 @@ components:
             - ORDER_VERDICT_REVIEW
           type: string
         wallets_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        written_off_minor:
+          description: What a person has given up collecting.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math/bits"
 	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
@@ -38,7 +39,7 @@ func (c *Cart) mismatch(terms *cofferv1.Discount) string {
 	// Free shipping only for books must not ship a cart without a book.
 	isSelected := func(l *cofferv1.CartLine) bool { return selects(terms, l) }
 	if len(terms.GetOnly()) > 0 && !slices.ContainsFunc(c.request.GetLines(), isSelected) {
-		return "the cart has none of the goods that it is for"
+		return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
 	}
 	return ""
 }

@@ -109,13 +109,13 @@ func (p *Priced) addRefusals(own stack) {
 		case slices.Contains(p.applied, b):
 			followsExclusive = followsExclusive || isExclusive
 		default:
-			p.refused = append(p.refused, p.cart.refusalOf(b, own, followsExclusive && isExclusive))
+			p.refused = append(p.refused, p.refusalOf(b, own, followsExclusive && isExclusive))
 		}
 	}
 }
 
 // refusalOf says why a benefit does not apply. displaced is set if a code that was typed earlier excludes it.
-func (c *Cart) refusalOf(b *Benefit, own stack, displaced bool) refusal {
+func (p *Priced) refusalOf(b *Benefit, own stack, displaced bool) refusal {
 	switch {
 	case b.refusal != 0:
 		return refusal{b, b.refusal, b.whyUnusable()}
@@ -125,14 +125,28 @@ func (c *Cart) refusalOf(b *Benefit, own stack, displaced bool) refusal {
 		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""}
 	}
 
-	r := c.misfit(b, own)
+	r := p.cart.misfit(b, own)
 	switch {
 	case r == nil:
-		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, "it does not combine with another discount of the cart, or adds nothing to it"}
+		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(b)}
 	case displaced: // support learns that removing the other code would not help
 		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, r.why}
 	}
 	return *r
+}
+
+// whyDisplaced names the promotion that applies instead of b, which would apply alone.
+func (p *Priced) whyDisplaced(b *Benefit) string {
+	for _, other := range p.applied {
+		switch {
+		case other.terms == nil:
+		case other.budget == b.budget:
+			return "the cart has a discount of that campaign already"
+		case !other.terms.GetCombines() && !b.terms.GetCombines():
+			return "it does not combine with the discount of campaign " + other.budget
+		}
+	}
+	return "it adds nothing to the cart's other discounts"
 }
 
 // whyUnusable explains the refusal of a code that no cart of the currency can use.

@@ -89,7 +89,7 @@ var (
 		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
 		"queue dead list mail", "fact list --state pending", "payment list", "payment channel list", "approval list",
 		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
-		"campaign list", "limit exceptions monthly", "order owing", "charge list W",
+		"campaign list", "limit exceptions monthly", "order owing", "order to-collect", "charge list W",
 	}
 	shortLists = []string{
 		"saga list", "budget history B", "campaign history B", "statement list acme", "events parked list hook", "events parked skipped hook",

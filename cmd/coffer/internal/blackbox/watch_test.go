@@ -81,7 +81,7 @@ func TestWatchServer(t *testing.T) {
 
 // Every command that reads from a server can be watched.
 func TestReadersAreWatched(t *testing.T) {
-	reads := []string{"get", "list", "find", "stats", "status", "buckets", "entries", "cases", "explain", "statement", "skipped", "history", "stock", "usage", "exceptions", "owing"}
+	reads := []string{"get", "list", "find", "stats", "status", "buckets", "entries", "cases", "explain", "statement", "skipped", "history", "stock", "usage", "exceptions", "owing", "to-collect"}
 	seen := 0
 	for _, n := range commandLine().Parser.Model.Leaves(true) {
 		flags := map[string]bool{}

@@ -27,6 +27,9 @@ func bill(c *cli.Context, o *cofferv1.Order) {
 	if o.GetToCollectMinor() > 0 {
 		c.Printf("to collect: %s, by %s\n", terminal.Money(o.GetToCollectMinor(), o.GetCurrency()), terminal.Timestamp(o.GetCollectByTime()))
 	}
+	if o.GetWrittenOffMinor() > 0 {
+		c.Printf("written off: %s\n", terminal.Money(o.GetWrittenOffMinor(), o.GetCurrency()))
+	}
 	if o.GetHoldsEnded() && o.GetDueMinor() > o.GetToCollectMinor() {
 		c.Printf("the holds have ended; hold a new revision before you charge\n")
 	}

@@ -178,6 +178,9 @@ func describeBill(o *cofferv1.Order) (text string) {
 	if o.GetOwedMinor() != 0 {
 		text += "; owes " + major(o.GetOwedMinor(), o.GetCurrency())
 	}
+	if o.GetWrittenOffMinor() != 0 {
+		text += "; wrote off " + major(o.GetWrittenOffMinor(), o.GetCurrency())
+	}
 	if o.GetToCollectMinor() != 0 {
 		text += "; collect " + major(o.GetToCollectMinor(), o.GetCurrency()) + " by " + o.GetCollectByTime().AsTime().Format(time.DateOnly)
 	}

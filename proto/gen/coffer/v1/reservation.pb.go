@@ -2439,8 +2439,10 @@ type PaidOrder struct {
 	OwedMinor int64 `protobuf:"varint,10,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
 	// What you have yet to collect.
 	ToCollectMinor int64 `protobuf:"varint,11,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// What a person has given up collecting.
+	WrittenOffMinor int64 `protobuf:"varint,12,opt,name=written_off_minor,json=writtenOffMinor,proto3" json:"written_off_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PaidOrder) Reset() {
@@ -2546,6 +2548,13 @@ func (x *PaidOrder) GetOwedMinor() int64 {
 func (x *PaidOrder) GetToCollectMinor() int64 {
 	if x != nil {
 		return x.ToCollectMinor
+	}
+	return 0
+}
+
+func (x *PaidOrder) GetWrittenOffMinor() int64 {
+	if x != nil {
+		return x.WrittenOffMinor
 	}
 	return 0
 }
@@ -3066,8 +3075,10 @@ type Order struct {
 	ToCollectMinor int64 `protobuf:"varint,16,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
 	// That date. Unset if nothing is to collect.
 	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,17,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// What a person has given up collecting of such an order, if anything. The total is lower by that amount.
+	WrittenOffMinor *int64 `protobuf:"varint,18,opt,name=written_off_minor,json=writtenOffMinor,proto3,oneof" json:"written_off_minor,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
@@ -3217,6 +3228,13 @@ func (x *Order) GetCollectByTime() *timestamppb.Timestamp {
 		return x.CollectByTime
 	}
 	return nil
+}
+
+func (x *Order) GetWrittenOffMinor() int64 {
+	if x != nil && x.WrittenOffMinor != nil {
+		return *x.WrittenOffMinor
+	}
+	return 0
 }
 
 // BenefitState is the state of one benefit of an order.
@@ -6937,7 +6955,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x03 \x01(\bR\n" +
-	"incomplete\"\xa1\x03\n" +
+	"incomplete\"\xcd\x03\n" +
 	"\tPaidOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
 	"\bpay_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\apayTime\x12\x1a\n" +
@@ -6953,7 +6971,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"owed_minor\x18\n" +
 	" \x01(\x03R\towedMinor\x12(\n" +
-	"\x10to_collect_minor\x18\v \x01(\x03R\x0etoCollectMinor\"l\n" +
+	"\x10to_collect_minor\x18\v \x01(\x03R\x0etoCollectMinor\x12*\n" +
+	"\x11written_off_minor\x18\f \x01(\x03R\x0fwrittenOffMinor\"l\n" +
 	"\x1aListOrdersToCollectRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -6995,7 +7014,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\breturned\x18\x06 \x01(\bR\breturned\x12)\n" +
 	"\x10uncaptured_minor\x18\a \x01(\x03R\x0funcapturedMinorB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
-	"\x0f_standing_minor\"\xa4\x05\n" +
+	"\x0f_standing_minor\"\xeb\x05\n" +
 	"\x05Order\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x123\n" +
@@ -7017,10 +7036,12 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"owed_minor\x18\x0f \x01(\x03R\towedMinor\x12(\n" +
 	"\x10to_collect_minor\x18\x10 \x01(\x03R\x0etoCollectMinor\x12B\n" +
-	"\x0fcollect_by_time\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTimeB\x0e\n" +
+	"\x0fcollect_by_time\x18\x11 \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12/\n" +
+	"\x11written_off_minor\x18\x12 \x01(\x03H\x02R\x0fwrittenOffMinor\x88\x01\x01B\x0e\n" +
 	"\f_total_minorB\f\n" +
 	"\n" +
-	"_due_minor\"\xff\x02\n" +
+	"_due_minorB\x14\n" +
+	"\x12_written_off_minor\"\xff\x02\n" +
 	"\fBenefitState\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +

@@ -2152,6 +2152,8 @@ class Order(TypedDict):
     to_collect_minor: int
     #: That date. Unset if nothing is to collect.
     collect_by_time: NotRequired[str]
+    #: What a person has given up collecting of such an order, if anything. The total is lower by that amount.
+    written_off_minor: NotRequired[int]
 
 
 class HoldOrderResponse(TypedDict):
@@ -2293,6 +2295,8 @@ class PaidOrder(TypedDict):
     owed_minor: int
     #: What you have yet to collect.
     to_collect_minor: int
+    #: What a person has given up collecting.
+    written_off_minor: int
 
 
 class ListOrdersResponse(TypedDict):
