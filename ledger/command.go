@@ -132,10 +132,9 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
-	// Delivered says that the work of a Charge is done, and Usage, which may be nil, what a Charge or Settle has used. Neither
-	// is part of the canonical request, so a call that an older node has answered can be retried.
+	// Delivered says that the work of a Charge is done. Like Usage, it is not part of the canonical request, so a call that
+	// an older node has answered can be retried.
 	Delivered bool
-	Usage     *ModelUsage
 	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
 	BudgetGuessed bool
 	// NeedsLive makes a restored store refuse the command until it is live. It is not part of the canonical request.
@@ -149,6 +148,8 @@ type Command struct {
 	Quote *Quote
 	// Lines lists the quote lines and quantities that Reverse refunds. If it is set, Amount must be 0.
 	Lines []RefundLine
+	// Usage is what a Charge or Settle has used, or nil.
+	Usage *ModelUsage
 	// Terms is set for commands on grants and plans, and for a Fund with absolute times.
 	Terms *Terms
 	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.

@@ -186,7 +186,7 @@ func (a *Attempt) outcomeOf(rc *Receipt) Outcome {
 	}
 
 	if billed := a.receipt(OpCharge, ""); billed != nil {
-		o.Amount, o.Seq = billed.Outcome.Amount, billed.Outcome.Seq
+		o.Amount, o.Seq, o.Late = billed.Outcome.Amount, billed.Outcome.Seq, false // it had no hold
 	}
 	for _, s := range a.RejectedSettlements() {
 		settled := a.receipt(OpSettle, s.ID)

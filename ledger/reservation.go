@@ -179,6 +179,8 @@ type Receipt struct {
 	Op Op
 	// Void is set if Resolve voided the command, so that it can never take effect. See also [Receipt.IsWithdrawal].
 	Void bool
+	// Delivered is that of a Charge. It requires store format 9.
+	Delivered bool
 	// ID is the payment, refund or operation ID.
 	ID string
 	// Request is the canonical form; empty on a VOID receipt.
@@ -206,9 +208,8 @@ type Receipt struct {
 	Adjustment *Adjustment
 	// Sale is set on the Commit that first spends a campaign in an order with a total. It requires store format 8.
 	Sale *OrderTotal
-	// Delivered and Usage are those of the command. They require store format 9.
-	Delivered bool
-	Usage     *ModelUsage
+	// Usage is that of the command, or nil. It requires store format 9.
+	Usage *ModelUsage
 }
 
 // OrderTotal is the total of an order's revision.

@@ -60,13 +60,13 @@ func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
 
 	for _, cards := range o.History.UnpaidCards(o.Benefits) {
 		c := casefile.Case{
-			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID, Amount: cards.Price, Currency: cards.Currency,
+			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID + "/" + cards.Cause,
+			Amount: cards.Price, Currency: cards.Currency,
 		}
 
 		cause := "a payment has gone back for"
-		if cards.Return != "" {
-			c.Subject += "/" + cards.Return
-			cause = "return " + ledger.Excerpt(cards.Return) + " has taken back"
+		if cards.IsReturn {
+			cause = "return " + ledger.Excerpt(cards.Cause) + " has taken back"
 		}
 
 		const format = "%s gift cards of %s (line %s), which Coffer has not voided; void their sale (coffer wallet void), " +

@@ -10,8 +10,9 @@ import (
 
 // UnpaidCards are gift cards that an order has sold, and whose price has gone back.
 type UnpaidCards struct {
-	// Return is the ID of their return. It is empty if only a payment has gone back, or the whole order.
-	Return string
+	// Cause is the ID of their return. Unless IsReturn is set, it is that of the last reversal, or of a refund of the whole order.
+	Cause    string
+	IsReturn bool
 	// Line is the ID of the first of their lines.
 	Line     string
 	Price    int64
@@ -26,13 +27,15 @@ func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 		switch {
 		case r.isReturnInEffect() && r.Return.HasGiftCard():
 			cards := h.describeCards(r.Return.Listed.GiftCards(), r.Return.Revision)
-			cards.Return = r.ID
+			cards.Cause, cards.IsReturn = r.ID, true
 			all = append(all, cards)
 
 		case r.reversesNow() || r.Whole():
-			// Two disputes of 10 each concern the same card of 200, so their figures do not add up.
-			if cards := h.cardsLeftUnpaid(r, benefits); cards.Price > kept.Price {
+			// Two disputes concern the same card of 200, so their figures do not add up. The last one names the case, because a
+			// person who has dismissed a dispute of 10 must hear of one for the other 190.
+			if cards := h.cardsLeftUnpaid(r, benefits); cards.Price >= kept.Price {
 				kept = cards
+				kept.Cause = r.ID
 			}
 		}
 	}
@@ -55,7 +58,8 @@ func (h *History) cardsLeftUnpaid(r *Refund, benefits Benefits) UnpaidCards {
 
 	// An edit has added a card of 50 to one of 200, and its payment is reversed. The first revision applies again, and pays
 	// only for the 200.
-	lacksMoney := s.Gap.Verdict == ledger.VerdictUnpaid || s.Gap.Verdict == ledger.VerdictUnderpaid
+	accepted := s.Account.Returns.Waived > 0
+	lacksMoney := s.Gap.Verdict == ledger.VerdictUnpaid || s.Gap.Verdict == ledger.VerdictUnderpaid || accepted
 	if s.Paid.hasLines() && !lacksMoney {
 		cards.Remove(Lines{s, s.Paid}.listed().GiftCards())
 	}

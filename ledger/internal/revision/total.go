@@ -61,6 +61,9 @@ func (t withTotal) describe(s Standing) (parts []string) {
 	if a.ToCollect > 0 && a.Gap.Amount < 0 {
 		parts = append(parts, "another "+text(-a.Gap.Amount)+" are missing")
 	}
+	if a.Returns.HasLines && a.Gap.Amount < 0 && t.revision.Basket.HasGiftCard() {
+		parts = append(parts, "the order sells a gift card, which stays valid unless you void it")
+	}
 	if a.Returns.HasLines && a.Gap.Amount < 0 && a.PaidBack() > a.Returns.InMoney {
 		parts = append(parts, "payouts exceed the returns, so enter any missing return or goodwill (coffer order return)")
 	}

@@ -433,7 +433,7 @@ components:
           type: string
         collect_by_time:
           description: |-
-            The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, as any other payment.
+            The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each collection later, under its own payment_id.
 
             The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date counts, and may be up to a year ahead. An edit needs its own date.
           example: "2026-05-31T12:00:00Z"

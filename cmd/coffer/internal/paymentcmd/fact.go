@@ -242,7 +242,7 @@ type factResolve struct {
 
 func (factResolve) Help() string {
 	return `This command moves no money. Make any corrections first, with other commands or outside
-Coffer.
+Coffer. Resolving an overdue collection writes its amount off.
 
 Example:
   coffer fact resolve shop evt-2 --reason 'refunded by bank transfer, ticket 88'`

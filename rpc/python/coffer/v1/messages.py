@@ -2763,7 +2763,7 @@ class CommitOrderRequest(TypedDict, total=False):
     channel: str
     #: The date by which you collect the rest, as with cash on delivery or an invoice. The order then ships without
     #: a payment. Send it with revision and with amount_minor 0, and without paid and payment_id. Commit each
-    #: collection later, as any other payment.
+    #: collection later, under its own payment_id.
     #:
     #: The revision must have priced lines. If it is paid already, the call only sets the date. The furthest date
     #: counts, and may be up to a year ahead. An edit needs its own date.
