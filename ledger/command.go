@@ -195,21 +195,21 @@ type Command struct {
 // Result is the response to an accepted command.
 type Result struct {
 	Key     OrderKey
-	Attempt uint32
 	Budget  BudgetID
 	Outcome Outcome
+	Attempt uint32
 	// Replayed is set if the command had already taken effect. The result is then the original response, and nothing
 	// was written.
 	Replayed bool
 	// PriceIgnored is set if the command states a price, and is the replay of one that had none.
 	PriceIgnored bool
-	// Warning says why the command's usage was not recorded as it was stated.
-	Warning string
 	// Void is set by Resolve if the target command did not take effect and never will.
 	Void bool
 	// Skipped is set by Reserve under the SKIP_BENEFIT policy if the store was unavailable. Nothing was reserved, and
 	// the caller should continue without the benefit.
 	Skipped bool
+	// Warning, if not nil, says why the command's usage was not recorded as it was stated.
+	Warning *string
 	// Refusal is the recorded rejection of Resolve's target command, if there is one.
 	Refusal *Rejection
 	// Region is set if the command has moved nothing, because its order is in that other region.

@@ -23,7 +23,9 @@ func Decide(v *View, c *Command) Decision {
 	}
 
 	if c.Usage != nil && d.accepted() {
-		d.Result.Warning = v.usageWarning(c, cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt)))
+		if text := v.usageWarning(c, cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt))); text != "" {
+			d.Result.Warning = &text
+		}
 	}
 
 	// An order's revisions must learn of a change that has bypassed them.

@@ -13,7 +13,14 @@ type Policy struct {
 	LateCommit    LateCommit
 	Exhaustion    Exhaustion
 	OnUnavailable OnUnavailable
-	OverCommit    OverCommit
+	// Risk selects the cases that freeze the budget.
+	Risk Risk
+	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
+	// late settlement may then exceed its hold too. It requires store format 5.
+	SettleIntoDebt bool
+	// Automatic is set if Discount needs no code.
+	Automatic  bool
+	OverCommit OverCommit
 	// ReversalSink is the budget that receives this budget's refunds once this budget is closed. If it is zero, they go
 	// to this budget's unallocated bucket.
 	ReversalSink BudgetID
@@ -33,8 +40,6 @@ type Policy struct {
 	// the funds are spent, or when the budget would be exhausted within AlertDry. Zero disables an alert.
 	AlertSpent int32
 	AlertDry   time.Duration
-	// Risk selects the cases that freeze the budget.
-	Risk Risk
 	// Retention is how long entries and settled orders are kept before they are archived. Zero means the node's
 	// default.
 	Retention time.Duration
@@ -44,13 +49,9 @@ type Policy struct {
 	// AlertBelow makes a wallet write a THRESHOLD entry when its balance falls below this amount; see [Budget.Alert].
 	// Zero disables the alert.
 	AlertBelow int64
-	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
-	// late settlement may then exceed its hold too. It requires store format 5.
-	SettleIntoDebt bool
-	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret. If Automatic is
-	// set, the discount needs no code. Both require store format 9.
-	Discount  string
-	Automatic bool
+	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret. It requires store
+	// format 9.
+	Discount string
 }
 
 // Bounds of discounts.

@@ -57,20 +57,26 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 // returns their rejections by row.
 func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command, cmds []ledger.Command) map[int]*ledger.Rejection {
 	duplicates := map[int]*ledger.Rejection{}
-	seen := make(map[rowKey]int, len(cmds))
-	for row, order := range m.GetOrderIds() {
-		c := &cmds[row-len(duplicates)]
+	keyOf := func(row int) rowKey {
+		return rowKey{m.GetOrderIds()[row], bulk.Cell(m.GetBenefitKeys(), row, template.Key.Benefit), bulk.Cell(m.GetIds(), row, template.ID)}
+	}
+
+	// Hashes take a quarter of the keys' memory. After a collision, the ledger treats a duplicate as a retry.
+	seen := make(map[uint64]int, len(cmds))
+	for row := range m.GetOrderIds() {
+		k, c := keyOf(row), &cmds[row-len(duplicates)]
 		*c = *template
-		c.Key.Order, c.Key.Benefit = order, bulk.Cell(m.GetBenefitKeys(), row, c.Key.Benefit)
-		c.Amount, c.ID = bulk.Cell(m.GetAmountsMinor(), row, c.Amount), bulk.Cell(m.GetIds(), row, c.ID)
+		c.Key.Order, c.Key.Benefit, c.ID = k.order, k.benefit, k.id
+		c.Amount = bulk.Cell(m.GetAmountsMinor(), row, c.Amount)
 		if len(m.GetAttributes()) > 0 {
 			c.Attributes = convert.AttributesOf(bulk.Attributes(m, row))
 		}
-		k := rowKey{order, c.Key.Benefit, c.ID}
-		if first, ok := seen[k]; ok && k.order != "" && k.benefit != "" { // empty ids are left to validation
+
+		hash := ledger.Hash64(0, k.order, k.benefit, k.id)
+		if first, ok := seen[hash]; ok && keyOf(first) == k && k.order != "" && k.benefit != "" { // empty ids are left to validation
 			duplicates[row] = duplicateKey(c, "order_id", fmt.Sprintf("order_ids[%d]", first))
 		} else {
-			seen[k] = row
+			seen[hash] = row
 		}
 	}
 	return duplicates

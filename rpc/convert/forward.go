@@ -250,11 +250,14 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 func readResult(tenant string, o *cofferv1.Outcome) ledger.Result {
 	r := ledger.Result{
 		Key: ledger.OrderKey{Tenant: tenant, Order: o.GetOrderId(), Benefit: o.GetBenefitKey()}, Attempt: o.GetAttempt(),
-		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(), Warning: o.GetWarning(),
+		Budget: optionalBudget(tenant, o.GetBudget()), Replayed: o.GetReplayed(), Skipped: o.GetSkipped(),
 		Outcome: ledger.Outcome{
 			State: states.From(o.GetState()), Amount: o.GetAmountMinor(), Held: o.GetHeldMinor(), Committed: o.GetCommittedMinor(),
 			Reversed: o.GetReversedMinor(), Seq: o.GetEntrySeq(), Late: o.GetLate(), Expired: o.GetExpiredMinor(),
 		},
+	}
+	if o != nil {
+		r.Warning = o.Warning
 	}
 	r.Outcome.Expires, _ = TimeOf("expire_time", o.GetExpireTime())
 	r.Outcome.At, _ = TimeOf("time", o.GetTime())

@@ -53,12 +53,9 @@ func outcomeOf(key ledger.OrderKey, attempt uint32, o *ledger.Outcome) *cofferv1
 // ResultOf converts the result of an accepted command.
 func ResultOf(r *ledger.Result) *cofferv1.Outcome {
 	o := outcomeOf(r.Key, r.Attempt, &r.Outcome)
-	o.Replayed, o.Skipped, o.Region = r.Replayed, r.Skipped, r.Region
+	o.Replayed, o.Skipped, o.Region, o.Warning = r.Replayed, r.Skipped, r.Region, r.Warning
 	if o.Budget == "" {
 		o.Budget = r.Budget.String()
-	}
-	if r.Warning != "" {
-		o.Warning = new(r.Warning)
 	}
 	return o
 }
