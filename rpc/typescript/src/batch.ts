@@ -52,7 +52,7 @@ export function withBatching(base: Transport): Transport {
     stream: base.stream.bind(base),
     unary(method, signal, timeoutMs, header, input, contextValues) {
       const command = header || contextValues || signal?.aborted ? undefined : (encodeCommand(method, input) ?? encodeCheck(method, input));
-      const batcher = command && batcherFor(laneOf(method), command);
+      const batcher = command && batcherFor(laneOf(method, input), command);
       if (command === undefined || batcher === undefined || Date.now() < batcher.aloneUntil) {
         return base.unary(method, signal, timeoutMs, header, input, contextValues);
       }

@@ -27,6 +27,7 @@ import { withBoundedHandshakes } from "./handshakes.js";
 import { Orders } from "./orders.js";
 import { withRegions } from "./regions.js";
 import { type RetryOptions, withRetries } from "./retry.js";
+import { Wallets } from "./wallets.js";
 
 /** The server's address, the credentials and the retry options. */
 export interface Options extends Partial<RetryOptions> {
@@ -53,6 +54,8 @@ export interface Options extends Partial<RetryOptions> {
 export class Coffer {
   /** The six calls of a checkout, with plain objects and numbers. */
   readonly orders: Orders;
+  /** The everyday calls of usage credits, with plain objects and numbers. */
+  readonly wallets: Wallets;
 
   readonly approvals: Client<typeof ApprovalService>;
   readonly budgets: Client<typeof BudgetService>;
@@ -83,6 +86,7 @@ export class Coffer {
     const own = transportOf(options);
     const transport = regions.size > 0 ? withRegions(own, regions, options.deadlineMs) : own;
     this.orders = new Orders(transport, options.deadlineMs);
+    this.wallets = new Wallets(transport, options.deadlineMs);
     this.approvals = createClient(ApprovalService, transport);
     this.budgets = createClient(BudgetService, transport);
     this.cases = createClient(CaseService, transport);

@@ -9,7 +9,7 @@ import type { Socket } from "node:net";
 import { Code, ConnectError, createContextKey, type Transport } from "@connectrpc/connect";
 
 import { NotSentError } from "./retry.js";
-import { newWork } from "./throttle.js";
+import { newWorkOf } from "./throttle.js";
 
 const maxHandshakes = 16;
 
@@ -36,7 +36,7 @@ export function withBoundedHandshakes(connect: (agent: https.Agent) => Transport
   return {
     stream: first.stream.bind(first),
     unary(method, signal, timeoutMs, header, input, contextValues) {
-      const transport = newWork.has(method) || contextValues?.get(isNewWork) ? last : first;
+      const transport = newWorkOf(method, input) || contextValues?.get(isNewWork) ? last : first;
       return transport.unary(method, signal, timeoutMs, header, input, contextValues);
     },
   };

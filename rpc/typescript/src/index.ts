@@ -3,6 +3,7 @@ export { CofferError } from "./error.js";
 export type * from "./orders.js";
 export { toHoldOrderRequest } from "./orders.js";
 export type { Plain } from "./plain.js";
+export type * from "./wallets.js";
 export { verifyWebhook } from "./webhook.js";
 
 export * from "../gen/coffer/v1/approval_pb.js";

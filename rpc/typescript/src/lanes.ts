@@ -6,6 +6,7 @@ import { CheckCodesRequestSchema, type CodeCheckResult, CouponService } from "..
 import { type CommandResult, ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { type EncodedCommand, mergeCommands } from "./command.js";
 import { isNewWork } from "./handshakes.js";
+import { newWorkOf } from "./throttle.js";
 
 /** The maximum number of commands in a request, as on the server. */
 const maxBatch = 1000;
@@ -46,9 +47,9 @@ const carts: Lane = { size: maxCarts, eager: true, send: executeNewWork };
 const settling: Lane = { size: maxBatch, send: execute };
 const others: Lane = { size: maxBatch, send: executeNewWork };
 
-const lanesByMethod: Record<string, Lane> = { CheckCode: checks, HoldOrder: carts, Reserve: others, Hold: others, Charge: others };
+const lanesByMethod: Record<string, Lane> = { CheckCode: checks, HoldOrder: carts };
 
 /** Returns the lane of a call that can share a request. */
-export function laneOf(method: DescMethod): Lane {
-  return lanesByMethod[method.name] ?? settling;
+export function laneOf(method: DescMethod, input: object): Lane {
+  return lanesByMethod[method.name] ?? (newWorkOf(method, input) ? others : settling);
 }

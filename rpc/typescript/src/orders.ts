@@ -1,22 +1,12 @@
-import type { DescMessage, DescMethodUnary, MessageShape } from "@bufbuild/protobuf";
-import type { CallOptions, Transport } from "@connectrpc/connect";
+import type { Transport } from "@connectrpc/connect";
 
 import type { CartDiscount, CartLine, HoldCartRequest } from "../gen/coffer/v1/cart_pb.js";
 import * as api from "../gen/coffer/v1/reservation_pb.js";
 import { invalidArgument } from "./arguments.js";
 import { CofferError } from "./error.js";
-import { fromPlain, type Plain, toPlain } from "./plain.js";
-
-/** The default is short because a shopper is waiting. */
-const defaultDeadlineMs = 5_000;
+import { fromPlain, type Input, type Options, type Plain, type PlainCall, plainCall, type With } from "./plain.js";
 
 const methods = api.ReservationService.method;
-
-/** T with these fields always set. */
-type With<T, Fields extends keyof T> = T & { [Field in Fields]-?: NonNullable<T[Field]> };
-
-/** A plain request, in which only these fields are required. */
-type Input<Request, Fields extends keyof Plain<Request>> = With<Partial<Plain<Request>>, Fields>;
 
 export type CartLineInput = Input<CartLine, "lineId" | "priceMinor">;
 export type CartDiscountInput = Input<CartDiscount, "campaign" | "amountMinor">;
@@ -38,17 +28,16 @@ export type GetOrderInput = Input<api.GetOrderRequest, "orderId">;
 export type HeldCart = With<Plain<api.HoldCartResponse>, "hold">;
 export type OrderDetails = With<Plain<api.GetOrderResponse>, "order">;
 
-type Options = Pick<CallOptions, "signal" | "timeoutMs" | "headers">;
-
 /**
  * The six calls of a checkout. They take and return plain objects, with numbers for amounts and strings for enums.
  * Each ends after 5 seconds, unless the client has a `deadlineMs` or the call has a `timeoutMs`.
  */
 export class Orders {
-  constructor(
-    private readonly transport: Transport,
-    private readonly deadlineMs: number = defaultDeadlineMs,
-  ) {}
+  private readonly call: PlainCall;
+
+  constructor(transport: Transport, deadlineMs?: number) {
+    this.call = plainCall(transport, deadlineMs);
+  }
 
   /**
    * Prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Call it whenever the cart
@@ -85,15 +74,6 @@ export class Orders {
   /** Returns an order with its lines, payments and refunds. */
   async getOrder(request: GetOrderInput, options?: Options): Promise<OrderDetails> {
     return (await this.call(methods.getOrder, request, options)) as OrderDetails;
-  }
-
-  private async call<Output extends DescMessage>(
-    method: DescMethodUnary<DescMessage, Output>,
-    request: object,
-    { signal, timeoutMs = this.deadlineMs, headers }: Options = {},
-  ): Promise<Plain<MessageShape<Output>>> {
-    const { message } = await this.transport.unary(method, signal, timeoutMs, headers, fromPlain(method.input, request));
-    return toPlain(method.output, message);
   }
 }
 

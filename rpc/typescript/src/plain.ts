@@ -1,14 +1,20 @@
 /** Messages as plain objects. They are the API's JSON with names in camel case, and with numbers for 64-bit integers. */
-import { type DescField, type DescMessage, fromJsonString, type JsonObject, type JsonValue, type MessageShape, ScalarType, toJson } from "@bufbuild/protobuf";
+import { type DescField, type DescMessage, type DescMethodUnary, fromJsonString, type JsonObject, type JsonValue, type MessageShape, ScalarType, toJson } from "@bufbuild/protobuf";
 import type { Duration, Timestamp } from "@bufbuild/protobuf/wkt";
+import type { CallOptions, Transport } from "@connectrpc/connect";
 
+import type * as budget from "../gen/coffer/v1/budget_pb.js";
 import type * as cart from "../gen/coffer/v1/cart_pb.js";
+import type * as credit from "../gen/coffer/v1/credit_pb.js";
 import type * as reservation from "../gen/coffer/v1/reservation_pb.js";
 import type * as types from "../gen/coffer/v1/types_pb.js";
 import { invalidArgument } from "./arguments.js";
 import { CofferError } from "./error.js";
 
-type Schema = typeof cart & typeof reservation & typeof types;
+/** The default is short because a customer is waiting. */
+const defaultDeadlineMs = 5_000;
+
+type Schema = typeof budget & typeof cart & typeof credit & typeof reservation & typeof types;
 
 /** Turns "orderVerdict" into "ORDER_VERDICT". */
 type UpperSnake<Name> = Name extends `${infer First}${infer Rest}`
@@ -20,7 +26,7 @@ type NamesOf<Enum> = {
   [Name in keyof Schema]: Schema[Name] extends { UNSPECIFIED: Enum } ? `${UpperSnake<Uncapitalize<Name>>}_${keyof Schema[Name] & string}` : never;
 }[keyof Schema];
 
-/** The plain form of a message of `orders`, as in `Plain<Order>`. A duration is a string such as "900s", and a time is in RFC 3339. */
+/** The plain form of a message of `orders` or `wallets`, as in `Plain<Order>`. A duration is a string such as "900s", and a time is in RFC 3339. */
 export type Plain<T> = T extends bigint ? number
   : T extends number ? (`${number}` extends `${T}` ? number : NamesOf<T>)
   : T extends Duration ? `${number}s`
@@ -28,6 +34,28 @@ export type Plain<T> = T extends bigint ? number
   : T extends (infer Item)[] ? Plain<Item>[]
   : T extends object ? { [Field in keyof T as Exclude<Field, "$typeName" | "$unknown">]: Plain<T[Field]> }
   : T;
+
+/** T with these fields always set. */
+export type With<T, Fields extends keyof T> = T & { [Field in Fields]-?: NonNullable<T[Field]> };
+
+/** A plain request, in which only these fields are required. */
+export type Input<Request, Fields extends keyof Plain<Request>> = With<Partial<Plain<Request>>, Fields>;
+
+export type Options = Pick<CallOptions, "signal" | "timeoutMs" | "headers">;
+
+export type PlainCall = <Output extends DescMessage>(
+  method: DescMethodUnary<DescMessage, Output>,
+  request: object,
+  options?: Options,
+) => Promise<Plain<MessageShape<Output>>>;
+
+/** Returns a function that calls a method with a plain request, and returns its plain response. */
+export function plainCall(transport: Transport, deadlineMs = defaultDeadlineMs): PlainCall {
+  return async (method, request, { signal, timeoutMs = deadlineMs, headers } = {}) => {
+    const { message } = await transport.unary(method, signal, timeoutMs, headers, fromPlain(method.input, request));
+    return toPlain(method.output, message);
+  };
+}
 
 /** Converts a request. One that cannot be sent throws a `CofferError` without attempts. */
 export function fromPlain<Desc extends DescMessage>(schema: Desc, request: object): MessageShape<Desc> {
@@ -80,7 +108,7 @@ function plainValue(field: DescField, value: JsonValue): JsonValue {
 function exactNumber(name: string, value: number | string): number {
   const number = Number(value);
   if (Number.isNaN(number) || Math.abs(number) > Number.MAX_SAFE_INTEGER) {
-    throw new RangeError(`${name} is ${value} (allowed: a number below 2^53; the calls of reservations use bigint)`);
+    throw new RangeError(`${name} is ${value} (allowed: a number below 2^53; the calls of reservations and credits use bigint)`);
   }
   return number;
 }

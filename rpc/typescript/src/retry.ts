@@ -9,7 +9,7 @@ import { type Identity, Throttles } from "./throttle.js";
 
 /** Controls how calls are retried. */
 export interface RetryOptions {
-  /** The longest that a call may take with all its attempts, unless it has its own `timeoutMs`. Defaults to 5 seconds for `orders`, and otherwise to no limit. */
+  /** The longest that a call may take with all its attempts, unless it has its own `timeoutMs`. Defaults to 5 seconds for `orders` and `wallets`, and otherwise to no limit. */
   deadlineMs: number;
   /** The maximum number of attempts per call. Defaults to 8. */
   maxAttempts: number;
@@ -46,7 +46,7 @@ export function withRetries(base: Transport, options: Partial<RetryOptions> & Id
       const allowedMs = timeoutMs ?? deadlineMs;
       const end = Date.now() + allowedMs;
       const command = method.idempotency !== MethodOptions_IdempotencyLevel.NO_SIDE_EFFECTS;
-      const throttleKey = signal?.aborted ? undefined : throttles.keyOf(method, header);
+      const throttleKey = signal?.aborted ? undefined : throttles.keyOf(method, header, input);
       let lost = false;
       let sent = 0;
 

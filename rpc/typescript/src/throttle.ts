@@ -13,7 +13,7 @@ import { type ErrorDetail, ErrorDetailSchema } from "../gen/coffer/v1/types_pb.j
 import { areValid, type HeadersInit } from "./arguments.js";
 
 /** The class of each method that starts new work. Each class has its own throttle, so that refused checks stop no cart. */
-export const newWork: ReadonlyMap<DescMethod, string> = new Map<DescMethod, string>([
+const newWork: ReadonlyMap<DescMethod, string> = new Map<DescMethod, string>([
   [ReservationService.method.holdCart, "hold"],
   [ReservationService.method.holdOrder, "hold"],
   [ReservationService.method.reserve, "hold"],
@@ -21,6 +21,12 @@ export const newWork: ReadonlyMap<DescMethod, string> = new Map<DescMethod, stri
   [CreditService.method.charge, "hold"],
   [CouponService.method.checkCode, "check"],
 ]);
+
+/** Returns the class of a call that starts new work, or undefined. A delivered charge bills work that is done. */
+export function newWorkOf(method: DescMethod, input: object): string | undefined {
+  const isDelivered = method === CreditService.method.charge && (input as { delivered?: boolean } | undefined)?.delivered;
+  return isDelivered ? undefined : newWork.get(method);
+}
 
 // Counts are in tenths of a call, so that they add up exactly.
 const call = 10;
@@ -52,8 +58,8 @@ export class Throttles {
   constructor(private readonly client: Identity) {}
 
   /** Returns the key of a call's throttle, or undefined if the call is never throttled. */
-  keyOf(method: DescMethod, header: HeadersInit): string | undefined {
-    const work = newWork.get(method);
+  keyOf(method: DescMethod, header: HeadersInit, input: object = {}): string | undefined {
+    const work = newWorkOf(method, input);
     if (work === undefined || this.client.resent) {
       return undefined;
     }

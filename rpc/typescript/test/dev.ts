@@ -1,4 +1,4 @@
-/** A real `coffer dev --faults`, for the tests of the Stripe handler and the Vendure plugin. */
+/** A real `coffer dev --faults`, for the tests of the samples and the Vendure plugin. */
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -23,7 +23,7 @@ function binary(folder: string): string {
   return path;
 }
 
-type Server = { baseUrl: string; stop(): Promise<unknown> };
+type Server = { baseUrl: string; stop(signal?: NodeJS.Signals): Promise<unknown> };
 
 async function serve(program: string, flags: string[], address: string): Promise<Server> {
   const server = spawn(program, ["dev", ...flags, "--listen", address], { stdio: ["ignore", "ignore", "pipe"] });
@@ -41,9 +41,9 @@ async function serve(program: string, flags: string[], address: string): Promise
   });
 
   const baseUrl = await Promise.race([listening, exit.then(() => assert.fail(`coffer dev has exited:\n${log}`))]);
-  const stop = (): Promise<unknown> => {
+  const stop = (signal?: NodeJS.Signals): Promise<unknown> => {
     process.off("exit", kill);
-    kill();
+    server.kill(signal);
     return exit;
   };
   return { baseUrl, stop };
@@ -87,6 +87,16 @@ export class Dev {
 
   stop(): Promise<unknown> {
     return this.server.stop();
+  }
+
+  /** Kills the server of a restorable store, runs the action, and starts the server again at the same address. */
+  async whileKilled(action: () => Promise<void>): Promise<void> {
+    await this.server.stop("SIGKILL");
+    try {
+      await action();
+    } finally {
+      this.server = await serve(this.program, this.flags, new URL(this.baseUrl).host);
+    }
   }
 
   /** Backs up a restorable store, and returns the snapshot's path. */

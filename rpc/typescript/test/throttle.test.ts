@@ -8,6 +8,7 @@ import { Code, ConnectError, type Transport } from "@connectrpc/connect";
 import { connectNodeAdapter } from "@connectrpc/connect-node";
 
 import { Coffer, CofferError, CouponService, CreditService, ErrorDetailSchema, type Options, ReservationService } from "../src/index.js";
+import { laneOf } from "../src/lanes.js";
 import { withRetries } from "../src/retry.js";
 import { Throttles } from "../src/throttle.js";
 
@@ -33,6 +34,7 @@ interface Call {
   method?: DescMethodUnary;
   headers?: Record<string, string>;
   timeoutMs?: number;
+  input?: Record<string, unknown>;
 }
 
 /** Stops the throttle's clock, and returns it for the test to move. */
@@ -72,8 +74,8 @@ class Model {
   }
 
   /** Makes a call, and returns its error if it fails. */
-  call({ method = reservations.holdCart, headers, timeoutMs }: Call = {}): Promise<CofferError | undefined> {
-    return this.transport.unary(method, undefined, timeoutMs, headers, {}).then(() => undefined, (error) => error);
+  call({ method = reservations.holdCart, headers, timeoutMs, input = {} }: Call = {}): Promise<CofferError | undefined> {
+    return this.transport.unary(method, undefined, timeoutMs, headers, input).then(() => undefined, (error) => error);
   }
 
   /** Makes calls one after another, and returns the number of attempts that reached the server. */
@@ -219,6 +221,18 @@ test("only new work is throttled", async (t) => {
   for (const method of holds) {
     assert.equal(await model.offer(20, "done", { method }), 0, method.name);
   }
+});
+
+test("a delivered charge is not throttled, and travels with settlements", async (t) => {
+  stopClock(t);
+  const model = await engaged();
+
+  assert.equal(await model.offer(20, "done", { method: credits.charge, input: { delivered: true } }), 20);
+  assert.equal(await model.offer(20, "done", { method: credits.charge, input: { delivered: false } }), 0);
+
+  assert.equal(laneOf(credits.charge, { delivered: true }), laneOf(credits.settle, {}));
+  assert.equal(laneOf(credits.charge, {}), laneOf(credits.hold, {}));
+  assert.notEqual(laneOf(credits.hold, {}), laneOf(credits.settle, {}));
 });
 
 test("the refusals of other calls do not count", async (t) => {

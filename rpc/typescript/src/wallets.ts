@@ -1,0 +1,130 @@
+import type { Transport } from "@connectrpc/connect";
+
+import * as api from "../gen/coffer/v1/credit_pb.js";
+import type { ModelUsage, Outcome } from "../gen/coffer/v1/types_pb.js";
+import { invalidArgument } from "./arguments.js";
+import { CofferError } from "./error.js";
+import { type Input, type Options, type Plain, type PlainCall, plainCall, type With } from "./plain.js";
+
+const methods = api.CreditService.method;
+
+/** A call's model and tokens. Coffer adds the tokens up, and prices nothing. */
+export type UsageInput = Partial<Plain<ModelUsage>>;
+export type WalletPolicyInput = Partial<Omit<Plain<api.WalletPolicy>, "overCommit">> & {
+  overCommit?: Partial<Plain<NonNullable<api.WalletPolicy["overCommit"]>>>;
+};
+
+export type CreateWalletInput = Input<Omit<api.CreateWalletRequest, "policy">, "wallet" | "currency"> & { policy?: WalletPolicyInput };
+export type GetWalletInput = Input<api.GetWalletRequest, "wallet">;
+export type StatementInput = Input<api.StatementRequest, "wallet">;
+export type GrantInput = Input<api.GrantRequest, "wallet" | "amountMinor" | "currency" | "idempotencyKey">;
+export type UpdateGrantInput = Input<api.UpdateGrantRequest, "wallet" | "grant" | "idempotencyKey">;
+export type VoidGrantInput = Input<api.VoidGrantRequest, "wallet" | "grant" | "idempotencyKey">;
+export type UndoVoidInput = Input<api.UndoVoidRequest, "wallet" | "grant" | "idempotencyKey">;
+export type HoldInput = Input<api.HoldRequest, "jobId" | "wallet" | "amountMinor" | "currency" | "ttl">;
+export type SettleInput = Input<Omit<api.SettleRequest, "usage">, "jobId" | "amountMinor"> & { usage?: UsageInput };
+export type ReleaseHoldInput = Input<api.ReleaseHoldRequest, "jobId">;
+export type ChargeInput = Input<Omit<api.ChargeRequest, "usage">, "jobId" | "wallet" | "amountMinor" | "currency"> & { usage?: UsageInput };
+export type RefundInput = Input<api.RefundRequest, "jobId">;
+export type ReclaimInput = Input<api.CreditServiceReclaimRequest, "jobId">;
+export type GetJobInput = Input<api.GetJobRequest, "jobId">;
+
+/** A plain response that always has its wallet. */
+type WithWallet<Response extends { wallet?: api.Wallet }> = Plain<Response> & { wallet: With<Plain<api.Wallet>, "policy"> };
+
+/**
+ * The everyday calls of usage credits. They take and return plain objects, with numbers for amounts and strings for enums.
+ * Each ends after 5 seconds, unless the client has a `deadlineMs` or the call has a `timeoutMs`.
+ */
+export class Wallets {
+  private readonly call: PlainCall;
+
+  constructor(transport: Transport, deadlineMs?: number) {
+    const call = plainCall(transport, deadlineMs);
+
+    this.call = (method, request, options) => {
+      checkAmount(request);
+      return call(method, request, options);
+    };
+  }
+
+  /** Creates an empty wallet. */
+  async createWallet(request: CreateWalletInput, options?: Options): Promise<WithWallet<api.CreateWalletResponse>> {
+    return (await this.call(methods.createWallet, request, options)) as WithWallet<api.CreateWalletResponse>;
+  }
+
+  /** Returns a wallet with its balance and grants. */
+  async getWallet(request: GetWalletInput, options?: Options): Promise<WithWallet<api.GetWalletResponse>> {
+    return (await this.call(methods.getWallet, request, options)) as WithWallet<api.GetWalletResponse>;
+  }
+
+  /** Returns a page of a wallet's rows, or its totals. `totalBy: "model"` adds up credits and tokens by model. */
+  async statement(request: StatementInput, options?: Options): Promise<Plain<api.StatementResponse>> {
+    return this.call(methods.statement, request, options);
+  }
+
+  /** Adds credits to a wallet. The idempotency key becomes the grant's name. */
+  async grant(request: GrantInput, options?: Options): Promise<WithWallet<api.GrantResponse>> {
+    return (await this.call(methods.grant, request, options)) as WithWallet<api.GrantResponse>;
+  }
+
+  /** Changes when a grant expires. */
+  async updateGrant(request: UpdateGrantInput, options?: Options): Promise<WithWallet<api.UpdateGrantResponse>> {
+    return (await this.call(methods.updateGrant, request, options)) as WithWallet<api.UpdateGrantResponse>;
+  }
+
+  /** Takes back a grant, or `amountMinor` of its credits. */
+  async voidGrant(request: VoidGrantInput, options?: Options): Promise<WithWallet<api.VoidGrantResponse>> {
+    return (await this.call(methods.voidGrant, request, options)) as WithWallet<api.VoidGrantResponse>;
+  }
+
+  /** Returns the credits that voids have taken, or `amountMinor` of them. */
+  async undoVoid(request: UndoVoidInput, options?: Options): Promise<WithWallet<api.UndoVoidResponse>> {
+    return (await this.call(methods.undoVoid, request, options)) as WithWallet<api.UndoVoidResponse>;
+  }
+
+  /** Holds the most that work can cost, before it starts. */
+  async hold(request: HoldInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.hold, request, options)).outcome!;
+  }
+
+  /** Bills the actual cost of held work, with its `usage`, and returns the rest of the hold to the wallet. */
+  async settle(request: SettleInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.settle, request, options)).outcome!;
+  }
+
+  /** Returns the hold of work that has failed. */
+  async releaseHold(request: ReleaseHoldInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.releaseHold, request, options)).outcome!;
+  }
+
+  /** Bills a known price without a hold. Set `delivered` if the work is done, so that only the debt cap can stop the charge. */
+  async charge(request: ChargeInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.charge, request, options)).outcome!;
+  }
+
+  /** Gives back a charge, or `amountMinor` of it. */
+  async refund(request: RefundInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.refund, request, options)).outcome!;
+  }
+
+  /** Reports that work has succeeded, and bills it if it is unpaid. */
+  async reclaim(request: ReclaimInput, options?: Options): Promise<Plain<Outcome>> {
+    return (await this.call(methods.reclaim, request, options)).outcome!;
+  }
+
+  /** Returns the attempts of a charge. */
+  async getJob(request: GetJobInput, options?: Options): Promise<Plain<api.GetJobResponse>> {
+    return this.call(methods.getJob, request, options);
+  }
+}
+
+/** Rejects an amount that is null or undefined, as after a failed lookup. The API would read it as 0, which bills nothing or refunds everything. */
+function checkAmount(request: object): void {
+  for (const [name, amount] of Object.entries(request ?? {})) {
+    const isAmount = name === "amountMinor" || name === "amount_minor";
+    if (isAmount && (amount === null || amount === undefined)) {
+      throw new CofferError(invalidArgument(`${name} is ${amount} (allowed: an integer, in minor units)`), 0, false);
+    }
+  }
+}
