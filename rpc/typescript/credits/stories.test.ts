@@ -1,0 +1,141 @@
+/** Plays rpc/testdata/credit-stories.txt with billing.ts and meter.ts. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+import { CofferError } from "@coffer-ledger/client";
+
+import { Dev } from "../test/dev.js";
+import { Link } from "../test/link.js";
+import { month, reverse, Team } from "./team.fixture.js";
+
+const stories = readFileSync(new URL("../../../testdata/credit-stories.txt", import.meta.url), "utf8").split("\n").filter((line) => /^\d/.test(line));
+const usage = { model: "small", outputTokens: 7 };
+
+type Step = (first: number, second: number, third: number) => unknown;
+
+/** Returns the steps of a story, which record the cost of each call that delivers. */
+function stepsOf(team: Team, link: Link, costs: Map<string, number>, wait: Step): Record<string, Step> {
+  const { wallet, payments } = team;
+  let period: string[] = [];
+
+  const unlessRefused = (error: unknown) => assert.equal((error as CofferError).reason, "INSUFFICIENT_BUDGET", String(error));
+  const count = (id: string, cost: number) => {
+    team.meter.add(id, cost);
+    costs.set(id, cost);
+    return id;
+  };
+  const state = (id: string, cost: number) => {
+    team.meter.setFinalCost(id, cost, usage);
+    costs.set(id, cost);
+  };
+  const losingFrom = async (request: number | undefined, action: () => Promise<void>) => {
+    link.cut((request ?? Infinity) - 1, "response");
+    await action().catch((error) => assert.ok(link.down && error instanceof CofferError && error.unanswered, error));
+    link.restore();
+  };
+
+  return {
+    pack: () => team.pay(),
+    renew() {
+      period = [team.pay({ validForSeconds: month, replaces: period }).id];
+    },
+    upgrade: () => period.push(team.pay({ validForSeconds: month }).id),
+    refund: (payment, amount) => reverse(payments[payment]!, amount, true),
+    dispute: (payment, amount) => reverse(payments[payment]!, amount),
+    win: (payment, amount) => reverse(payments[payment]!, -amount),
+    webhook: (payment, lastRequest) => losingFrom(lastRequest, () => team.billing.sync(payments[payment]!.id)),
+    call: (atMost, cost, final) => team.meter.charge({ wallet, atMost }, (id) => count(id, cost)).then((id) => final === undefined || state(id, final), unlessRefused),
+    async killed(atMost, cost) {
+      await new Promise((counted, failed) => {
+        const neverEnds = (id: string) => new Promise(() => counted(count(id, cost)));
+        team.meter.charge({ wallet, atMost }, neverEnds).catch(unlessRefused).then(counted, failed);
+      });
+      team.restart();
+    },
+    async task(atMost, final) {
+      const submit = (id: string) => {
+        team.meter.keepHold(id);
+        return id;
+      };
+      const id = await team.meter.charge({ wallet, atMost, ttl: "7200s" }, submit).catch(unlessRefused);
+      if (id) {
+        team.restart();
+        state(id, final);
+      }
+    },
+    flush: (firstLost) => losingFrom(firstLost, () => team.meter.flush()),
+    wait,
+  };
+}
+
+test("each call is billed once, and the books match the cash", async (t) => {
+  const dev = await Dev.start({ faults: false });
+  const link = new Link();
+  const baseUrl = await link.start(dev.baseUrl);
+  t.after(() => Promise.all([link.stop(), dev.stop()]));
+  t.mock.method(console, "warn", () => {});
+
+  const realNow = Date.now;
+  let waitedMs = 0;
+  Date.now = () => realNow() + waitedMs;
+  const wait = async (hours: number) => {
+    await dev.advance(BigInt(hours));
+    waitedMs += hours * 3_600_000;
+  };
+
+  const { ledgerTime } = await dev.coffer.operator.getClock({});
+  const periodStart = new Date(Number(ledgerTime!.seconds) * 1000).toISOString().slice(0, 10);
+  const outcomes = { billed: 0, withCase: 0 };
+  const teams: Team[] = [];
+
+  for (const story of stories) {
+    const [seed, script] = story.split(": ");
+    const team = await Team.create(dev, { debtCapMinor: 300 }, baseUrl);
+    const costs = new Map<string, number>();
+    const steps = stepsOf(team, link, costs, wait);
+    const syncAll = async (payments = team.payments) => {
+      for (const { id } of payments) {
+        await team.billing.sync(id);
+      }
+    };
+
+    await t.test(`story ${seed}`, async () => {
+      for (const step of script!.split("; ")) {
+        const numbers = step.match(/\d+/g)?.map(Number) ?? [];
+        await steps[step.split(" ")[0]!]!(...(numbers as Parameters<Step>));
+      }
+      await syncAll();
+      await wait(24);
+      await team.meter.flush();
+
+      const [rows, cases] = [await team.rows(), await team.cases()];
+      for (const [id, cost] of costs) {
+        const billed = rows.filter((row) => row.jobId.startsWith(id)).reduce((sum, row) => sum - row.amountMinor, 0);
+        const ownCases = cases.filter(({ orderId }) => orderId.startsWith(id)).length;
+
+        assert.ok(billed <= cost, `${id} has paid ${billed} of ${cost}`);
+        assert.equal(ownCases, billed < cost ? 1 : 0, `the cases of ${id}, which has paid ${billed} of ${cost}`);
+        outcomes[ownCases ? "withCase" : "billed"]++;
+      }
+
+      await syncAll([...team.payments].reverse());
+      assert.deepEqual(await team.rows(), rows);
+    });
+    teams.push(team);
+  }
+
+  // A report waits for the current second to end, so all are read at once.
+  const netSold = teams.map(async ({ wallet }) => {
+    const { revenue } = await dev.coffer.reports.getReport({ scope: { budget: wallet, periodStart }, revenue: true });
+    return revenue.reduce((sum, period) => sum + Number(period.soldMinor - period.takenBackMinor), 0);
+  });
+  const netCash = teams.map(({ payments }) => {
+    const returned = payments.flatMap(({ reversals }) => reversals).reduce((sum, { amount }) => sum + amount, 0);
+    return ((payments.length * 2400 - returned) * 2000) / 2400;
+  });
+  assert.deepEqual(await Promise.all(netSold), netCash);
+
+  assert.ok(outcomes.billed > 100 && outcomes.withCase > 5, JSON.stringify(outcomes));
+  await dev.assertAuditPasses();
+});
