@@ -12,6 +12,7 @@ export * from "../gen/coffer/v1/cart_pb.js";
 export * from "../gen/coffer/v1/case_pb.js";
 export * from "../gen/coffer/v1/coupon_pb.js";
 export * from "../gen/coffer/v1/credit_pb.js";
+export * from "../gen/coffer/v1/discount_pb.js";
 export * from "../gen/coffer/v1/event_pb.js";
 export * from "../gen/coffer/v1/fact_pb.js";
 export * from "../gen/coffer/v1/import_pb.js";
