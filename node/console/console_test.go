@@ -112,6 +112,15 @@ func TestStatementByAttribute(t *testing.T) {
 	b.login(w.tokens["operator"], "")
 	b.open("wallet?id=acme").has(t, "model: large")
 	b.open("wallet?id=acme&total_by=model").has(t, `large<td class="num">1<td class="num">3`, "(none)")
+	b.open("wallet?id=acme&total_by=model").omits(t, "Input tokens")
+
+	w.Must(ledger.Command{
+		Op: ledger.OpCharge, Key: ledger.JobKey(tenant, "metered"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 2, Currency: "CREDIT",
+		Usage: &ledger.ModelUsage{Model: "small", Tokens: ledger.Tokens{Input: 1200, Output: 31}},
+	})
+	b.open("wallet?id=acme").has(t, "small, 1,200 tokens in, 31 out", "total_by=model", ">by model<")
+	b.open("wallet?id=acme&total_by=model").has(t, "Input tokens",
+		`small<td class="num">1<td class="num">2<td class="num">1,200<td class="num">31`, `large<td class="num">1<td class="num">3<td class="num">0`)
 }
 
 // Each action takes effect, and the ledger records the user and the reason.

@@ -243,3 +243,19 @@ func TestUsageTotalsLeaveOutOrders(t *testing.T) {
 	w.expect("the order's total", w.fromTotals(w.byMember()).totals["buyer"], []int{1, 70})
 	w.expectTotalled("beside an order")
 }
+
+func TestUsageAddsNoKeyAndNoRead(t *testing.T) {
+	t.Parallel()
+
+	cost := func(statesUsage bool) (reads int64, keys int) {
+		w := newLargeTeam(t, storetest.New(t))
+		w.statesUsage = statesUsage
+		reads = w.reads(func() { w.meter(50, time.Hour) })
+		return reads, len(w.base.Rows(kv.Range{End: []byte{0xff}}))
+	}
+
+	plainReads, plainKeys := cost(false)
+	if reads, keys := cost(true); reads != plainReads || keys != plainKeys {
+		t.Errorf("50 calls with usage take %d reads and leave %d keys, and %d and %d without", reads, keys, plainReads, plainKeys)
+	}
+}
