@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
+	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
 const idleTimeout, bodyTimeout = time.Minute, 30 * time.Second
@@ -328,6 +329,10 @@ func TestTLS(t *testing.T) {
 }
 
 func TestAllocations(t *testing.T) {
+	if invariant.Enabled {
+		t.Skip("the race detector makes sync.Pool drop items, and http.Header.Write uses one")
+	}
+
 	h := parseHead([]byte(usual[0]))
 	c := newConn(New(&http.Server{ConnState: func(net.Conn, http.ConnState) {}, ReadHeaderTimeout: time.Second}, Config{Eligible: isSimple}), nil)
 	c.heads = append(c.heads, h)
