@@ -52,6 +52,9 @@ func (u *user) click(label string) {
 	if u.eval(mark, label) == "" {
 		u.Fatalf("the page has no %q:\n%s", label, u.text())
 	}
+	if u.eval(`document.querySelector('.menu:not([open]) [data-target]')?.tagName ?? ''`) != "" {
+		do(u.T, u.ctx, chromedp.Click(chromedp.CSS(".menu:has([data-target]) > summary")))
+	}
 	u.leave(chromedp.Click(chromedp.CSS("[data-target]")))
 }
 

@@ -55,7 +55,7 @@ func (p *page) part(from, to string) *page {
 	return &part
 }
 
-func (p *page) unfolded() *page { return p.part("<main", "<details") }
+func (p *page) unfolded() *page { return p.part("<main", `<details class="technical"`) }
 
 func (p *page) isAt(t *testing.T, want string) {
 	t.Helper()

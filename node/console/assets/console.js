@@ -46,6 +46,17 @@ if (parts.length) {
 // On a phone, the navigation scrolls horizontally.
 document.querySelector('nav [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
 
+// Escape, or a click elsewhere, closes a menu of actions.
+document.addEventListener('click', event => {
+  for (const menu of document.querySelectorAll('.menu[open]')) menu.open = menu.contains(event.target)
+})
+document.addEventListener('keydown', event => {
+  const menu = document.querySelector('.menu[open]')
+  if (!menu || event.key !== 'Escape') return
+  menu.open = false
+  menu.querySelector('summary').focus()
+})
+
 // Adds copy buttons. The clipboard is available only over HTTPS and on localhost.
 function copyable(root) {
   if (!navigator.clipboard) return
