@@ -12,6 +12,7 @@
 //	internal/app       the program and its command tree; parses a command line and runs it
 //	internal/…cmd      the commands, one package per feature group; they do not import each other
 //	internal/display   tables that several groups print
+//	internal/history   the sample businesses of "coffer demo --console"
 //	internal/cli       the command context, common flags, the server connection and errors
 //	internal/blackbox  the end-to-end tests
 //

@@ -30,6 +30,7 @@ const nodeCount = 3
 type cluster struct {
 	opt    Options
 	engine kv.Store
+	abort  context.CancelCauseFunc
 	nodes  []*member
 	share  float64 // of a core, measured before the nodes started
 	// ledger reads the leader's record, which had the term startTerm before the nodes started.
@@ -60,7 +61,7 @@ func start(ctx context.Context, opt Options, abort context.CancelCauseFunc) (*cl
 	if err != nil {
 		return nil, err
 	}
-	d := &cluster{opt: opt, engine: engine, share: coreShare()}
+	d := &cluster{opt: opt, engine: engine, abort: abort, share: coreShare()}
 	if d.ledger, err = store.Open(ctx, engine, store.Options{Prefix: opt.Store.KeyPrefix()}); err != nil {
 		return nil, errors.Join(err, engine.Close())
 	}
@@ -76,7 +77,7 @@ func start(ctx context.Context, opt Options, abort context.CancelCauseFunc) (*cl
 		d.link(n, true)
 	}
 	for _, n := range d.nodes {
-		if err := d.start(ctx, n, abort); err != nil {
+		if err := d.start(ctx, n); err != nil {
 			return nil, errors.Join(err, d.close())
 		}
 	}
@@ -108,7 +109,7 @@ func (d *cluster) link(n *member, on bool) {
 	}
 }
 
-func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCauseFunc) error {
+func (d *cluster) start(ctx context.Context, n *member) error {
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", d.opt.Store.String(), n.id
 	cfg.Expiry.Interval = 100 * time.Millisecond
@@ -141,7 +142,7 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 	go func() {
 		err := server.Run(ctx)
 		if n.dead.Err() == nil {
-			abort(err)
+			d.abort(err)
 		} else {
 			err = nil // errors of a killed node are expected
 		}
@@ -157,6 +158,25 @@ func (d *cluster) start(ctx context.Context, n *member, abort context.CancelCaus
 		n.done <- err
 		return fmt.Errorf("demo: start node: %w", err)
 	}
+}
+
+// restartKilled starts a new node in the place of each killed one. No call may be in flight.
+func (d *cluster) restartKilled(ctx context.Context) error {
+	for i, old := range d.nodes {
+		if old.dead.Err() == nil {
+			continue
+		}
+		<-old.done
+
+		n := newMember(old.id, electionTimeout(d.share))
+		n.raftStore = old.raftStore // a node must remember its votes
+		d.nodes[i] = n
+		d.link(n, true)
+		if err := errors.Join(old.raftTransport.Close(), d.start(ctx, n)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // close stops all nodes and closes the store.

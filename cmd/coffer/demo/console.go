@@ -19,9 +19,12 @@ import (
 // sampleOrderInterval is the time between orders while the demo serves the console.
 const sampleOrderInterval = 150 * time.Millisecond
 
-// serveConsole keeps the nodes running until ctx is cancelled, so that the user can explore the console. It adds
-// sample data, such as a wallet, a queue and a sink, and keeps sending orders.
+// serveConsole keeps the nodes running until ctx is cancelled, so that the user can explore the console. It restarts
+// the killed node, adds sample data, such as a wallet, a queue and a sink, and keeps sending orders.
 func (d *runner) serveConsole(ctx context.Context, r *Report) error {
+	if err := d.nodes.restartKilled(ctx); err != nil {
+		return err
+	}
 	for _, populate := range []func(context.Context) error{
 		d.createWebhookSink, d.updateBudget, d.sellAndTakeBack, d.sellCredits, d.createDeadLetters, d.payInWrongCurrency, d.startCheckoutSagas, d.payOnline,
 	} {
@@ -29,12 +32,8 @@ func (d *runner) serveConsole(ctx context.Context, r *Report) error {
 			return fmt.Errorf("create sample data: %w", err)
 		}
 	}
-	for _, n := range d.nodes.nodes {
-		if n.dead.Err() == nil {
-			d.opt.Visit(r, n.url+"/?tenant="+d.tenant)
-			break
-		}
-	}
+	d.opt.Visit(r, d.nodes.nodes[0].url+"/?tenant="+d.tenant)
+
 	tick := time.NewTicker(sampleOrderInterval)
 	defer tick.Stop()
 	for i := 1; ; i++ {

@@ -40,7 +40,7 @@ type runner struct {
 	progress atomic.Int64 // grows with each step of any phase
 	// charged has the amounts of the sample payments, by number.
 	charged [paymentCount + 1]int64
-	// baseline is the audit of the store before the run, or nil for a temporary store.
+	// baseline is the audit of the store before the run. Other tenants may have data in it.
 	baseline *cofferv1.AuditReport
 	// screenMu serializes terminal output, whose last line may be a progress bar.
 	screenMu sync.Mutex
@@ -164,11 +164,9 @@ func (d *runner) runTraffic(ctx context.Context) (*Report, error) {
 		warning = "; this machine is busy, so be patient"
 	}
 	d.logf("sending %d orders to %d nodes, seed %d%s\n", d.opt.Orders, nodeCount, d.opt.Seed, warning)
-	if d.opt.Kept {
-		var err error
-		if d.baseline, err = d.audit(ctx); err != nil {
-			return nil, err
-		}
+	var err error
+	if d.baseline, err = d.audit(ctx); err != nil {
+		return nil, err
 	}
 	if err := d.setUp(ctx); err != nil {
 		return nil, err

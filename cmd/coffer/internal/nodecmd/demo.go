@@ -3,11 +3,15 @@ package nodecmd
 import (
 	"fmt"
 	"os"
+	"strings"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/history"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 )
@@ -18,7 +22,7 @@ type Demo struct {
 	Seed    uint64 `help:"Random seed. The same seed generates the same orders." default:"1"`
 	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
 	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"specify a directory, or omit the flag to use a temporary store"`
-	Console bool   `help:"Keep the nodes running until Ctrl-C, to explore the web console."`
+	Console bool   `help:"Add two sample businesses, and keep the nodes running until Ctrl-C, to explore the web console."`
 	Verbose bool   `help:"Print all counts, balances and checks, as a failed run does."`
 }
 
@@ -31,8 +35,10 @@ another node takes over, and later a node is killed. The demo computes the expec
 independently, compares them, audits the store and prints "audit: ok". The exit code is 1 if
 anything differs, or if the run makes no progress for two minutes.
 
-With --console the nodes keep running with more orders, a wallet, a queue, a sink, sagas and
-a payment channel that loses responses. The last line is the URL of the console.
+With --console the nodes keep running, and the demo prints a link to the web console for
+each of three tenants. "shop" has promotions, gift cards, returns and invoices, and "credits"
+sells usage credits. Their history begins on the first of last month, and is left out with
+--store. "demo" has the flash sale with its failures, a queue, a sink and sagas.
 
 Examples:
   coffer demo
@@ -47,13 +53,20 @@ func (d *Demo) Run(c *cli.Context) error {
 		return err
 	}
 	defer remove()
+
+	if d.hasHistory() {
+		if err := d.writeHistory(c, loc); err != nil {
+			return err
+		}
+	}
+
 	opt := demo.Options{
 		Orders: d.Orders, Seed: d.Seed, Callers: d.Callers, Store: loc, Kept: d.Store != "", Version: c.Version, Screen: &c.Screen,
 	}
 	if d.Console {
 		opt.Visit = func(r *demo.Report, url string) {
 			err = d.print(c, r)
-			c.Notef("\nconsole: %s (press Ctrl-C to stop)\n", url)
+			d.printLinks(c, url)
 		}
 	}
 	r, runErr := demo.Run(c.Ctx, opt)
@@ -67,6 +80,33 @@ func (d *Demo) Run(c *cli.Context) error {
 		return cli.ErrFailed
 	}
 	return err
+}
+
+// hasHistory reports whether the console gets the sample businesses. A kept store does not, because it may have entries
+// that are newer than their past.
+func (d *Demo) hasHistory() bool { return d.Console && d.Store == "" }
+
+func (d *Demo) writeHistory(c *cli.Context, loc storage.Location) error {
+	if !c.Quiet {
+		c.Notef("writing the history of a shop and a seller of credits\n")
+	}
+	log := zerolog.New(c.Err).Level(zerolog.ErrorLevel).With().Timestamp().Logger()
+	return history.Write(c.Ctx, history.Options{Store: loc, Seed: d.Seed, Now: time.Now(), Log: log})
+}
+
+// printLinks prints where to find each tenant in the console. The last line has the page to start with.
+func (d *Demo) printLinks(c *cli.Context, flashSale string) {
+	start := flashSale
+	if d.hasHistory() {
+		base, _, _ := strings.Cut(flashSale, "?")
+		start = base + "?tenant=" + history.ShopTenant
+
+		c.Notef("\nthe console has three tenants, and needs no login:\n")
+		c.Notef("  a shop                        %s\n", start)
+		c.Notef("  a seller of credits           %s\n", base+"?tenant="+history.CreditsTenant)
+		c.Notef("  the flash sale, with faults   %s\n", flashSale)
+	}
+	c.Notef("\nconsole: %s (press Ctrl-C to stop)\n", start)
 }
 
 // print prints the report as tables or JSON.
