@@ -80,7 +80,7 @@ var summaryLines = []struct{ key, text string }{
 	{"saga_good", "orders paid through a saga, which holds, pays and commits"},
 	{"saga_refused", "sagas rolled back because the card was declined"},
 	{"paid_in_parts", "orders paid in two parts, the rest returned"},
-	{"duplicates_answered", "extra copies of a request that moved no money again"},
+	{"duplicates_answered", "duplicate requests that did not spend the money twice"},
 	{"lost_then_sent_again", "responses lost, the client retried"},
 	{"lost_then_resolved_applied", "responses lost, resolve found the command applied"},
 	{"lost_then_resolved_void", "commands lost, resolve voided them, the next attempt paid"},
@@ -110,7 +110,7 @@ var condensedLines = []struct {
 	{"orders cancelled (ReleaseOrder)", []string{"cancelled_after_reserve"}},
 	{"refunds (RefundOrder)", []string{"refunds"}},
 	{"abandoned holds that expired", []string{"expired"}},
-	{"extra copies of a request that moved no money again", []string{"duplicates_answered"}},
+	{"duplicate requests that did not spend the money twice", []string{"duplicates_answered"}},
 	{"lost calls that were retried or resolved", []string{"lost_then_sent_again", "lost_then_resolved_applied", "lost_then_resolved_void"}},
 	{"single-use codes entered twice at once and redeemed once", []string{"contested_codes"}},
 }
