@@ -1,9 +1,12 @@
 package blackbox
 
 import (
+	"context"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
@@ -51,4 +54,58 @@ func TestDemoOnStore(t *testing.T) {
 	}
 	checkAudit(t, must(t, "audit", "--store", dir))
 	fails(t, exitFailed, noEngine, "demo", "--orders", "200", "--store", "fdb:x")
+}
+
+// The console opens on a healthy shop with one case. The flash sale keeps its own cases, and its checks still hold.
+func TestDemoConsole(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	out, errs, server := demoConsole(t)
+	checkAudit(t, out)
+	contains(t, errs, server+"/?tenant=credits\n", server+"/?tenant=demo\n", "console: "+server+"/?tenant=shop (")
+
+	for tenant, want := range map[string]int{"shop": 1, "credits": 0} {
+		if n := strings.Count(must(t, "case", "list", "--tenant", tenant, "--server", server, "--json"), `"case_id"`); n != want {
+			t.Errorf("%s has %d cases, want %d", tenant, n, want)
+		}
+	}
+	contains(t, get(t, server+"/?tenant=shop"), "20% off outerwear")
+	until(t, "the killed node to run again", func() bool { return strings.Contains(get(t, server+"/?tenant=shop"), "3 servers running") })
+}
+
+// A kept store gets no history.
+func TestDemoConsoleOnStore(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	_, errs, server := demoConsole(t, "--store", t.TempDir())
+	contains(t, errs, "console: "+server+"/?tenant=demo-")
+	if audit := must(t, "audit", "--server", server); strings.Contains(audit, "USD") {
+		t.Errorf("the store has the sample businesses' currency:\n%s", audit)
+	}
+}
+
+// demoConsole runs "coffer demo --console" until the test ends. It returns the output and the address of a node.
+func demoConsole(t *testing.T, args ...string) (stdout, stderr, server string) {
+	t.Helper()
+	ctx, stop := context.WithCancel(context.Background())
+	out, errs, done := newAnnounced(), newAnnounced(), make(chan int, 1)
+	go func() {
+		done <- run(ctx, append([]string{"coffer", "demo", "--console", "--orders", "200"}, args...), out, errs, nil)
+	}()
+	t.Cleanup(func() {
+		stop()
+		if code := <-done; code != exitOK {
+			t.Errorf("the demo ended with %d:\n%s%s", code, errs, out)
+		}
+	})
+
+	// The demo ends by itself if it stalls, so this wait needs no deadline.
+	link := regexp.MustCompile(`console: (http://[^/]+)/`)
+	for !link.MatchString(errs.String()) {
+		if len(done) > 0 {
+			t.FailNow()
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	return out.String(), errs.String(), link.FindStringSubmatch(errs.String())[1]
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/coffer-ledger/coffer/ledger/pause"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -17,6 +18,7 @@ const (
 	taxPercent    = 8
 	shippingPrice = 6_90
 	invoiceTerm   = 14 * day
+	caseTimeout   = 2 * time.Minute
 	// returnEvery is the distance between the numbers of orders of which something comes back.
 	returnEvery = 11
 )
@@ -56,9 +58,24 @@ func (s *shop) plan() {
 
 	// The shop's only case is an invoice that was due two days ago.
 	s.at(s.last.Add(-invoiceTerm-2*day), func(ctx context.Context) error {
+		s.after(invoiceTerm+time.Minute, s.awaitCase)
 		_, err := s.invoice(ctx)
 		return err
 	})
+}
+
+// awaitCase waits for the scanner to open the case. Were it to open later, the flash sale would count it as its own.
+func (s *shop) awaitCase(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, caseTimeout)
+	defer cancel()
+
+	for pause.For(ctx, scanInterval) {
+		res, err := s.api.ListCases(ctx, &cofferv1.ListCasesRequest{})
+		if err != nil || len(res.Cases) > 0 {
+			return err
+		}
+	}
+	return fmt.Errorf("wait for the case of the overdue invoice: %w", ctx.Err())
 }
 
 // newCart returns the empty cart of a guest, a new customer or a returning one.
