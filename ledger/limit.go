@@ -47,7 +47,9 @@ type Limit struct {
 	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order. It
 	// requires store format 6.
 	AlertPercents []int
-	Per           Period
+	// AlertOnSpend makes only a command that spends cause those events, and no hold. It requires store format 9.
+	AlertOnSpend bool
+	Per          Period
 	// PerCount, if above 1, makes a period that many times Per. It requires an Anchor and store format 6.
 	PerCount int
 	// Zone is the IANA time zone of the period boundaries.
@@ -91,6 +93,8 @@ type Use struct {
 	Money bool
 	// Fold is copied from Limit.Fold.
 	Fold bool
+	// AlertOnSpend is set if the limit had such alerts at the hold. Other settlements need not read their limits.
+	AlertOnSpend bool
 }
 
 // Count returns the leg's usage of the limit. For a monetary limit, that is the held and committed amount less refunds.
@@ -132,10 +136,15 @@ type ActiveLimits []LimitView
 func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
 	active := make(ActiveLimits, 0, len(limits))
 	for _, l := range limits {
-		if l.Active(now) {
-			start, _ := l.Window(now)
-			active = append(active, LimitView{Limit: l, Use: Use{Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold}})
+		if !l.Active(now) {
+			continue
 		}
+
+		start, _ := l.Window(now)
+		active = append(active, LimitView{Limit: l, Use: Use{
+			Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold,
+			AlertOnSpend: l.AlertOnSpend && len(l.AlertPercents) > 0,
+		}})
 	}
 	return active
 }

@@ -67,6 +67,36 @@ func (b *Bucket) HasQueuedGrants() bool {
 	return slices.ContainsFunc(b.Grants, func(g Grant) bool { return g.Seq == 0 })
 }
 
+// ExpiringTotal returns what the wallet's current grants that expire have brought, spent or not, less what was voided
+// or transferred away. It is 0 below store format 5.
+func (b *Bucket) ExpiringTotal() (total int64) {
+	if b.Lots == nil {
+		return 0
+	}
+
+	for i := range b.Lots.Lots {
+		l := &b.Lots.Lots[i]
+		rolledOver := l.OfPlan && l.Period != l.ID.Period
+		if !l.Listed() || l.Expires.IsZero() || rolledOver {
+			continue
+		}
+		total += l.Unspent + max(0, l.Allocated-lots.Sum(l.Voided))
+
+		// A lot that rolled over also counts what earlier periods spent of it, so the plan says what this one got.
+		began := slices.IndexFunc(b.Plans(), func(p Plan) bool { return l.Current && p.Current.Seq == l.Listing.Entry })
+		if began >= 0 {
+			total += b.Plans()[began].Current.Amount - l.Amount
+		}
+	}
+
+	for _, g := range b.Lots.Queue {
+		if !g.Latest.IsZero() {
+			total += g.Unspent
+		}
+	}
+	return total
+}
+
 func grantOf(l *lots.Lot, amount int64) Grant {
 	return Grant{
 		Seq: l.Listing.Entry, Key: l.Listing.Name, Priority: l.Priority, Expires: l.Expires, Kinds: l.Kinds,

@@ -33,6 +33,13 @@ type revenueRow struct {
 	UnrecordedMinor  int64  `parquet:"unrecorded_minor"`
 }
 
+// periodRevenueRow is a revenueRow of all wallets.
+type periodRevenueRow struct {
+	revenueRow
+	// EndedMinor is nil until expiry has passed the period's end.
+	EndedMinor *int64 `parquet:"ended_minor"`
+}
+
 // postingRow has the fields of QuickBooks Online's import of journal entries.
 type postingRow struct {
 	JournalNo    string `parquet:"journal_no" tabular:"plain"`
@@ -106,7 +113,13 @@ func (s *reportService) exportRevenue(ctx context.Context, f *exportFile, m *cof
 		return err
 	}
 
-	return exportList(ctx, f, "revenue", revenue, func(r report.Revenue) *revenueRow { return revenueRowOf(&r, m.GetDaily()) })
+	return exportList(ctx, f, "revenue", revenue, func(r report.Revenue) *periodRevenueRow {
+		row := &periodRevenueRow{revenueRow: *revenueRowOf(&r, m.GetDaily())}
+		if r.EndedKnown {
+			row.EndedMinor = &r.Ended
+		}
+		return row
+	})
 }
 
 func revenueRowOf(r *report.Revenue, daily bool) *revenueRow {

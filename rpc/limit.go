@@ -52,7 +52,7 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 }
 
 func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitRequest) (*cofferv1.UpdateLimitResponse, error) {
-	c := limits.Change{Max: m.Max, Paused: m.Paused, Exceptions: convert.ExceptionsOf(m.GetExceptions())}
+	c := limits.Change{Max: m.Max, Paused: m.Paused, AlertOnSpend: m.AlertOnSpend, Exceptions: convert.ExceptionsOf(m.GetExceptions())}
 	if m.Alerts != nil {
 		c.AlertPercents = new(convert.AlertPercentsOf(m.GetAlerts().GetPercents()))
 	}

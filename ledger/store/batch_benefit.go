@@ -249,6 +249,12 @@ func (b *batch) carryOut(c *ledger.Command, v *ledger.View, target *benefitRows,
 		return err
 	}
 
+	if spends(d) {
+		if err := b.usage.WatchSpending(d.Attempt); err != nil {
+			return err
+		}
+	}
+
 	b.write(c, target, d)
 	if d.Rejection != nil {
 		out.Err = d.Rejection
@@ -318,6 +324,11 @@ func (b *batch) finalizeRejection(c *ledger.Command, v *ledger.View, d *ledger.D
 	return err
 }
 
+// spends reports whether a decision raises what its attempt has spent, net of refunds.
+func spends(d *ledger.Decision) bool {
+	return d.Entry != nil && d.Entry.Delta.Committed > d.Entry.Delta.Reversed
+}
+
 // write applies a decision to the batch's cached rows. A rejection may have something to write too, such as its record.
 func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision) {
 	b.applying = true
@@ -330,7 +341,7 @@ func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision
 
 	b.rows.Apply(c, d, target.reservation)
 	b.usage.Add(d.Attempt, d.Counts)
-	b.usage.NoteCause(c, d)
+	b.usage.NoteCause(c, d, spends(d))
 
 	b.applying = false
 }

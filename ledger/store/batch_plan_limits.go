@@ -94,6 +94,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 
 	b.prefetchRetakes(cmds)
 	b.prefetchSettlements(cmds)
+	b.prefetchSpendingAlerts(cmds)
 	b.prefetchRefundedCards(cmds)
 
 	if lastLimited == nil {
@@ -185,6 +186,31 @@ func (b *batch) prefetchSettlements(cmds []*ledger.Command) {
 	}
 }
 
+// prefetchSpendingAlerts issues the reads of the alerts that wait for the settlements and commits among cmds.
+func (b *batch) prefetchSpendingAlerts(cmds []*ledger.Command) {
+	for _, c := range cmds {
+		switch c.Op {
+		case ledger.OpSettle, ledger.OpCommit:
+			b.prefetchAlertsOf(b.rows.Reservation(c.Key))
+		case ledger.OpCommitOrder:
+			for _, res := range b.rows.Order(c.Key).Benefits {
+				b.prefetchAlertsOf(res)
+			}
+		}
+	}
+}
+
+func (b *batch) prefetchAlertsOf(res *ledger.Reservation) {
+	for i := range res.Attempts {
+		a := &res.Attempts[i]
+		for _, use := range a.Uses {
+			if use.AlertOnSpend && a.Leg.Held > 0 {
+				b.prefetchUse(a, use)
+			}
+		}
+	}
+}
+
 // prefetchUses issues the reads of the code, limits and counters that decide whether an attempt can hold more.
 func (b *batch) prefetchUses(a *ledger.Attempt) {
 	bucket := a.Leg.Bucket
@@ -192,23 +218,26 @@ func (b *batch) prefetchUses(a *ledger.Attempt) {
 		return
 	}
 
-	tenant := bucket.Budget.Tenant
-	b.codes.PrefetchHeld(tenant, a)
+	b.codes.PrefetchHeld(bucket.Budget.Tenant, a)
 
 	for _, use := range a.Uses {
 		// A limit that counts uses, and not money, has counted this attempt already.
 		isCounted := !use.Money && a.State.HoldsMoney()
-		if isCounted {
-			continue
+		if !isCounted {
+			b.prefetchUse(a, use)
 		}
-
-		if use.CodeID() == "" {
-			b.usage.PrefetchLimits(tenant, use.Limit)
-		}
-
-		view := ledger.LimitView{Limit: b.rememberedLimit(bucket.Budget, use.Limit), Use: use}
-		b.prefetchCounters(bucket, a.Attributes, []ledger.LimitView{view})
 	}
+}
+
+// prefetchUse issues the reads of the limit and the counter of one use of an attempt.
+func (b *batch) prefetchUse(a *ledger.Attempt, use ledger.Use) {
+	bucket := a.Leg.Bucket
+	if use.CodeID() == "" {
+		b.usage.PrefetchLimits(bucket.Budget.Tenant, use.Limit)
+	}
+
+	view := ledger.LimitView{Limit: b.rememberedLimit(bucket.Budget, use.Limit), Use: use}
+	b.prefetchCounters(bucket, a.Attributes, []ledger.LimitView{view})
 }
 
 // rememberedLimit returns a limit as a budget's previous batch has read it, or nil.

@@ -181,6 +181,8 @@ func previewedWallet(v *views.Budget) *cofferv1.Wallet {
 // WithPlans adds the recurring and scheduled grants of a wallet's bucket to m, with its end and its successor.
 func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 	m.MergedInto, m.ExpireTime = b.MergedInto().String(), Timestamp(b.End())
+	m.ExpiringTotalMinor = max(b.ExpiringTotal(), m.GetExpiringMinor())
+
 	for _, p := range b.Plans() {
 		if !p.Recurring() {
 			m.ScheduledGrants = append(m.ScheduledGrants, &cofferv1.ScheduledGrant{

@@ -80,7 +80,9 @@ func (w *csvWriter[T]) Write(row *T) error {
 	fields := reflect.ValueOf(row).Elem()
 	for i := range w.columns {
 		c := &w.columns[i]
-		switch v := fields.FieldByIndex(c.field); {
+		switch v := reflect.Indirect(fields.FieldByIndex(c.field)); {
+		case !v.IsValid(): // a nil pointer: the figure is unknown, which differs from 0
+			w.cells[i] = ""
 		case v.Kind() == reflect.String:
 			if w.cells[i] = escape(v.String(), c.escapeNumbers); c.escapeNumbers && strings.Contains(w.cells[i], ";") {
 				w.cells[i] = afterSemicolon.ReplaceAllString(w.cells[i], ";'$1")

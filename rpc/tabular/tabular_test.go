@@ -105,6 +105,33 @@ func TestParquetKeepsValues(t *testing.T) {
 	}
 }
 
+func TestUnknownFigureDiffersFromZero(t *testing.T) {
+	t.Parallel()
+	type figures struct {
+		Decimals   int32  `parquet:"decimals"`
+		EndedMinor *int64 `parquet:"ended_minor"`
+		SoldMinor  int64  `parquet:"sold_minor"`
+	}
+	file := func(format Format) *bytes.Buffer {
+		var out bytes.Buffer
+		w := NewWriter[figures](&out, format, time.UTC)
+		if err := errors.Join(w.Write(&figures{2, nil, 5}), w.Write(&figures{2, new(int64), 5}), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return &out
+	}
+
+	if got, want := file(Spreadsheet).String(), byteOrderMark+"ended,sold\n,0.05\n0.00,0.05\n"; got != want {
+		t.Errorf("the spreadsheet is %q, want %q", got, want)
+	}
+
+	out := file(Parquet)
+	got, err := parquet.Read[figures](bytes.NewReader(out.Bytes()), int64(out.Len()))
+	if err != nil || got[0].EndedMinor != nil || got[1].EndedMinor == nil {
+		t.Errorf("Parquet has %+v, %v", got, err)
+	}
+}
+
 func TestWriteErrorsAreReported(t *testing.T) {
 	t.Parallel()
 	r, closed := io.Pipe()

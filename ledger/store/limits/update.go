@@ -21,6 +21,7 @@ type Change struct {
 	Exceptions []ledger.Exception
 	// AlertPercents replaces all alerts.
 	AlertPercents *[]int
+	AlertOnSpend  *bool
 }
 
 func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
@@ -38,6 +39,9 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 	}
 	if c.AlertPercents != nil {
 		l.AlertPercents = *c.AlertPercents
+	}
+	if c.AlertOnSpend != nil {
+		l.AlertOnSpend = *c.AlertOnSpend
 	}
 	return l.ChangeExceptions(c.Exceptions)
 }
@@ -120,6 +124,9 @@ func (s *Limits) check(r kv.Reader, l *ledger.Limit, changes []ledger.Exception)
 		}
 	}
 
+	if l.AlertOnSpend {
+		return s.db.Require(r, schema.Format9, "a limit that alerts only on spending")
+	}
 	if feature := l.Format6Feature(); feature != "" {
 		return s.db.Require(r, schema.Format6, feature)
 	}

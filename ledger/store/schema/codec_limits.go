@@ -21,10 +21,11 @@ func (d *dec) strs(limit uint64) []string {
 	return out
 }
 
-// Flags of an encoded ledger.Use. useFold requires format 3.
+// Flags of an encoded ledger.Use. useFold requires format 3, and useAlertOnSpend format 9.
 const (
 	useMoney = 1 << iota
 	useFold
+	useAlertOnSpend
 )
 
 func useFlags(u *ledger.Use) (flags uint64) {
@@ -33,6 +34,9 @@ func useFlags(u *ledger.Use) (flags uint64) {
 	}
 	if u.Fold {
 		flags |= useFold
+	}
+	if u.AlertOnSpend {
+		flags |= useAlertOnSpend
 	}
 	return flags
 }
@@ -56,8 +60,9 @@ func (d *dec) uses(a *ledger.Attempt) {
 	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxUses))
 	for i := range a.Uses {
 		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255))}
-		flags := d.bounded(useMoney | useFold)
+		flags := d.bounded(useMoney | useFold | useAlertOnSpend)
 		a.Uses[i].Money, a.Uses[i].Fold = flags&useMoney != 0, flags&useFold != 0
+		a.Uses[i].AlertOnSpend = flags&useAlertOnSpend != 0
 	}
 }
 
@@ -111,7 +116,7 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 // limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).
 const limitWithOptions = 2
 
-// Tags of a limit. All require format 6.
+// Tags of a limit. All require format 6, and limitAlertOnSpend format 9.
 const (
 	limitPerCount tag = iota + 1
 	limitAlerts
@@ -119,6 +124,7 @@ const (
 	limitExceptionRows
 	limitAllRegions
 	limitCopied
+	limitAlertOnSpend
 )
 
 func (e *enc) exception(x *ledger.Exception) {
@@ -154,6 +160,7 @@ func (e *enc) limitTags(l *ledger.Limit) {
 	})
 	e.mark(limitAllRegions, l.AllRegions)
 	e.mark(limitCopied, l.Copied)
+	e.mark(limitAlertOnSpend, l.AlertOnSpend)
 }
 
 func (d *dec) limitTags(l *ledger.Limit) {
@@ -172,6 +179,7 @@ func (d *dec) limitTags(l *ledger.Limit) {
 		}
 	})
 	l.AllRegions, l.Copied = d.mark(limitAllRegions), d.mark(limitCopied)
+	l.AlertOnSpend = d.mark(limitAlertOnSpend)
 }
 
 // EncodeLimit encodes a limit.

@@ -180,6 +180,7 @@ func (y *tradingYear) compareDetails(c *client.Client, scope *cofferv1.ReportSco
 	wallets := y.sumColumns(c, &cofferv1.ExportRequest{Dataset: details, Scope: scope, ByWallet: true})
 	sales := y.sumColumns(c, &cofferv1.ExportRequest{Dataset: details, Scope: scope})
 
+	exportedEnded := takeColumn(want, "ended_minor")
 	y.expect("the number of the wallets' totals", len(wallets), len(want))
 	for name, amount := range want {
 		y.expect("by wallet, "+name, wallets[name], amount)
@@ -195,6 +196,7 @@ func (y *tradingYear) compareDetails(c *client.Client, scope *cofferv1.ReportSco
 	for _, r := range res.GetRevenue() {
 		y.expect("whether the ended credits of "+r.GetMonth()+" are known", r.EndedMinor != nil, true)
 		ended += r.GetEndedMinor()
+		y.expect("the exported ended credits of "+r.GetMonth(), exportedEnded[r.GetMonth()+" "+r.GetKind()+" "+r.GetCurrency()], r.GetEndedMinor())
 
 		// A month by itself starts from the wallets' balances, and not from their first blocks.
 		month := &cofferv1.ReportScope{PeriodStart: r.GetMonth(), PeriodEnd: r.GetMonth(), TimeZone: scope.TimeZone}
@@ -206,6 +208,18 @@ func (y *tradingYear) compareDetails(c *client.Client, scope *cofferv1.ReportSco
 		}
 	}
 	y.expect("whether credits have ended with a month", ended > 0, true)
+}
+
+// takeColumn removes a column from the result of sumColumns, and returns it by month, kind and currency.
+func takeColumn(totals map[string]int64, column string) map[string]int64 {
+	taken := map[string]int64{}
+	for name, amount := range totals {
+		if row, ok := strings.CutSuffix(name, " "+column); ok {
+			taken[row] = amount
+			delete(totals, name)
+		}
+	}
+	return taken
 }
 
 // sumColumns returns the total of each amount of an export, by month, kind and currency.
@@ -225,7 +239,8 @@ func (y *tradingYear) sumColumns(c *client.Client, req *cofferv1.ExportRequest) 
 
 		month := cmp.Or(row["period"], row["time"])[:len("2006-01")]
 		for column, cell := range row {
-			if strings.HasSuffix(column, "_minor") {
+			isUnknown := column == "ended_minor" && cell == ""
+			if strings.HasSuffix(column, "_minor") && !isUnknown {
 				amount, err := strconv.ParseInt(cell, 10, 64)
 				y.check(err)
 				totals[month+" "+row["kind"]+" "+row["currency"]+" "+column] += amount

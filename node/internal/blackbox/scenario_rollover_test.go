@@ -76,3 +76,52 @@ func TestRefundAfterAVoidedRenewal(t *testing.T) {
 		})
 	}
 }
+
+// showsUsage checks what a usage page shows of wallet acme.
+func (w *world) showsUsage(left, total int64) {
+	w.Helper()
+	got, err := w.client.GetWallet(w.Context(), "acme")
+	if err != nil {
+		w.Fatal(err)
+	}
+
+	if got.GetExpiringMinor() != left || got.GetExpiringTotalMinor() != total {
+		w.Errorf("the wallet has %d of %d, want %d of %d", got.GetExpiringMinor(), got.GetExpiringTotalMinor(), left, total)
+	}
+}
+
+func TestUsagePageCountsSpentGrants(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, storetest.New(t))
+	w.createWallet(nil)
+	w.give("month", 1000, time.Hour, 0)
+	w.give("upgrade", 300, 2*time.Hour, 0)
+	w.succeeds(w.client.Grant(w.Context(), &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "pack", AmountMinor: 5000, Currency: "CREDIT"}))
+
+	w.ok(w.client.Charge(w.Context(), charge("j", 1100)))
+	w.showsUsage(200, 1300)
+
+	w.ok(w.client.Refund(w.Context(), &cofferv1.RefundRequest{JobId: "j", RefundId: "r", AmountMinor: 50}))
+	w.showsUsage(250, 1300)
+
+	part := voiding("upgrade", false)
+	part.AmountMinor = 100
+	w.succeeds(w.client.VoidGrant(w.Context(), part))
+	w.showsUsage(150, 1200)
+
+	w.store.Clock.Advance(time.Hour)
+	w.showsUsage(150, 200)
+}
+
+func TestUsagePageCountsOnlyWhatRolledOver(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, storetest.New(t))
+	w.subscribeInJanuary()
+	w.ok(w.client.Charge(w.Context(), charge("january", 60)))
+	w.showsUsage(40, 100)
+
+	w.goTo("2031-02-01T00:00:00Z")
+	w.showsUsage(140, 140)
+	w.ok(w.client.Charge(w.Context(), charge("february", 90)))
+	w.showsUsage(50, 140)
+}

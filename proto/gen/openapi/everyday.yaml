@@ -2337,6 +2337,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        expiring_total_minor:
+          description: What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as in "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         free_minor:
           description: The available credits that were granted as free, and all others.
           example: "1250"

@@ -5092,6 +5092,9 @@ components:
       type: object
     Limit:
       properties:
+        alert_on_spend:
+          description: If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still count toward the percentage. Set it if holds are much larger than costs.
+          type: boolean
         alert_percents:
           description: |-
             Up to 8 percentages, from 1 to 100. When a subject's usage, holds included, reaches one of them, the event coffer.limit.threshold_reached.v1 is published, once per period. It requires an attribute in "by".
@@ -10726,6 +10729,9 @@ components:
       type: object
     UpdateLimitRequest:
       properties:
+        alert_on_spend:
+          description: Sets Limit.alert_on_spend in this region, for later holds.
+          type: boolean
         alerts:
           allOf:
             - $ref: '#/components/schemas/LimitAlerts'
@@ -10982,6 +10988,11 @@ components:
           type: string
         expiring_minor:
           description: The available credits that expire, such as free trials and a plan's allowance.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expiring_total_minor:
+          description: What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as in "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -52,18 +52,19 @@ func (m limitMax) value(currency string) (*int64, error) {
 }
 
 type limitCreate struct {
-	Limit       string `arg:"" help:"Name of the limit."`
-	limitMax    `embed:""`
-	Currency    string   `help:"Currency of --amount." placeholder:"BRL"`
-	By          []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
-	Per         string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
-	Every       uint32   `help:"Number of hours, days, weeks or months in one period; requires --anchor (default: 1)." placeholder:"N" range:"1 to 8784"`
-	TimeZone    string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
-	Anchor      string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
-	Fold        bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
-	SkipMissing bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
-	AlertAt     []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
-	AllRegions  bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
+	Limit        string `arg:"" help:"Name of the limit."`
+	limitMax     `embed:""`
+	Currency     string   `help:"Currency of --amount." placeholder:"BRL"`
+	By           []string `help:"Attribute that identifies a subject, such as customer; repeatable. Without it, the limit is global." placeholder:"NAME"`
+	Per          string   `help:"Period after which usage resets: ${enum}." enum:"ever,hour,day,week,month,year" default:"ever"`
+	Every        uint32   `help:"Number of hours, days, weeks or months in one period; requires --anchor (default: 1)." placeholder:"N" range:"1 to 8784"`
+	TimeZone     string   `help:"Time zone in which periods begin (default: UTC)." placeholder:"America/Sao_Paulo"`
+	Anchor       string   `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: calendar periods)." placeholder:"2026-01-03"`
+	Fold         bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
+	SkipMissing  bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
+	AlertAt      []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
+	AlertOnSpend bool     `help:"Alert only when a call settles or an order is paid, and not at its hold."`
+	AllRegions   bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
 }
 
 func (limitCreate) Help() string {
@@ -98,6 +99,8 @@ func (l *limitCreate) Check(given map[string]bool) error {
 		return errors.New("--anchor requires a period; pass --per month, for example")
 	case l.Every > 1 && !given["anchor"]:
 		return errors.New("--every requires the start of one period; pass --per hour --anchor 2026-01-01, for example")
+	case l.AlertOnSpend && len(l.AlertAt) == 0:
+		return errors.New("--alert-on-spend requires a percentage; pass --alert-at 80, for example")
 	case (l.Fold || l.SkipMissing) && len(l.By) == 0:
 		return errors.New("--fold and --skip-missing require an attribute; pass --by customer, for example")
 	}
@@ -118,7 +121,7 @@ func (l *limitCreate) Run(c *cli.Context) error {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
 			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone,
 			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
-			AllRegions: l.AllRegions,
+			AlertOnSpend: l.AlertOnSpend, AllRegions: l.AllRegions,
 		})
 	})
 	if err != nil {
@@ -267,6 +270,9 @@ func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 		}
 		if percents := l.GetAlertPercents(); len(percents) > 0 {
 			state += ", alerts at " + percentsText(percents)
+		}
+		if len(l.GetAlertPercents()) > 0 && l.GetAlertOnSpend() {
+			state += " on spend"
 		}
 		per := strings.ToLower(terminal.Enum(l.GetPer(), "LIMIT_PERIOD_"))
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {

@@ -23,6 +23,8 @@ type limitUpdate struct {
 	AlertAt  []uint32          `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100" xor:"alerts"`
 	NoAlerts bool              `help:"Remove the limit's alerts." xor:"alerts"`
 
+	AlertOnSpend *bool `help:"Alert only when a call settles or an order is paid, and not at its hold. Turn it off with --alert-on-spend=false." placeholder:"false"`
+
 	cli.ConfirmFlag `embed:""`
 }
 
@@ -55,7 +57,7 @@ func (l *limitUpdate) Check(given map[string]bool) error {
 			"or leave out --for to schedule the limit for everyone")
 	case given["ends"] && !hasMax:
 		return errors.New("an exception that ends needs its maximum; pass --uses or --amount")
-	case given["alert-at"] || l.NoAlerts:
+	case given["alert-at"] || l.NoAlerts || l.AlertOnSpend != nil:
 		return errors.New("alerts apply to all subjects; leave out --for")
 	}
 	return nil
@@ -81,7 +83,7 @@ func (l *limitUpdate) Run(c *cli.Context) error {
 
 // request returns the update that the flags describe. maxValue may be nil.
 func (l *limitUpdate) request(maxValue *int64) *cofferv1.UpdateLimitRequest {
-	req := &cofferv1.UpdateLimitRequest{Limit: l.Limit}
+	req := &cofferv1.UpdateLimitRequest{Limit: l.Limit, AlertOnSpend: l.AlertOnSpend}
 	switch {
 	case l.For == nil:
 		req.Max, req.StartTime, req.EndTime = maxValue, cli.OptionalTime(l.Starts), cli.OptionalTime(l.Ends)

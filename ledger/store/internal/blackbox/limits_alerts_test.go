@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -9,7 +10,10 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -166,5 +170,89 @@ func TestLimitAlertsReachOnlyFiltersThatNameThem(t *testing.T) {
 	want := event.LimitAlert{Limit: "burst", Percent: 80, Used: 80, Max: 100, Currency: "BRL", Renews: storetest.Start.Add(5 * time.Hour)}
 	if got := *received.Milestone.LimitAlert; got != want {
 		t.Errorf("the receiver gets %+v, want %+v", got, want)
+	}
+}
+
+func (w *alertWorld) alertOnSpend(on bool) {
+	w.Helper()
+	if _, err := w.Limits.Update(context.Background(), "t1", "burst", limits.Change{AlertOnSpend: &on}, ledger.Caller{}); err != nil {
+		w.Fatal(err)
+	}
+}
+
+func TestLimitAlertsThatWaitForSpending(t *testing.T) {
+	t.Parallel()
+	w := newAlertWorld(t)
+	w.alertOnSpend(true)
+
+	// A large hold with a small cost warns neither at its start, nor at a first part, nor at its end.
+	part := job(ledger.OpSettle, "j1", 1)
+	part.ID, part.Partial = "first", true
+	for _, c := range []ledger.Command{memberJob(ledger.OpHold, "j1", "ann", 84), part, job(ledger.OpSettle, "j1", 1)} {
+		w.Must(c)
+		w.wantAlerts()
+	}
+
+	// A settlement of exactly its hold changes no counter, and still warns.
+	w.Must(memberJob(ledger.OpHold, "j2", "ann", 78))
+	w.wantAlerts()
+	w.Must(job(ledger.OpSettle, "j2", 78))
+	w.wantAlerts("ann 80%: 80 of 100 by j2")
+
+	// The open hold of another call counts, and a charge warns too.
+	w.Must(memberJob(ledger.OpHold, "j3", "ann", 19))
+	w.wantAlerts()
+	w.Must(memberJob(ledger.OpCharge, "j4", "ann", 1))
+	w.wantAlerts("ann 100%: 100 of 100 by j4")
+
+	// A hold keeps the choice with which it was made.
+	w.Must(memberJob(ledger.OpHold, "j5", "bob", 90))
+	w.alertOnSpend(false)
+	w.Must(job(ledger.OpSettle, "j5", 85))
+	w.wantAlerts("bob 80%: 85 of 100 by j5")
+	w.Must(memberJob(ledger.OpHold, "j6", "bob", 15))
+	w.wantAlerts("bob 100%: 100 of 100 by j6")
+	w.Audit()
+}
+
+// Alerts that wait for spending add no key, and a batch of settlements reads them together.
+func TestCostOfLimitAlertsThatWaitForSpending(t *testing.T) {
+	t.Parallel()
+	cost := func(onSpend bool) (trips, keys int) {
+		w := newAlertWorld(t)
+		w.alertOnSpend(onSpend)
+		far := testengine.Distant(t, w.Engine, 0)
+		node := w.OpenPeer(far, store.Options{})
+
+		var holds, settlements []ledger.Command
+		for i := range 30 {
+			id := fmt.Sprint("j", i)
+			holds = append(holds, memberJob(ledger.OpHold, id, fmt.Sprint("member", i), 50))
+			settlements = append(settlements, job(ledger.OpSettle, id, 10))
+		}
+
+		at := ledger.BucketID{Budget: budgetID("acme")}
+		node.Batch(at, holds...)
+		counts := far.Measure(func() { node.Batch(at, settlements...) })
+		if spent := w.Totals(at.Budget).Committed; spent != 300 {
+			t.Fatalf("the settlements have spent %d, want 300", spent)
+		}
+		return counts.Trips(), len(w.Rows(kv.Range{End: []byte{0xff}}))
+	}
+
+	plainTrips, plainKeys := cost(false)
+	if trips, keys := cost(true); trips > plainTrips+1 || keys != plainKeys {
+		t.Errorf("30 settlements take %d round trips and leave %d keys, and %d and %d without the choice", trips, keys, plainTrips, plainKeys)
+	}
+}
+
+func TestLimitAlertsThatWaitForSpendingNeedFormat9(t *testing.T) {
+	t.Parallel()
+	burst := memberCap("burst")
+	burst.Tenant, burst.AlertPercents, burst.AlertOnSpend = "t1", []int{80}, true
+
+	_, _, err := storetest.NewAtFormat(t, schema.Format8).Limits.Create(t.Context(), &burst, ledger.Caller{})
+	if !errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}) {
+		t.Errorf("format 8 answers %v, want UPGRADE_REQUIRED", err)
 	}
 }

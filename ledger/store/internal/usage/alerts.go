@@ -25,6 +25,8 @@ type alert struct {
 
 	// cause describes the last command that has raised the counter, or is nil.
 	cause *event.Milestone
+	// ownHold is what the cause's attempt still holds, if that does not count toward an alert.
+	ownHold int64
 }
 
 func (s *Counters) alert(tenant string, u *ledger.Use, subject string) *alert {
@@ -55,16 +57,42 @@ func (s *Counters) watch(v *ledger.LimitView, subject string, maximum int64) err
 	return nil
 }
 
-// NoteCause records that d, the decision of c, is the cause of any alerts of the counters that it raises.
-func (s *Counters) NoteCause(c *ledger.Command, d *ledger.Decision) {
-	if len(s.alerts) == 0 {
+// WatchSpending prepares the alerts that wait for an attempt to spend. A settlement within its hold raises no counter, so
+// its decision has not read them.
+func (s *Counters) WatchSpending(a *ledger.Attempt) error {
+	for _, use := range a.Uses {
+		if !use.AlertOnSpend {
+			continue
+		}
+
+		l, err := s.LimitOf(a.Leg.Bucket.Budget.Tenant, &use)
+		if err == nil && l != nil {
+			_, err = s.remainingOfSubject(&ledger.LimitView{Limit: l, Use: use}, &Claim{Attributes: a.Attributes, Bucket: a.Leg.Bucket})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// NoteCause records that d, the decision of c, is the cause of any alerts of the counters that it raises or, for alerts
+// that wait for spending, that it spends on.
+func (s *Counters) NoteCause(c *ledger.Command, d *ledger.Decision, spends bool) {
+	if len(s.alerts) == 0 || d.Entry == nil {
 		return
 	}
 
-	for i, n := range d.Counts {
-		u, leg := &d.Attempt.Uses[i], &d.Attempt.Leg
+	leg := &d.Attempt.Leg
+	for i := range d.Attempt.Uses {
+		u := &d.Attempt.Uses[i]
+		isCause := i < len(d.Counts) && d.Counts[i] > 0
+		if u.AlertOnSpend {
+			isCause = spends
+		}
+
 		a := s.alerts[counterID{periodOf(c.Key.Tenant, u), schema.SubjectOf(u, d.Attempt)}]
-		if n <= 0 || a == nil || a.limit == nil {
+		if !isCause || a == nil || a.limit == nil {
 			continue
 		}
 
@@ -78,13 +106,19 @@ func (s *Counters) NoteCause(c *ledger.Command, d *ledger.Decision) {
 			Kind: event.LimitThresholdReached, Order: c.Key.Order, Benefits: []ledger.BenefitAmount{benefit}, Correlation: d.Entry.Correlation,
 			Resent: c.By.Resent,
 		}
+
+		// A call that holds 420 of a maximum of 500, and settles a first part of 10, has spent 2% and not 84%.
+		a.ownHold = 0
+		if u.AlertOnSpend && u.Money {
+			a.ownHold = leg.Held
+		}
 	}
 }
 
 // FlushAlerts records the alerts that have become due, and adds their events to milestones.
 func (s *Counters) FlushAlerts(milestones *schema.Milestones) {
 	for _, a := range s.raised {
-		used := a.counter.Value + a.counter.change
+		used := a.counter.Value + a.counter.change - a.ownHold
 		for _, percent := range a.limit.AlertsReached(used, a.maximum) {
 			if int64(percent) <= a.Value {
 				continue

@@ -411,9 +411,12 @@ type Wallet struct {
 	MoreGrants bool `protobuf:"varint,22,opt,name=more_grants,json=moreGrants,proto3" json:"more_grants,omitempty"`
 	// The grants that have a price and unspent credits, oldest first, including those in the general balance. Only
 	// GetWallet lists them.
-	Packs         []*WalletPack `protobuf:"bytes,23,rep,name=packs,proto3" json:"packs,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Packs []*WalletPack `protobuf:"bytes,23,rep,name=packs,proto3" json:"packs,omitempty"`
+	// What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as in
+	// "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
+	ExpiringTotalMinor int64 `protobuf:"varint,24,opt,name=expiring_total_minor,json=expiringTotalMinor,proto3" json:"expiring_total_minor,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
@@ -605,6 +608,13 @@ func (x *Wallet) GetPacks() []*WalletPack {
 		return x.Packs
 	}
 	return nil
+}
+
+func (x *Wallet) GetExpiringTotalMinor() int64 {
+	if x != nil {
+		return x.ExpiringTotalMinor
+	}
+	return 0
 }
 
 // WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
@@ -5407,7 +5417,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
 	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x123\n" +
 	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12(\n" +
-	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xa3\a\n" +
+	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xd5\a\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -5440,7 +5450,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"expireTime\x12\x1f\n" +
 	"\vmore_grants\x18\x16 \x01(\bR\n" +
 	"moreGrants\x12+\n" +
-	"\x05packs\x18\x17 \x03(\v2\x15.coffer.v1.WalletPackR\x05packs\"\xe7\x01\n" +
+	"\x05packs\x18\x17 \x03(\v2\x15.coffer.v1.WalletPackR\x05packs\x120\n" +
+	"\x14expiring_total_minor\x18\x18 \x01(\x03R\x12expiringTotalMinor\"\xe7\x01\n" +
 	"\n" +
 	"WalletPack\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +

@@ -136,7 +136,10 @@ type Limit struct {
 	// approval rules. The maximum of a global limit is then the total of all regions. It cannot be set later.
 	AllRegions bool `protobuf:"varint,19,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
 	// True for such a copy. CreateLimit ignores it.
-	Copied        bool `protobuf:"varint,20,opt,name=copied,proto3" json:"copied,omitempty"`
+	Copied bool `protobuf:"varint,20,opt,name=copied,proto3" json:"copied,omitempty"`
+	// If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still count
+	// toward the percentage. Set it if holds are much larger than costs.
+	AlertOnSpend  bool `protobuf:"varint,21,opt,name=alert_on_spend,json=alertOnSpend,proto3" json:"alert_on_spend,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +310,13 @@ func (x *Limit) GetAllRegions() bool {
 func (x *Limit) GetCopied() bool {
 	if x != nil {
 		return x.Copied
+	}
+	return false
+}
+
+func (x *Limit) GetAlertOnSpend() bool {
+	if x != nil {
+		return x.AlertOnSpend
 	}
 	return false
 }
@@ -531,7 +541,9 @@ type UpdateLimitRequest struct {
 	// Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
 	Exceptions []*LimitException `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	// Replaces the limit's alerts in this region. An empty list removes them.
-	Alerts        *LimitAlerts `protobuf:"bytes,7,opt,name=alerts,proto3" json:"alerts,omitempty"`
+	Alerts *LimitAlerts `protobuf:"bytes,7,opt,name=alerts,proto3" json:"alerts,omitempty"`
+	// Sets Limit.alert_on_spend in this region, for later holds.
+	AlertOnSpend  *bool `protobuf:"varint,8,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -613,6 +625,13 @@ func (x *UpdateLimitRequest) GetAlerts() *LimitAlerts {
 		return x.Alerts
 	}
 	return nil
+}
+
+func (x *UpdateLimitRequest) GetAlertOnSpend() bool {
+	if x != nil && x.AlertOnSpend != nil {
+		return *x.AlertOnSpend
+	}
+	return false
 }
 
 type UpdateLimitResponse struct {
@@ -1166,7 +1185,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe2\x05\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\x06\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -1194,7 +1213,8 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x0ealert_percents\x18\x12 \x03(\rR\ralertPercents\x12\x1f\n" +
 	"\vall_regions\x18\x13 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
-	"\x06copied\x18\x14 \x01(\bR\x06copied\"\xe3\x01\n" +
+	"\x06copied\x18\x14 \x01(\bR\x06copied\x12$\n" +
+	"\x0ealert_on_spend\x18\x15 \x01(\bR\falertOnSpend\"\xe3\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +
@@ -1210,7 +1230,7 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitB\x06\xbaH\x03\xc8\x01\x01R\x05limit\"Y\n" +
 	"\x13CreateLimitResponse\x12&\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitR\x05limit\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xee\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xac\x03\n" +
 	"\x12UpdateLimitRequest\x12 \n" +
 	"\x05limit\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05limit\x12\x1e\n" +
@@ -1222,9 +1242,11 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
 	"exceptions\x18\x06 \x03(\v2\x19.coffer.v1.LimitExceptionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\n" +
 	"exceptions\x12.\n" +
-	"\x06alerts\x18\a \x01(\v2\x16.coffer.v1.LimitAlertsR\x06alertsB\x06\n" +
+	"\x06alerts\x18\a \x01(\v2\x16.coffer.v1.LimitAlertsR\x06alerts\x12)\n" +
+	"\x0ealert_on_spend\x18\b \x01(\bH\x02R\falertOnSpend\x88\x01\x01B\x06\n" +
 	"\x04_maxB\t\n" +
-	"\a_paused\"w\n" +
+	"\a_pausedB\x11\n" +
+	"\x0f_alert_on_spend\"w\n" +
 	"\x13UpdateLimitResponse\x12&\n" +
 	"\x05limit\x18\x01 \x01(\v2\x10.coffer.v1.LimitR\x05limit\x128\n" +
 	"\aregions\x18\x02 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"6\n" +

@@ -40,6 +40,7 @@ class LimitService(AsyncService):
         end_time: Timestamp | None = None,
         exceptions: List[messages.LimitException] | None = None,
         alerts: messages.LimitAlerts | None = None,
+        alert_on_spend: bool | None = None,
     ) -> messages.UpdateLimitResponse:
         """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
         lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
@@ -54,6 +55,8 @@ class LimitService(AsyncService):
         removes the exception.
 
         alerts: Replaces the limit's alerts in this region. An empty list removes them.
+
+        alert_on_spend: Sets Limit.alert_on_spend in this region, for later holds.
         """
         return await self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
             "limit": limit,
@@ -63,6 +66,7 @@ class LimitService(AsyncService):
             "end_time": end_time,
             "exceptions": exceptions,
             "alerts": alerts,
+            "alert_on_spend": alert_on_spend,
         })
 
     async def delete_limit(

@@ -90,6 +90,9 @@ class Limit(TypedDict, total=False):
     all_regions: bool
     #: True for such a copy. CreateLimit ignores it.
     copied: bool
+    #: If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still
+    #: count toward the percentage. Set it if holds are much larger than costs.
+    alert_on_spend: bool
 
 
 class CreateLimitResponse(TypedDict):
@@ -854,6 +857,9 @@ class Wallet(TypedDict):
     #: The grants that have a price and unspent credits, oldest first, including those in the general balance. Only
     #: GetWallet lists them.
     packs: List[WalletPack]
+    #: What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as
+    #: in "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
+    expiring_total_minor: int
 
 
 class CreateWalletResponse(TypedDict):

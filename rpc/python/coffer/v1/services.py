@@ -225,6 +225,7 @@ class LimitService(Service):
         end_time: Timestamp | None = None,
         exceptions: List[messages.LimitException] | None = None,
         alerts: messages.LimitAlerts | None = None,
+        alert_on_spend: bool | None = None,
     ) -> messages.UpdateLimitResponse:
         """UpdateLimit changes a limit for all subsequent orders. Existing holds are kept even if they exceed a
         lowered maximum. If a shared budget lists the limit, the change applies to all of its regions, and the
@@ -239,6 +240,8 @@ class LimitService(Service):
         removes the exception.
 
         alerts: Replaces the limit's alerts in this region. An empty list removes them.
+
+        alert_on_spend: Sets Limit.alert_on_spend in this region, for later holds.
         """
         return self._unary("LimitService/UpdateLimit", messages.UpdateLimitResponse, {
             "limit": limit,
@@ -248,6 +251,7 @@ class LimitService(Service):
             "end_time": end_time,
             "exceptions": exceptions,
             "alerts": alerts,
+            "alert_on_spend": alert_on_spend,
         })
 
     def delete_limit(
