@@ -3,6 +3,7 @@
 package explorer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,8 +13,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // refusals are the rejections that stand for a rule of the model. Any other error is a fault.
@@ -113,7 +116,36 @@ func (p *product) compareJournal(s *model.State) error {
 			return fmt.Errorf("the journal funds %d %s credits, want %d", funded[free], origin, want)
 		}
 	}
-	return p.compareBooks(s)
+	return cmp.Or(p.compareTokens(s), p.compareBooks(s))
+}
+
+// compareTokens compares the tokens of each model in the statements of both wallets.
+func (p *product) compareTokens(s *model.State) error {
+	statesUsage := func(c model.Charge) bool { return c.Usage != model.Usage{} || c.Unbilled != model.Usage{} }
+	if !slices.ContainsFunc(s.Charges, statesUsage) {
+		return nil
+	}
+
+	got := map[string]int{}
+	for _, id := range wallets {
+		for page, more := (db.Page{}), true; more; more = page.Token != "" {
+			statement, next, err := p.QueryStatement(p.t.Context(), views.StatementQuery{Wallet: id, ByJob: true}, page)
+			if err != nil {
+				return errors.New(storetest.Causes(err))
+			}
+
+			for _, row := range statement.Rows {
+				got[statement.Usage[row.Seq].Model] += int(statement.Usage[row.Seq].Input)
+			}
+			page.Token = next
+		}
+	}
+
+	maps.DeleteFunc(got, func(_ string, tokens int) bool { return tokens == 0 })
+	if want := s.Tokens(); !maps.Equal(got, want) {
+		return fmt.Errorf("the statements have the tokens %v, want %v", got, want)
+	}
+	return nil
 }
 
 // compareReports compares the debt, and what each origin has spent or still has. It leaves the clock a minute ahead.

@@ -111,7 +111,7 @@ func (p *product) send(s *model.State, e model.Event) error {
 	switch e.Kind {
 	case model.PassDay:
 		return p.passDay(s)
-	case model.Spend, model.Hold, model.Pay, model.Reserve:
+	case model.Spend, model.Deliver, model.Hold, model.Pay, model.Reserve:
 		return p.open(len(s.Charges), e)
 	case model.Settle, model.Release, model.Expire, model.Fail, model.Reclaim, model.Refund, model.Undo:
 		return p.do(p.onCharge(&s.Charges[e.Charge], e))
@@ -129,8 +129,9 @@ func (p *product) newKey() string {
 func (p *product) open(index int, e model.Event) error {
 	c := storetest.Reserve(wallets[e.Wallet].Key, p.newKey(), int64(e.Amount))
 	switch e.Kind {
-	case model.Spend:
+	case model.Spend, model.Deliver:
 		c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.JobBenefit, 0
+		c.Delivered, c.Usage = e.Kind == model.Deliver, usageOf(e)
 	case model.Hold:
 		c.Op, c.Key.Benefit = ledger.OpHold, ledger.JobBenefit
 	default:
@@ -145,6 +146,13 @@ func (p *product) open(index int, e model.Event) error {
 		return err
 	}
 	return p.do(ledger.Command{Op: ledger.OpCommit, Key: c.Key})
+}
+
+func usageOf(e model.Event) *ledger.ModelUsage {
+	if e.Usage == (model.Usage{}) {
+		return nil
+	}
+	return &ledger.ModelUsage{Model: e.Usage.Model, Tokens: ledger.Tokens{Input: int64(e.Usage.Tokens)}}
 }
 
 var (
@@ -165,6 +173,8 @@ func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
 	}
 
 	switch {
+	case c.Op == ledger.OpSettle:
+		c.Usage = usageOf(e)
 	case e.Kind == model.Refund:
 		c.ID = fmt.Sprint("r", charge.Refunds+1)
 	case e.Kind == model.Undo:

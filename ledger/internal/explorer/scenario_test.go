@@ -28,6 +28,11 @@ func granting(amount int, terms model.Terms) model.Event {
 	return model.Event{Kind: model.Grant, Amount: amount, Terms: terms}
 }
 
+func using(e model.Event, name string, tokens int) model.Event {
+	e.Usage = model.Usage{Model: name, Tokens: tokens}
+	return e
+}
+
 func inSecond(e model.Event) model.Event {
 	e.Wallet = 1
 	return e
@@ -63,6 +68,12 @@ var (
 	defund, merge      = event(model.Defund, 1), event(model.Merge, 0)
 	endPlan, nextDay   = event(model.EndPlan, 0), event(model.PassDay, 0)
 
+	// metering holds the events that require format 9.
+	metering = events{
+		using(event(model.Deliver, 0), "free", 1), using(event(model.Deliver, 2), "large", 10), event(model.Deliver, 3),
+		using(charge1, "small", 100), using(settle1, "small", 1000), using(event(model.Settle, 4), "large", 10_000),
+	}
+
 	lenient = model.Policy{Overdraft: 3, DebtCap: 4}
 	strict  = model.Policy{DebtCap: 1, SettleIntoDebt: true}
 	graced  = model.Policy{Overdraft: 1, DebtCap: 2, Grace: 1}
@@ -90,6 +101,7 @@ var scenarios = []scenario{
 	{"merges", graced, events{trial, pay2}, events{inSecond(pack), inSecond(charge1), merge, refund1, undo, void, extend, nextDay}, 4},
 	{"transfers", graced, events{trial, plain, transfer}, events{transfer, inSecond(transfer), inSecond(charge2), fail, void, merge, nextDay}, 4},
 	{"cards", strict, events{trial}, events{plain, pay2, refund1, undo, extend, extendCard, voidPart, defund, nextDay}, 5},
+	{"metering", strict, events{pack, hold1}, append(events{trial, release, fail, reclaim, refund1, nextDay}, metering...), 4},
 	{"everything", graced, events{trial, pay2}, everything, 3},
 }
 

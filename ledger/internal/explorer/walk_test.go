@@ -118,6 +118,15 @@ func TestWalks(t *testing.T) {
 	})
 }
 
+func TestWalksWithMetering(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
+		w.compare(walkEvents, slices.Concat(everything, metering))
+		w.check(w.compareReports(w.state))
+	})
+}
+
 // A wallet that collects more grants than its row holds keeps the others in rows of their own.
 func TestWalksWithManyGrants(t *testing.T) {
 	long.Test(t)

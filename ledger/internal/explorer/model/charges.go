@@ -18,7 +18,18 @@ func (s *State) open(e Event) bool {
 		c.Phase, c.Day, c.Estimate = Held, s.Today, e.Amount
 	}
 
+	c.bill(e.Usage)
 	ok := s.spendWithin(&c, e.Amount, s.policyOf(&c).Overdraft)
+	s.Charges = append(s.Charges, c)
+	return ok
+}
+
+// deliver bills finished work in full or not at all. Like a late settlement, it may go down to the debt cap, and a failure
+// does not refund it.
+func (s *State) deliver(e Event) bool {
+	c := Charge{Wallet: e.Wallet, Phase: Delivered, Special: e.Restricted, Usage: e.Usage}
+
+	ok := s.spendWithin(&c, e.Amount, s.debtLimit(&c))
 	s.Charges = append(s.Charges, c)
 	return ok
 }
@@ -28,6 +39,7 @@ func (s *State) settle(e Event) bool {
 	late, excess := c.Phase == Released, e.Amount-c.Estimate
 	intoDebt := s.policyOf(c).SettleIntoDebt && !c.Order
 	c.Phase = Delivered
+	c.bill(e.Usage)
 
 	switch {
 	case late:
@@ -56,18 +68,31 @@ func (s *State) returnAll(e Event) bool {
 
 func (s *State) reclaim(e Event) bool {
 	c := &s.Charges[e.Charge]
+	wasUnpaid := c.Phase == Unpaid
 	c.Phase = Delivered
+	c.bill(c.Unbilled)
+
+	if wasUnpaid {
+		return s.spendWithin(c, c.Price, s.debtLimit(c))
+	}
 	return s.undo(c, 0, cmp.Or(c.Price, len(c.Returns[0].Parts)))
 }
 
-// afterRefusal returns s itself, unless the refused event is a settlement. That has told the price of the work.
+// afterRefusal returns s itself, unless the refused event is a settlement or a delivered charge. Those have told the price
+// of the work.
 func (s *State) afterRefusal(e Event) *State {
+	if e.Kind == Deliver {
+		next := s.clone()
+		next.Charges = append(next.Charges, Charge{Wallet: e.Wallet, Phase: Unpaid, Special: e.Restricted, Price: e.Amount, Unbilled: e.Usage})
+		return next
+	}
 	if e.Kind != Settle || s.Charges[e.Charge].Order {
 		return s
 	}
 
 	next := s.clone()
-	next.Charges[e.Charge].Price = e.Amount
+	c := &next.Charges[e.Charge]
+	c.Price, c.Unbilled = e.Amount, e.Usage
 	return next
 }
 

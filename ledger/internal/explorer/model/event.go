@@ -19,9 +19,11 @@ const (
 	Transfer   Kind = "transfer"
 	ExtendCard Kind = "extend card"
 	Spend      Kind = "charge"
-	Hold       Kind = "hold"
-	Pay        Kind = "pay order"
-	Reserve    Kind = "hold order"
+	// Deliver charges for work that is done.
+	Deliver Kind = "charge delivered"
+	Hold    Kind = "hold"
+	Pay     Kind = "pay order"
+	Reserve Kind = "hold order"
 )
 
 // Events on a lot.
@@ -50,7 +52,9 @@ const (
 const PassDay Kind = "next day"
 
 // Opens reports whether the event starts a charge.
-func (k Kind) Opens() bool { return k == Spend || k == Hold || k == Pay || k == Reserve }
+func (k Kind) Opens() bool {
+	return k == Spend || k == Deliver || k == Hold || k == Pay || k == Reserve
+}
 
 // Event is a command, or the passing of time.
 type Event struct {
@@ -60,6 +64,8 @@ type Event struct {
 	Amount, Rollover            int
 	// Price, unless 0, is what the amount of a grant or a plan sells for.
 	Price int
+	// Usage is what a charge or a settlement states.
+	Usage Usage
 	// A running plan can change at once, with a slightly later anchor, and in another time zone.
 	Immediate, Late, Abroad bool
 	// Terms are those of a grant, a plan or an extension. Restricted also marks a charge that such credits may pay for.
@@ -73,7 +79,7 @@ var rules = map[Kind]func(*State, Event) bool{
 	Void: (*State).void, VoidUnspent: (*State).void, VoidPart: (*State).voidPart, Transfer: (*State).transfer,
 	VoidIntoDebt: (*State).voidIntoDebt, UndoVoid: (*State).undoVoid, UndoPart: (*State).undoPart,
 	Forfeit: (*State).defund, Schedule: (*State).schedule, Cancel: (*State).cancel,
-	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open,
+	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open, Deliver: (*State).deliver,
 	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
 	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
 }
@@ -154,7 +160,7 @@ func (s *State) takes(c *Charge, e Event) bool {
 	case Fail:
 		return c.Phase == Charged && !c.Order && len(c.Units) > 0
 	case Reclaim:
-		return c.Phase == Released || c.Phase == Failed
+		return c.Phase == Released || c.Phase == Failed || c.Phase == Unpaid
 	default:
 		return c.Phase != Held && len(c.Units) >= e.Amount
 	}

@@ -118,6 +118,8 @@ const (
 	Charged
 	Failed
 	Delivered
+	// Unpaid is delivered work that exceeded the debt cap.
+	Unpaid
 )
 
 // Charge is a charge, a hold or an order.
@@ -127,8 +129,11 @@ type Charge struct {
 	// Special is set if restricted credits may pay.
 	Order, Special bool
 	Units          []Unit
-	// Price is the amount of the last refused settlement, or 0.
-	Price int
+	// Price is the amount of the last refused settlement or of an unpaid charge, or 0. Unbilled is the usage that it stated.
+	Price    int
+	Unbilled Usage
+	// Usage is that of the command that has billed the charge.
+	Usage Usage
 	// Taken counts the units that the charge has ever taken.
 	Taken int
 	// Lapsed is set if the hold has expired.
