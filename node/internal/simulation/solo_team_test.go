@@ -47,6 +47,7 @@ func capMembers(s *solo) {
 	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: late.id, AmountMinor: 5})
 	mustFail(s.agent, (*api).Hold, hold(s, 0, 1), ledger.LimitReachedCode)
 
+	must(s.operator, (*api).UpdateLimit, &cofferv1.UpdateLimitRequest{Limit: limit, AlertOnSpend: new(true)})
 	must(s.agent, (*api).Hold, hold(dear, ledger.MaxExceptions, 50))
 	mustFail(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: dear.id, AmountMinor: 70}, ledger.OverCommitRefused)
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: dear.id})

@@ -219,6 +219,17 @@ func settleUnpaidWork(s *solo) {
 	must(s.agent, (*api).Settle, settlement)
 	s.received[wallet], other.received[wallet] = 5, 100
 	s.expectCredits(wallet, 95, nil)
+
+	proxied := s.another("proxied")
+	delivered := proxied.chargeRequest(wallet, "cpu", 150)
+	delivered.Delivered, delivered.Usage = true, &cofferv1.ModelUsage{Model: "large", InputTokens: 9000}
+	mustFail(s.agent, (*api).Charge, delivered, ledger.DebtCapReached)
+
+	s.give(wallet, "top-up", &cofferv1.GrantRequest{AmountMinor: 100})
+	approved(s.agent, (*api).ReclaimCharge, &cofferv1.CreditServiceReclaimRequest{JobId: proxied.id})
+	must(s.agent, (*api).Charge, delivered)
+	proxied.received[wallet] = 150
+	s.expectCredits(wallet, 45, nil)
 }
 
 // redeemAndShare has a campaign pay for credits, part of which a team spends before the grant is voided.

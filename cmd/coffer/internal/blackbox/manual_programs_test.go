@@ -106,7 +106,7 @@ func TestPythonBilling(t *testing.T) {
 	t.Parallel()
 	s := dev(t, io.Discard, "--temp")
 
-	for _, module := range []string{"test_billing", "test_billing_refunds"} {
+	for _, module := range []string{"test_billing", "test_billing_refunds", "test_billing_upgrade"} {
 		out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", module)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}
