@@ -12,6 +12,7 @@ import (
 type budgetService struct {
 	exec    Executor
 	reads   Reader
+	lists   Lists
 	loads   Loads // nil if loads are not reported
 	regions Regions
 	// refreshShare fetches and applies another region's changes to a shared budget.
@@ -28,6 +29,7 @@ func newBudgetService(deps *Deps, exec Executor) *budgetService {
 	return &budgetService{
 		exec:         exec,
 		reads:        deps.Reader,
+		lists:        deps.Lists,
 		loads:        deps.Loads,
 		regions:      deps.Regions,
 		refreshShare: deps.Hear,

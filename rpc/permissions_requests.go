@@ -158,6 +158,10 @@ func (g *requestGuard) marketingObjection(ctx context.Context, request any, only
 		if m.GetCustomer() != "" {
 			return "may not list a customer's refusals", nil
 		}
+	case *cofferv1.GetSalesRequest:
+		if m.GetCredits() {
+			return "may not see the sales of wallets or gift cards", nil
+		}
 	case *cofferv1.ExportRequest:
 		const campaigns = cofferv1.BudgetKind_BUDGET_KIND_PROMOTION
 		if onlyRole && m.GetScope().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_UNSPECIFIED {

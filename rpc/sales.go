@@ -21,8 +21,16 @@ func (s *reportService) GetSales(ctx context.Context, m *cofferv1.GetSalesReques
 	if r == nil && m.GetBudget() != "" {
 		r = checkBudget(campaign)
 	}
+	if r == nil && m.GetBudget() != "" && m.GetCredits() {
+		r = ledger.Invalid("budget", ledger.Excerpt(m.GetBudget()), "a budget or credits", "cannot be combined with credits")
+	}
 	if r != nil {
 		return nil, r
+	}
+
+	res := &cofferv1.GetSalesResponse{FirstDay: lastDate(days[0], 0), LastDay: lastDate(days[len(days)-1], 0)}
+	if m.GetCredits() {
+		return s.withCredits(ctx, res, days)
 	}
 
 	sales, err := s.reports.CampaignSales(ctx, campaign, days)
@@ -30,9 +38,26 @@ func (s *reportService) GetSales(ctx context.Context, m *cofferv1.GetSalesReques
 		return nil, err
 	}
 
-	res := &cofferv1.GetSalesResponse{FirstDay: lastDate(days[0], 0), LastDay: lastDate(days[len(days)-1], 0), Unavailable: sales == nil}
+	res.Unavailable = sales == nil
 	if sales != nil {
 		res.Days, res.Totals, res.Lifetime = salesRows(sales.Days), salesRows(sales.Totals), salesRows(sales.Lifetime)
+	}
+	return res, nil
+}
+
+func (s *reportService) withCredits(ctx context.Context, res *cofferv1.GetSalesResponse, days []report.Period) (*cofferv1.GetSalesResponse, error) {
+	rows, available, err := s.reports.CreditsByDay(ctx, tenantOf(ctx), days)
+	if err != nil {
+		return nil, err
+	}
+
+	res.Unavailable = !available
+	for _, r := range rows {
+		res.Credits = append(res.Credits, &cofferv1.CreditsRow{
+			Day: r.Day, Kind: string(r.Kind), Currency: r.Currency,
+			FundedMinor: r.Funded, UsedMinor: r.Used, OutstandingMinor: r.Outstanding,
+			SoldMinor: r.Sold, EarnedMinor: r.Earned, DeferredMinor: r.Deferred,
+		})
 	}
 	return res, nil
 }

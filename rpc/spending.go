@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -38,6 +40,17 @@ func (s *budgetService) GetSpending(ctx context.Context, m *cofferv1.GetSpending
 	res := &cofferv1.GetSpendingResponse{Currency: budget.Currency, Points: make([]*cofferv1.SpendingPoint, len(times))}
 	for i := range times {
 		res.Points[i] = &cofferv1.SpendingPoint{Time: convert.Timestamp(times[i]), Balances: convert.BalancesOf(balances[i])}
+	}
+
+	if m.GetOrders() == 0 {
+		return res, nil
+	}
+	latest, err := s.lists.List(ctx, lists.Query{Budget: id, NewerThan: period, NewestFirst: true}, db.Page{Size: int(m.GetOrders())})
+	if err != nil {
+		return nil, err
+	}
+	for _, found := range latest.Found {
+		res.OrderTimes = append(res.OrderTimes, convert.Timestamp(found.Reservation.Attempt(found.Attempt).Created))
 	}
 	return res, nil
 }

@@ -21,16 +21,31 @@ func (s *Reports) CampaignSales(ctx context.Context, campaign ledger.BudgetID, d
 		}
 	}
 
+	totals, err := s.readDays(ctx, sums.Scope{Tenant: campaign.Tenant, Campaign: campaign, Campaigns: true}, days)
+	if totals == nil {
+		return nil, err
+	}
+	return totals.Sales(), nil
+}
+
+// CreditsByDay is like CampaignSales for all of a tenant's wallets and gift cards. It reports whether the sums can answer.
+func (s *Reports) CreditsByDay(ctx context.Context, tenant string, days []report.Period) ([]sums.Credits, bool, error) {
+	totals, err := s.readDays(ctx, sums.Scope{Tenant: tenant, Wallets: true}, days)
+	if totals == nil {
+		return nil, false, err
+	}
+
+	rows, err := totals.Credits()
+	return rows, true, err
+}
+
+// readDays returns nil if the sums cannot answer.
+func (s *Reports) readDays(ctx context.Context, scope sums.Scope, days []report.Period) (*sums.Totals, error) {
 	if built, err := s.sums.Built(ctx); err != nil || !built || s.index == nil {
 		return nil, err
 	}
 	if current, err := s.index.CatchUp(ctx); err != nil || !current {
 		return nil, err
 	}
-
-	totals, err := s.sums.Read(ctx, sums.Scope{Tenant: campaign.Tenant, Campaign: campaign, Campaigns: true}, days)
-	if totals == nil {
-		return nil, err
-	}
-	return totals.Sales(), nil
+	return s.sums.Read(ctx, scope, days)
 }

@@ -2389,6 +2389,47 @@ components:
             - $ref: '#/components/schemas/Outcome'
           description: Its entry_seq is 0 if no credits have moved. If it has collected rejected settlements, it has their sum and the last of their entries.
       type: object
+    CreditsRow:
+      description: CreditsRow is one day of all wallets, or of all gift cards. Credits in a custom unit that are sold for money have their amounts in the row of that unit, and their prices in the row of the currency.
+      properties:
+        currency:
+          type: string
+        day:
+          type: string
+        deferred_minor:
+          description: The price of the outstanding credits.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        earned_minor:
+          description: 'The price of the credits that were used: the sum of revenue_minor and redeemed_minor in a RevenueRow.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        funded_minor:
+          description: Bought and free credits that were added, less those withdrawn.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        kind:
+          description: WALLET or GIFT_CARD.
+          type: string
+        outstanding_minor:
+          description: Credits that are unspent or held at the end of the day.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        sold_minor:
+          description: The price of the credits that were sold.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        used_minor:
+          description: Credits that were spent, less refunds.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     DefundBudgetRequest:
       properties:
         amount_minor:
@@ -4179,6 +4220,9 @@ components:
           description: If set, includes only this campaign.
           maxLength: 257
           type: string
+        credits:
+          description: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the marketing role may not set it.
+          type: boolean
         period_end:
           maxLength: 10
           type: string
@@ -4194,6 +4238,11 @@ components:
     GetSalesResponse:
       description: GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are omitted.
       properties:
+        credits:
+          description: The figures of all wallets and gift cards, per day, kind and currency, oldest first.
+          items:
+            $ref: '#/components/schemas/CreditsRow'
+          type: array
         days:
           description: The rows of each day, oldest first.
           items:
@@ -4294,6 +4343,9 @@ components:
         budget:
           maxLength: 257
           type: string
+        orders:
+          description: The most order_times to return, up to 100. Defaults to none.
+          type: integer
         period:
           description: The time between the first point and now.
           example: 900s
@@ -4310,6 +4362,13 @@ components:
       properties:
         currency:
           type: string
+        order_times:
+          description: When the period's latest orders began to hold funds, newest first. It requires the order index.
+          items:
+            example: "2026-05-31T12:00:00Z"
+            format: date-time
+            type: string
+          type: array
         points:
           description: The points, oldest first.
           items:

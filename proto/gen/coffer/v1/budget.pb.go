@@ -2612,7 +2612,9 @@ type GetSpendingRequest struct {
 	// The time between the first point and now.
 	Period *durationpb.Duration `protobuf:"bytes,2,opt,name=period,proto3" json:"period,omitempty"`
 	// The number of points, 2 to 100. Defaults to 25.
-	Points        uint32 `protobuf:"varint,3,opt,name=points,proto3" json:"points,omitempty"`
+	Points uint32 `protobuf:"varint,3,opt,name=points,proto3" json:"points,omitempty"`
+	// The most order_times to return, up to 100. Defaults to none.
+	Orders        uint32 `protobuf:"varint,4,opt,name=orders,proto3" json:"orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2668,11 +2670,20 @@ func (x *GetSpendingRequest) GetPoints() uint32 {
 	return 0
 }
 
+func (x *GetSpendingRequest) GetOrders() uint32 {
+	if x != nil {
+		return x.Orders
+	}
+	return 0
+}
+
 type GetSpendingResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Currency string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The points, oldest first.
-	Points        []*SpendingPoint `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
+	Points []*SpendingPoint `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
+	// When the period's latest orders began to hold funds, newest first. It requires the order index.
+	OrderTimes    []*timestamppb.Timestamp `protobuf:"bytes,3,rep,name=order_times,json=orderTimes,proto3" json:"order_times,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2717,6 +2728,13 @@ func (x *GetSpendingResponse) GetCurrency() string {
 func (x *GetSpendingResponse) GetPoints() []*SpendingPoint {
 	if x != nil {
 		return x.Points
+	}
+	return nil
+}
+
+func (x *GetSpendingResponse) GetOrderTimes() []*timestamppb.Timestamp {
+	if x != nil {
+		return x.OrderTimes
 	}
 	return nil
 }
@@ -4405,15 +4423,18 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\bcommands\x18\x05 \x01(\x04R\bcommands\x12\x18\n" +
 	"\abatches\x18\x06 \x01(\x04R\abatches\x12\x1c\n" +
 	"\tconflicts\x18\a \x01(\x04R\tconflicts\x12\x18\n" +
-	"\aretries\x18\b \x01(\x04R\aretries\"\xa2\x01\n" +
+	"\aretries\x18\b \x01(\x04R\aretries\"\xc3\x01\n" +
 	"\x12GetSpendingRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12G\n" +
 	"\x06period\x18\x02 \x01(\v2\x19.google.protobuf.DurationB\x14\xbaH\x11\xc8\x01\x01\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\x06period\x12\x1f\n" +
-	"\x06points\x18\x03 \x01(\rB\a\xbaH\x04*\x02\x18dR\x06points\"c\n" +
+	"\x06points\x18\x03 \x01(\rB\a\xbaH\x04*\x02\x18dR\x06points\x12\x1f\n" +
+	"\x06orders\x18\x04 \x01(\rB\a\xbaH\x04*\x02\x18dR\x06orders\"\xa0\x01\n" +
 	"\x13GetSpendingResponse\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x120\n" +
-	"\x06points\x18\x02 \x03(\v2\x18.coffer.v1.SpendingPointR\x06points\"p\n" +
+	"\x06points\x18\x02 \x03(\v2\x18.coffer.v1.SpendingPointR\x06points\x12;\n" +
+	"\vorder_times\x18\x03 \x03(\v2\x1a.google.protobuf.TimestampR\n" +
+	"orderTimes\"p\n" +
 	"\rSpendingPoint\x12.\n" +
 	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12/\n" +
 	"\bbalances\x18\x02 \x01(\v2\x13.coffer.v1.BalancesR\bbalances\"\xa9\x01\n" +
@@ -4752,78 +4773,79 @@ var file_coffer_v1_budget_proto_depIdxs = []int32{
 	10,  // 49: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
 	65,  // 50: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
 	41,  // 51: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
-	66,  // 52: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
-	67,  // 53: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
-	66,  // 54: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
-	44,  // 55: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
-	52,  // 56: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
-	67,  // 57: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
-	44,  // 58: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
-	0,   // 59: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
-	67,  // 60: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
-	66,  // 61: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
-	60,  // 62: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
-	61,  // 63: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
-	51,  // 64: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
-	50,  // 65: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
-	49,  // 66: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
-	45,  // 67: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
-	47,  // 68: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
-	46,  // 69: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
-	66,  // 70: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
-	48,  // 71: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
-	71,  // 72: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
-	66,  // 73: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
-	66,  // 74: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
-	65,  // 75: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
-	62,  // 76: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
-	66,  // 77: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	66,  // 78: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
-	63,  // 79: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	64,  // 80: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	45,  // 81: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
-	8,   // 82: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 83: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	59,  // 84: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
-	11,  // 85: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	13,  // 86: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	15,  // 87: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	17,  // 88: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	19,  // 89: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	21,  // 90: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	23,  // 91: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	25,  // 92: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	27,  // 93: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	30,  // 94: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	34,  // 95: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	36,  // 96: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	39,  // 97: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	42,  // 98: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	53,  // 99: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	55,  // 100: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	57,  // 101: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	12,  // 102: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	14,  // 103: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	16,  // 104: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	18,  // 105: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	20,  // 106: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	22,  // 107: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	24,  // 108: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	26,  // 109: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	29,  // 110: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	31,  // 111: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	35,  // 112: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	37,  // 113: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	40,  // 114: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	43,  // 115: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	54,  // 116: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	56,  // 117: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	58,  // 118: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	102, // [102:119] is the sub-list for method output_type
-	85,  // [85:102] is the sub-list for method input_type
-	85,  // [85:85] is the sub-list for extension type_name
-	85,  // [85:85] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	66,  // 52: coffer.v1.GetSpendingResponse.order_times:type_name -> google.protobuf.Timestamp
+	66,  // 53: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
+	67,  // 54: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
+	66,  // 55: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
+	44,  // 56: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
+	52,  // 57: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
+	67,  // 58: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
+	44,  // 59: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
+	0,   // 60: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
+	67,  // 61: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
+	66,  // 62: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
+	60,  // 63: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
+	61,  // 64: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
+	51,  // 65: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
+	50,  // 66: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
+	49,  // 67: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
+	45,  // 68: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
+	47,  // 69: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
+	46,  // 70: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
+	66,  // 71: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
+	48,  // 72: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
+	71,  // 73: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
+	66,  // 74: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
+	66,  // 75: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
+	65,  // 76: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
+	62,  // 77: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
+	66,  // 78: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
+	66,  // 79: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	63,  // 80: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	64,  // 81: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	45,  // 82: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
+	8,   // 83: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 84: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	59,  // 85: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
+	11,  // 86: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	13,  // 87: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	15,  // 88: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	17,  // 89: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	19,  // 90: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	21,  // 91: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	23,  // 92: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	25,  // 93: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	27,  // 94: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	30,  // 95: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	34,  // 96: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	36,  // 97: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	39,  // 98: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	42,  // 99: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	53,  // 100: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	55,  // 101: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	57,  // 102: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	12,  // 103: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	14,  // 104: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	16,  // 105: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	18,  // 106: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	20,  // 107: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	22,  // 108: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	24,  // 109: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	26,  // 110: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	29,  // 111: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	31,  // 112: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	35,  // 113: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	37,  // 114: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	40,  // 115: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	43,  // 116: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	54,  // 117: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	56,  // 118: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	58,  // 119: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	103, // [103:120] is the sub-list for method output_type
+	86,  // [86:103] is the sub-list for method input_type
+	86,  // [86:86] is the sub-list for extension type_name
+	86,  // [86:86] is the sub-list for extension extendee
+	0,   // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }

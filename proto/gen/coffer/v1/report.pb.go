@@ -142,7 +142,8 @@ const (
 	// CSV with amounts in minor units.
 	ExportFormat_EXPORT_FORMAT_CSV     ExportFormat = 1
 	ExportFormat_EXPORT_FORMAT_PARQUET ExportFormat = 2
-	// CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
+	// CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before text that a spreadsheet
+	// would change, such as 007.
 	ExportFormat_EXPORT_FORMAT_SPREADSHEET ExportFormat = 3
 	// The CSV template of Xero's manual journals, for postings in one currency.
 	ExportFormat_EXPORT_FORMAT_XERO ExportFormat = 4
@@ -1040,7 +1041,10 @@ type GetSalesRequest struct {
 	PeriodStart string `protobuf:"bytes,2,opt,name=period_start,json=periodStart,proto3" json:"period_start,omitempty"`
 	PeriodEnd   string `protobuf:"bytes,3,opt,name=period_end,json=periodEnd,proto3" json:"period_end,omitempty"`
 	// The IANA time zone of the days. Defaults to UTC.
-	TimeZone      string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	TimeZone string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// If true, the response has credits instead of the rows of campaigns. It excludes budget, and the marketing role may not
+	// set it.
+	Credits       bool `protobuf:"varint,5,opt,name=credits,proto3" json:"credits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1103,6 +1107,13 @@ func (x *GetSalesRequest) GetTimeZone() string {
 	return ""
 }
 
+func (x *GetSalesRequest) GetCredits() bool {
+	if x != nil {
+		return x.Credits
+	}
+	return false
+}
+
 // GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are omitted.
 type GetSalesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1116,7 +1127,9 @@ type GetSalesResponse struct {
 	FirstDay string `protobuf:"bytes,4,opt,name=first_day,json=firstDay,proto3" json:"first_day,omitempty"`
 	LastDay  string `protobuf:"bytes,5,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
 	// True if there are no rows because the order index is off or is being built, or because there would be too many.
-	Unavailable   bool `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	Unavailable bool `protobuf:"varint,6,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	// The figures of all wallets and gift cards, per day, kind and currency, oldest first.
+	Credits       []*CreditsRow `protobuf:"bytes,7,rep,name=credits,proto3" json:"credits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1193,6 +1206,130 @@ func (x *GetSalesResponse) GetUnavailable() bool {
 	return false
 }
 
+func (x *GetSalesResponse) GetCredits() []*CreditsRow {
+	if x != nil {
+		return x.Credits
+	}
+	return nil
+}
+
+// CreditsRow is one day of all wallets, or of all gift cards. Credits in a custom unit that are sold for money have their
+// amounts in the row of that unit, and their prices in the row of the currency.
+type CreditsRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Day   string                 `protobuf:"bytes,1,opt,name=day,proto3" json:"day,omitempty"`
+	// WALLET or GIFT_CARD.
+	Kind     string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Currency string `protobuf:"bytes,3,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Bought and free credits that were added, less those withdrawn.
+	FundedMinor int64 `protobuf:"varint,4,opt,name=funded_minor,json=fundedMinor,proto3" json:"funded_minor,omitempty"`
+	// Credits that were spent, less refunds.
+	UsedMinor int64 `protobuf:"varint,5,opt,name=used_minor,json=usedMinor,proto3" json:"used_minor,omitempty"`
+	// Credits that are unspent or held at the end of the day.
+	OutstandingMinor int64 `protobuf:"varint,6,opt,name=outstanding_minor,json=outstandingMinor,proto3" json:"outstanding_minor,omitempty"`
+	// The price of the credits that were sold.
+	SoldMinor int64 `protobuf:"varint,7,opt,name=sold_minor,json=soldMinor,proto3" json:"sold_minor,omitempty"`
+	// The price of the credits that were used: the sum of revenue_minor and redeemed_minor in a RevenueRow.
+	EarnedMinor int64 `protobuf:"varint,8,opt,name=earned_minor,json=earnedMinor,proto3" json:"earned_minor,omitempty"`
+	// The price of the outstanding credits.
+	DeferredMinor int64 `protobuf:"varint,9,opt,name=deferred_minor,json=deferredMinor,proto3" json:"deferred_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreditsRow) Reset() {
+	*x = CreditsRow{}
+	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreditsRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreditsRow) ProtoMessage() {}
+
+func (x *CreditsRow) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreditsRow.ProtoReflect.Descriptor instead.
+func (*CreditsRow) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *CreditsRow) GetDay() string {
+	if x != nil {
+		return x.Day
+	}
+	return ""
+}
+
+func (x *CreditsRow) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *CreditsRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CreditsRow) GetFundedMinor() int64 {
+	if x != nil {
+		return x.FundedMinor
+	}
+	return 0
+}
+
+func (x *CreditsRow) GetUsedMinor() int64 {
+	if x != nil {
+		return x.UsedMinor
+	}
+	return 0
+}
+
+func (x *CreditsRow) GetOutstandingMinor() int64 {
+	if x != nil {
+		return x.OutstandingMinor
+	}
+	return 0
+}
+
+func (x *CreditsRow) GetSoldMinor() int64 {
+	if x != nil {
+		return x.SoldMinor
+	}
+	return 0
+}
+
+func (x *CreditsRow) GetEarnedMinor() int64 {
+	if x != nil {
+		return x.EarnedMinor
+	}
+	return 0
+}
+
+func (x *CreditsRow) GetDeferredMinor() int64 {
+	if x != nil {
+		return x.DeferredMinor
+	}
+	return 0
+}
+
 // SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
 // has a total and the store has format 8 by then. An order with two campaigns counts for both.
 type SalesRow struct {
@@ -1212,7 +1349,7 @@ type SalesRow struct {
 
 func (x *SalesRow) Reset() {
 	*x = SalesRow{}
-	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	mi := &file_coffer_v1_report_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1224,7 +1361,7 @@ func (x *SalesRow) String() string {
 func (*SalesRow) ProtoMessage() {}
 
 func (x *SalesRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[8]
+	mi := &file_coffer_v1_report_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1237,7 +1374,7 @@ func (x *SalesRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SalesRow.ProtoReflect.Descriptor instead.
 func (*SalesRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SalesRow) GetDay() string {
@@ -1304,7 +1441,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_coffer_v1_report_proto_msgTypes[9]
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1316,7 +1453,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[9]
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1329,7 +1466,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ExportRequest) GetDataset() ExportDataset {
@@ -1405,7 +1542,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	mi := &file_coffer_v1_report_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1554,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	mi := &file_coffer_v1_report_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1567,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ExportResponse) GetData() []byte {
@@ -1568,7 +1705,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0fmissing_regions\x18\n" +
 	" \x03(\tR\x0emissingRegions\x12/\n" +
 	"\arevenue\x18\v \x03(\v2\x15.coffer.v1.RevenueRowR\arevenue\x122\n" +
-	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xad\x01\n" +
+	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xc7\x01\n" +
 	"\x0fGetSalesRequest\x12 \n" +
 	"\x06budget\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12*\n" +
 	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02(\n" +
@@ -1576,14 +1713,29 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"period_end\x18\x03 \x01(\tB\a\xbaH\x04r\x02(\n" +
 	"R\tperiodEnd\x12$\n" +
-	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\"\xf3\x01\n" +
+	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12\x18\n" +
+	"\acredits\x18\x05 \x01(\bR\acredits\"\xa4\x02\n" +
 	"\x10GetSalesResponse\x12'\n" +
 	"\x04days\x18\x01 \x03(\v2\x13.coffer.v1.SalesRowR\x04days\x12+\n" +
 	"\x06totals\x18\x02 \x03(\v2\x13.coffer.v1.SalesRowR\x06totals\x12/\n" +
 	"\blifetime\x18\x03 \x03(\v2\x13.coffer.v1.SalesRowR\blifetime\x12\x1b\n" +
 	"\tfirst_day\x18\x04 \x01(\tR\bfirstDay\x12\x19\n" +
 	"\blast_day\x18\x05 \x01(\tR\alastDay\x12 \n" +
-	"\vunavailable\x18\x06 \x01(\bR\vunavailable\"\xa8\x01\n" +
+	"\vunavailable\x18\x06 \x01(\bR\vunavailable\x12/\n" +
+	"\acredits\x18\a \x03(\v2\x15.coffer.v1.CreditsRowR\acredits\"\xa6\x02\n" +
+	"\n" +
+	"CreditsRow\x12\x10\n" +
+	"\x03day\x18\x01 \x01(\tR\x03day\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x1a\n" +
+	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x12!\n" +
+	"\ffunded_minor\x18\x04 \x01(\x03R\vfundedMinor\x12\x1d\n" +
+	"\n" +
+	"used_minor\x18\x05 \x01(\x03R\tusedMinor\x12+\n" +
+	"\x11outstanding_minor\x18\x06 \x01(\x03R\x10outstandingMinor\x12\x1d\n" +
+	"\n" +
+	"sold_minor\x18\a \x01(\x03R\tsoldMinor\x12!\n" +
+	"\fearned_minor\x18\b \x01(\x03R\vearnedMinor\x12%\n" +
+	"\x0edeferred_minor\x18\t \x01(\x03R\rdeferredMinor\"\xa8\x01\n" +
 	"\bSalesRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12\x1a\n" +
@@ -1657,7 +1809,7 @@ func file_coffer_v1_report_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_report_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_coffer_v1_report_proto_goTypes = []any{
 	(ExportDataset)(0),            // 0: coffer.v1.ExportDataset
 	(ExportFormat)(0),             // 1: coffer.v1.ExportFormat
@@ -1669,19 +1821,20 @@ var file_coffer_v1_report_proto_goTypes = []any{
 	(*GetReportResponse)(nil),     // 7: coffer.v1.GetReportResponse
 	(*GetSalesRequest)(nil),       // 8: coffer.v1.GetSalesRequest
 	(*GetSalesResponse)(nil),      // 9: coffer.v1.GetSalesResponse
-	(*SalesRow)(nil),              // 10: coffer.v1.SalesRow
-	(*ExportRequest)(nil),         // 11: coffer.v1.ExportRequest
-	(*ExportResponse)(nil),        // 12: coffer.v1.ExportResponse
-	nil,                           // 13: coffer.v1.ExportRequest.AccountsEntry
-	(BudgetKind)(0),               // 14: coffer.v1.BudgetKind
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
+	(*CreditsRow)(nil),            // 10: coffer.v1.CreditsRow
+	(*SalesRow)(nil),              // 11: coffer.v1.SalesRow
+	(*ExportRequest)(nil),         // 12: coffer.v1.ExportRequest
+	(*ExportResponse)(nil),        // 13: coffer.v1.ExportResponse
+	nil,                           // 14: coffer.v1.ExportRequest.AccountsEntry
+	(BudgetKind)(0),               // 15: coffer.v1.BudgetKind
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
 }
 var file_coffer_v1_report_proto_depIdxs = []int32{
-	14, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
+	15, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
 	2,  // 1: coffer.v1.GetReportRequest.scope:type_name -> coffer.v1.ReportScope
-	15, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
-	15, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
-	15, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	16, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
+	16, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
+	16, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	4,  // 5: coffer.v1.GetReportResponse.budgets:type_name -> coffer.v1.ReportRow
 	4,  // 6: coffer.v1.GetReportResponse.funders:type_name -> coffer.v1.ReportRow
 	4,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
@@ -1691,25 +1844,26 @@ var file_coffer_v1_report_proto_depIdxs = []int32{
 	4,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
 	5,  // 12: coffer.v1.GetReportResponse.revenue:type_name -> coffer.v1.RevenueRow
 	6,  // 13: coffer.v1.GetReportResponse.unearned:type_name -> coffer.v1.UnearnedRow
-	10, // 14: coffer.v1.GetSalesResponse.days:type_name -> coffer.v1.SalesRow
-	10, // 15: coffer.v1.GetSalesResponse.totals:type_name -> coffer.v1.SalesRow
-	10, // 16: coffer.v1.GetSalesResponse.lifetime:type_name -> coffer.v1.SalesRow
-	0,  // 17: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
-	1,  // 18: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
-	2,  // 19: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
-	13, // 20: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
-	15, // 21: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	3,  // 22: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
-	8,  // 23: coffer.v1.ReportService.GetSales:input_type -> coffer.v1.GetSalesRequest
-	11, // 24: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
-	7,  // 25: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
-	9,  // 26: coffer.v1.ReportService.GetSales:output_type -> coffer.v1.GetSalesResponse
-	12, // 27: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
-	25, // [25:28] is the sub-list for method output_type
-	22, // [22:25] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	11, // 14: coffer.v1.GetSalesResponse.days:type_name -> coffer.v1.SalesRow
+	11, // 15: coffer.v1.GetSalesResponse.totals:type_name -> coffer.v1.SalesRow
+	11, // 16: coffer.v1.GetSalesResponse.lifetime:type_name -> coffer.v1.SalesRow
+	10, // 17: coffer.v1.GetSalesResponse.credits:type_name -> coffer.v1.CreditsRow
+	0,  // 18: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
+	1,  // 19: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
+	2,  // 20: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
+	14, // 21: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
+	16, // 22: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	3,  // 23: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
+	8,  // 24: coffer.v1.ReportService.GetSales:input_type -> coffer.v1.GetSalesRequest
+	12, // 25: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
+	7,  // 26: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
+	9,  // 27: coffer.v1.ReportService.GetSales:output_type -> coffer.v1.GetSalesResponse
+	13, // 28: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
+	26, // [26:29] is the sub-list for method output_type
+	23, // [23:26] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_report_proto_init() }
@@ -1725,7 +1879,7 @@ func file_coffer_v1_report_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_report_proto_rawDesc), len(file_coffer_v1_report_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   12,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -408,6 +408,7 @@ class BudgetService(AsyncService):
         budget: str,
         period: Duration,
         points: int | None = None,
+        orders: int | None = None,
     ) -> messages.GetSpendingResponse:
         """GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to
         estimate the spending rate and when the funds will be exhausted.
@@ -415,11 +416,14 @@ class BudgetService(AsyncService):
         period: The time between the first point and now.
 
         points: The number of points, 2 to 100. Defaults to 25.
+
+        orders: The most order_times to return, up to 100. Defaults to none.
         """
         return await self._unary("BudgetService/GetSpending", messages.GetSpendingResponse, {
             "budget": budget,
             "period": period,
             "points": points,
+            "orders": orders,
         })
 
     async def get_shares(
@@ -4843,6 +4847,7 @@ class ReportService(AsyncService):
         period_start: str | None = None,
         period_end: str | None = None,
         time_zone: str | None = None,
+        credits: bool | None = None,
     ) -> messages.GetSalesResponse:
         """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
         figures are not final.
@@ -4853,12 +4858,16 @@ class ReportService(AsyncService):
         the last 30 days.
 
         time_zone: The IANA time zone of the days. Defaults to UTC.
+
+        credits: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the
+        marketing role may not set it.
         """
         return await self._unary("ReportService/GetSales", messages.GetSalesResponse, {
             "budget": budget,
             "period_start": period_start,
             "period_end": period_end,
             "time_zone": time_zone,
+            "credits": credits,
         })
 
     def export(

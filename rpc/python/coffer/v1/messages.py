@@ -531,6 +531,8 @@ class GetSpendingResponse(TypedDict):
     currency: str
     #: The points, oldest first.
     points: List[SpendingPoint]
+    #: When the period's latest orders began to hold funds, newest first. It requires the order index.
+    order_times: List[str]
 
 
 class RefusedAmount(TypedDict):
@@ -5548,6 +5550,28 @@ class SalesRow(TypedDict):
     cost_minor: int
 
 
+class CreditsRow(TypedDict):
+    """CreditsRow is one day of all wallets, or of all gift cards. Credits in a custom unit that are sold for money
+    have their amounts in the row of that unit, and their prices in the row of the currency.
+    """
+    day: str
+    #: WALLET or GIFT_CARD.
+    kind: str
+    currency: str
+    #: Bought and free credits that were added, less those withdrawn.
+    funded_minor: int
+    #: Credits that were spent, less refunds.
+    used_minor: int
+    #: Credits that are unspent or held at the end of the day.
+    outstanding_minor: int
+    #: The price of the credits that were sold.
+    sold_minor: int
+    #: The price of the credits that were used: the sum of revenue_minor and redeemed_minor in a RevenueRow.
+    earned_minor: int
+    #: The price of the outstanding credits.
+    deferred_minor: int
+
+
 class GetSalesResponse(TypedDict):
     """GetSalesResponse has one row per campaign and currency in each list. Rows whose figures are all zero are
     omitted.
@@ -5564,6 +5588,8 @@ class GetSalesResponse(TypedDict):
     #: True if there are no rows because the order index is off or is being built, or because there would be too
     #: many.
     unavailable: bool
+    #: The figures of all wallets and gift cards, per day, kind and currency, oldest first.
+    credits: List[CreditsRow]
 
 
 #: ExportDataset selects the rows of an export.
@@ -5615,7 +5641,8 @@ ExportFormat = Literal[
     # CSV with amounts in minor units.
     "EXPORT_FORMAT_CSV",
     "EXPORT_FORMAT_PARQUET",
-    # CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
+    # CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before text that a
+    # spreadsheet would change, such as 007.
     "EXPORT_FORMAT_SPREADSHEET",
     # The CSV template of Xero's manual journals, for postings in one currency.
     "EXPORT_FORMAT_XERO",

@@ -593,6 +593,7 @@ class BudgetService(Service):
         budget: str,
         period: Duration,
         points: int | None = None,
+        orders: int | None = None,
     ) -> messages.GetSpendingResponse:
         """GetSpending returns the balances of a budget or wallet at evenly spaced times, ending now. Use it to
         estimate the spending rate and when the funds will be exhausted.
@@ -600,11 +601,14 @@ class BudgetService(Service):
         period: The time between the first point and now.
 
         points: The number of points, 2 to 100. Defaults to 25.
+
+        orders: The most order_times to return, up to 100. Defaults to none.
         """
         return self._unary("BudgetService/GetSpending", messages.GetSpendingResponse, {
             "budget": budget,
             "period": period,
             "points": points,
+            "orders": orders,
         })
 
     def get_shares(
@@ -5028,6 +5032,7 @@ class ReportService(Service):
         period_start: str | None = None,
         period_end: str | None = None,
         time_zone: str | None = None,
+        credits: bool | None = None,
     ) -> messages.GetSalesResponse:
         """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
         figures are not final.
@@ -5038,12 +5043,16 @@ class ReportService(Service):
         the last 30 days.
 
         time_zone: The IANA time zone of the days. Defaults to UTC.
+
+        credits: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the
+        marketing role may not set it.
         """
         return self._unary("ReportService/GetSales", messages.GetSalesResponse, {
             "budget": budget,
             "period_start": period_start,
             "period_end": period_end,
             "time_zone": time_zone,
+            "credits": credits,
         })
 
     def export(

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/report.proto.
  */
 export const file_coffer_v1_report: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyKVAwoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAxIYCgtlbmRlZF9taW5vchgRIAEoA0gAiAEBQg4KDF9lbmRlZF9taW5vciKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3ciXgoPR2V0U2FsZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxwZXJpb2Rfc3RhcnQYAiABKAkSEgoKcGVyaW9kX2VuZBgDIAEoCRIRCgl0aW1lX3pvbmUYBCABKAkiuwEKEEdldFNhbGVzUmVzcG9uc2USIQoEZGF5cxgBIAMoCzITLmNvZmZlci52MS5TYWxlc1JvdxIjCgZ0b3RhbHMYAiADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSJQoIbGlmZXRpbWUYAyADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSEQoJZmlyc3RfZGF5GAQgASgJEhAKCGxhc3RfZGF5GAUgASgJEhMKC3VuYXZhaWxhYmxlGAYgASgIInIKCFNhbGVzUm93EgsKA2RheRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSDgoGb3JkZXJzGAQgASgDEhMKC3NhbGVzX21pbm9yGAUgASgDEhIKCmNvc3RfbWlub3IYBiABKAMivQIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJEhIKCmFsbF9vcmRlcnMYByABKAgSEQoJYnlfd2FsbGV0GAggASgIGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQq9QMKDUV4cG9ydERhdGFzZXQSHgoaRVhQT1JUX0RBVEFTRVRfVU5TUEVDSUZJRUQQABIaChZFWFBPUlRfREFUQVNFVF9FTlRSSUVTEAESGQoVRVhQT1JUX0RBVEFTRVRfT1JERVJTEAISHQoZRVhQT1JUX0RBVEFTRVRfU1RBVEVNRU5UUxADEhkKFUVYUE9SVF9EQVRBU0VUX1JFUE9SVBAEEhgKFEVYUE9SVF9EQVRBU0VUX0NPREVTEAUSGwoXRVhQT1JUX0RBVEFTRVRfQUNUSVZJVFkQBhIaChZFWFBPUlRfREFUQVNFVF9XQUxMRVRTEAcSGAoURVhQT1JUX0RBVEFTRVRfVVNBR0UQCBIZChVFWFBPUlRfREFUQVNFVF9TSEFSRVMQCRIbChdFWFBPUlRfREFUQVNFVF9TUEVORElORxAKEhoKFkVYUE9SVF9EQVRBU0VUX0pPVVJOQUwQCxIbChdFWFBPUlRfREFUQVNFVF9CQUxBTkNFUxAMEhoKFkVYUE9SVF9EQVRBU0VUX1JFVkVOVUUQDRIbChdFWFBPUlRfREFUQVNFVF9QT1NUSU5HUxAOEhgKFEVYUE9SVF9EQVRBU0VUX1NBTEVTEA8SIgoeRVhQT1JUX0RBVEFTRVRfUkVWRU5VRV9ERVRBSUxTEBAqlgEKDEV4cG9ydEZvcm1hdBIdChlFWFBPUlRfRk9STUFUX1VOU1BFQ0lGSUVEEAASFQoRRVhQT1JUX0ZPUk1BVF9DU1YQARIZChVFWFBPUlRfRk9STUFUX1BBUlFVRVQQAhIdChlFWFBPUlRfRk9STUFUX1NQUkVBRFNIRUVUEAMSFgoSRVhQT1JUX0ZPUk1BVF9YRVJPEAQy5wEKDVJlcG9ydFNlcnZpY2USSwoJR2V0UmVwb3J0EhsuY29mZmVyLnYxLkdldFJlcG9ydFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UmVwb3J0UmVzcG9uc2UiA5ACARJICghHZXRTYWxlcxIaLmNvZmZlci52MS5HZXRTYWxlc1JlcXVlc3QaGy5jb2ZmZXIudjEuR2V0U2FsZXNSZXNwb25zZSIDkAIBEj8KBkV4cG9ydBIYLmNvZmZlci52MS5FeHBvcnRSZXF1ZXN0GhkuY29mZmVyLnYxLkV4cG9ydFJlc3BvbnNlMAFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyKVAwoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAxIYCgtlbmRlZF9taW5vchgRIAEoA0gAiAEBQg4KDF9lbmRlZF9taW5vciKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3cibwoPR2V0U2FsZXNSZXF1ZXN0Eg4KBmJ1ZGdldBgBIAEoCRIUCgxwZXJpb2Rfc3RhcnQYAiABKAkSEgoKcGVyaW9kX2VuZBgDIAEoCRIRCgl0aW1lX3pvbmUYBCABKAkSDwoHY3JlZGl0cxgFIAEoCCLjAQoQR2V0U2FsZXNSZXNwb25zZRIhCgRkYXlzGAEgAygLMhMuY29mZmVyLnYxLlNhbGVzUm93EiMKBnRvdGFscxgCIAMoCzITLmNvZmZlci52MS5TYWxlc1JvdxIlCghsaWZldGltZRgDIAMoCzITLmNvZmZlci52MS5TYWxlc1JvdxIRCglmaXJzdF9kYXkYBCABKAkSEAoIbGFzdF9kYXkYBSABKAkSEwoLdW5hdmFpbGFibGUYBiABKAgSJgoHY3JlZGl0cxgHIAMoCzIVLmNvZmZlci52MS5DcmVkaXRzUm93IsABCgpDcmVkaXRzUm93EgsKA2RheRgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhQKDGZ1bmRlZF9taW5vchgEIAEoAxISCgp1c2VkX21pbm9yGAUgASgDEhkKEW91dHN0YW5kaW5nX21pbm9yGAYgASgDEhIKCnNvbGRfbWlub3IYByABKAMSFAoMZWFybmVkX21pbm9yGAggASgDEhYKDmRlZmVycmVkX21pbm9yGAkgASgDInIKCFNhbGVzUm93EgsKA2RheRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSDgoGb3JkZXJzGAQgASgDEhMKC3NhbGVzX21pbm9yGAUgASgDEhIKCmNvc3RfbWlub3IYBiABKAMivQIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJEhIKCmFsbF9vcmRlcnMYByABKAgSEQoJYnlfd2FsbGV0GAggASgIGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQq9QMKDUV4cG9ydERhdGFzZXQSHgoaRVhQT1JUX0RBVEFTRVRfVU5TUEVDSUZJRUQQABIaChZFWFBPUlRfREFUQVNFVF9FTlRSSUVTEAESGQoVRVhQT1JUX0RBVEFTRVRfT1JERVJTEAISHQoZRVhQT1JUX0RBVEFTRVRfU1RBVEVNRU5UUxADEhkKFUVYUE9SVF9EQVRBU0VUX1JFUE9SVBAEEhgKFEVYUE9SVF9EQVRBU0VUX0NPREVTEAUSGwoXRVhQT1JUX0RBVEFTRVRfQUNUSVZJVFkQBhIaChZFWFBPUlRfREFUQVNFVF9XQUxMRVRTEAcSGAoURVhQT1JUX0RBVEFTRVRfVVNBR0UQCBIZChVFWFBPUlRfREFUQVNFVF9TSEFSRVMQCRIbChdFWFBPUlRfREFUQVNFVF9TUEVORElORxAKEhoKFkVYUE9SVF9EQVRBU0VUX0pPVVJOQUwQCxIbChdFWFBPUlRfREFUQVNFVF9CQUxBTkNFUxAMEhoKFkVYUE9SVF9EQVRBU0VUX1JFVkVOVUUQDRIbChdFWFBPUlRfREFUQVNFVF9QT1NUSU5HUxAOEhgKFEVYUE9SVF9EQVRBU0VUX1NBTEVTEA8SIgoeRVhQT1JUX0RBVEFTRVRfUkVWRU5VRV9ERVRBSUxTEBAqlgEKDEV4cG9ydEZvcm1hdBIdChlFWFBPUlRfRk9STUFUX1VOU1BFQ0lGSUVEEAASFQoRRVhQT1JUX0ZPUk1BVF9DU1YQARIZChVFWFBPUlRfRk9STUFUX1BBUlFVRVQQAhIdChlFWFBPUlRfRk9STUFUX1NQUkVBRFNIRUVUEAMSFgoSRVhQT1JUX0ZPUk1BVF9YRVJPEAQy5wEKDVJlcG9ydFNlcnZpY2USSwoJR2V0UmVwb3J0EhsuY29mZmVyLnYxLkdldFJlcG9ydFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UmVwb3J0UmVzcG9uc2UiA5ACARJICghHZXRTYWxlcxIaLmNvZmZlci52MS5HZXRTYWxlc1JlcXVlc3QaGy5jb2ZmZXIudjEuR2V0U2FsZXNSZXNwb25zZSIDkAIBEj8KBkV4cG9ydBIYLmNvZmZlci52MS5FeHBvcnRSZXF1ZXN0GhkuY29mZmVyLnYxLkV4cG9ydFJlc3BvbnNlMAFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
 
 /**
  * ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
@@ -595,6 +595,14 @@ export type GetSalesRequest = Message<"coffer.v1.GetSalesRequest"> & {
    * @generated from field: string time_zone = 4;
    */
   timeZone: string;
+
+  /**
+   * If true, the response has credits instead of the rows of campaigns. It excludes budget, and the marketing role may not
+   * set it.
+   *
+   * @generated from field: bool credits = 5;
+   */
+  credits: boolean;
 };
 
 /**
@@ -649,6 +657,13 @@ export type GetSalesResponse = Message<"coffer.v1.GetSalesResponse"> & {
    * @generated from field: bool unavailable = 6;
    */
   unavailable: boolean;
+
+  /**
+   * The figures of all wallets and gift cards, per day, kind and currency, oldest first.
+   *
+   * @generated from field: repeated coffer.v1.CreditsRow credits = 7;
+   */
+  credits: CreditsRow[];
 };
 
 /**
@@ -657,6 +672,80 @@ export type GetSalesResponse = Message<"coffer.v1.GetSalesResponse"> & {
  */
 export const GetSalesResponseSchema: GenMessage<GetSalesResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_report, 7);
+
+/**
+ * CreditsRow is one day of all wallets, or of all gift cards. Credits in a custom unit that are sold for money have their
+ * amounts in the row of that unit, and their prices in the row of the currency.
+ *
+ * @generated from message coffer.v1.CreditsRow
+ */
+export type CreditsRow = Message<"coffer.v1.CreditsRow"> & {
+  /**
+   * @generated from field: string day = 1;
+   */
+  day: string;
+
+  /**
+   * WALLET or GIFT_CARD.
+   *
+   * @generated from field: string kind = 2;
+   */
+  kind: string;
+
+  /**
+   * @generated from field: string currency = 3;
+   */
+  currency: string;
+
+  /**
+   * Bought and free credits that were added, less those withdrawn.
+   *
+   * @generated from field: int64 funded_minor = 4;
+   */
+  fundedMinor: bigint;
+
+  /**
+   * Credits that were spent, less refunds.
+   *
+   * @generated from field: int64 used_minor = 5;
+   */
+  usedMinor: bigint;
+
+  /**
+   * Credits that are unspent or held at the end of the day.
+   *
+   * @generated from field: int64 outstanding_minor = 6;
+   */
+  outstandingMinor: bigint;
+
+  /**
+   * The price of the credits that were sold.
+   *
+   * @generated from field: int64 sold_minor = 7;
+   */
+  soldMinor: bigint;
+
+  /**
+   * The price of the credits that were used: the sum of revenue_minor and redeemed_minor in a RevenueRow.
+   *
+   * @generated from field: int64 earned_minor = 8;
+   */
+  earnedMinor: bigint;
+
+  /**
+   * The price of the outstanding credits.
+   *
+   * @generated from field: int64 deferred_minor = 9;
+   */
+  deferredMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.CreditsRow.
+ * Use `create(CreditsRowSchema)` to create a new message.
+ */
+export const CreditsRowSchema: GenMessage<CreditsRow> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 8);
 
 /**
  * SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
@@ -707,7 +796,7 @@ export type SalesRow = Message<"coffer.v1.SalesRow"> & {
  * Use `create(SalesRowSchema)` to create a new message.
  */
 export const SalesRowSchema: GenMessage<SalesRow> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 8);
+  messageDesc(file_coffer_v1_report, 9);
 
 /**
  * @generated from message coffer.v1.ExportRequest
@@ -770,7 +859,7 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
  * Use `create(ExportRequestSchema)` to create a new message.
  */
 export const ExportRequestSchema: GenMessage<ExportRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 9);
+  messageDesc(file_coffer_v1_report, 10);
 
 /**
  * @generated from message coffer.v1.ExportResponse
@@ -818,7 +907,7 @@ export type ExportResponse = Message<"coffer.v1.ExportResponse"> & {
  * Use `create(ExportResponseSchema)` to create a new message.
  */
 export const ExportResponseSchema: GenMessage<ExportResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 10);
+  messageDesc(file_coffer_v1_report, 11);
 
 /**
  * ExportDataset selects the rows of an export.
@@ -979,7 +1068,8 @@ export enum ExportFormat {
   PARQUET = 2,
 
   /**
-   * CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before numeric IDs.
+   * CSV for spreadsheets, with amounts in major units, local times, and an apostrophe before text that a spreadsheet
+   * would change, such as 007.
    *
    * @generated from enum value: EXPORT_FORMAT_SPREADSHEET = 3;
    */
