@@ -66,9 +66,9 @@ func (v *visit) launchKind() (string, error) {
 		return offerAmount, nil
 	case v.checked("shipping"):
 		return offerShipping, nil
-	case cmp.Or(v.arg("code"), v.arg("codes"), v.arg("via"), v.arg("minimum"), v.arg("cap")) != "":
+	case v.r.Form.Has("offer") || cmp.Or(v.arg("via"), v.arg("minimum"), v.arg("cap")) != "":
 		return "", errNoOffer
-	case v.r.Form.Has("amount"): // without a code, no shopper can be refused one
+	case v.r.Form.Has("amount"): // the form of 0.8.0, whose codes need no discount; the preview warns of them
 		return offerByShop, nil
 	}
 	return "", nil
@@ -113,7 +113,7 @@ func (v *visit) launchFields(kind string) ([]field, error) {
 	general := []field{
 		{Group: "Campaign", Name: "id", Label: "ID", Hint: "Used by checkout and in reports, such as SPRING. It cannot be changed", Max: 100},
 		{Name: "name", Label: "Name", Optional: true, Max: maxIDBytes},
-		{Name: "amount", Label: "Budget", Hint: "The most that the campaign may cost", Max: 30},
+		{Name: "amount", Label: "Budget", Hint: "The most that the campaign may cost, such as 5000", Max: 30},
 		currency,
 	}
 

@@ -44,7 +44,7 @@ func showCampaigns(v *visit) (*page, error) {
 	}
 	rows := make([]budgetRow, len(res.GetBudgets()))
 	for i, b := range res.GetBudgets() {
-		rows[i] = v.budgetRowOf(b, nil)
+		rows[i] = v.budgetRowOf(b)
 	}
 
 	d := campaignList{newListPage(v, rows, res.GetNextPageToken()), readSales(v, "", 1)}
@@ -170,14 +170,15 @@ func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 		}
 		d.Periods = append(d.Periods, link{d.v.WithParam("over", p.Key), p.Name, chosen})
 	}
-	recent, err := d.v.spendingHistory(b, rateWindow, 1)
-	if err != nil {
+
+	d.budgetRow = d.v.budgetRowOf(b)
+	if err := d.forecast(d.v); err != nil {
 		return err
 	}
-	d.budgetRow = d.v.budgetRowOf(b, recent)
+
 	length = max(10*time.Second, min(length, d.v.now.Sub(b.GetCreateTime().AsTime())))
-	history, err := d.v.spendingHistory(b, length, chartIntervals(b.GetBuckets()))
-	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history, d.untilExhausted, d.RunsOut != "", d.v.zone)
+	history, err := d.v.spending(b, length, chartIntervals(b.GetBuckets()), 0)
+	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history.GetPoints(), d.untilExhausted, d.RunsOut != "", d.v.zone)
 	return err
 }
 

@@ -120,7 +120,7 @@ func TestManageCampaign(t *testing.T) {
 		t.Error("the most used code is not first")
 	}
 	for _, path := range []string{"", "budgets", "budget?id=SALE"} {
-		b.open(path).has(t, ">exhausted<")
+		b.open(path).has(t, ">sold out<")
 	}
 
 	b.fill(b.open("fund?id=SALE"), "amount", "30", "reason", "more")

@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// Charts are SVG images, styled by the stylesheet. Amounts are converted to floating point only for drawing and
-// rate estimates.
+// Charts are SVG images, styled by the stylesheet. Amounts are converted to floating point only for drawing.
 
 // netSpent returns the committed amount less refunds.
 func netSpent(b *cofferv1.Balances) int64 { return b.GetCommittedMinor() - b.GetReversedMinor() }
@@ -20,38 +19,6 @@ func netSpent(b *cofferv1.Balances) int64 { return b.GetCommittedMinor() - b.Get
 // consumed returns the amount spent or held at p.
 func consumed(p *cofferv1.SpendingPoint) int64 {
 	return p.GetBalances().GetFundedMinor() - p.GetBalances().GetAvailableMinor()
-}
-
-// rateWindow is the period over which a growth rate is measured.
-const rateWindow = 10 * time.Minute
-
-// growthRate is the growth of an amount over a time span.
-type growthRate struct {
-	growth int64
-	span   time.Duration
-}
-
-// growthOf returns how much a budget consumed from the first point to the last. Time before the budget was created does
-// not count.
-func growthOf(points []*cofferv1.SpendingPoint, created time.Time) growthRate {
-	if len(points) < 2 {
-		return growthRate{}
-	}
-
-	first, last := points[0], points[len(points)-1]
-	to := last.GetTime().AsTime()
-	span := min(to.Sub(first.GetTime().AsTime()), to.Sub(created))
-	return growthRate{max(0, consumed(last)-consumed(first)), span}
-}
-
-// timeToExhaust estimates how long the available amount lasts at rate r. ok is false if there is too little data, or if
-// the estimate is 400 days or more.
-func (r growthRate) timeToExhaust(available int64) (d time.Duration, ok bool) {
-	if r.span < time.Minute || r.growth <= 0 || available <= 0 {
-		return 0, false
-	}
-	nanoseconds := float64(r.span) * float64(available) / float64(r.growth)
-	return time.Duration(nanoseconds), nanoseconds < float64(400*24*time.Hour)
 }
 
 // The size of a chart, and the left, top and bottom edges of its plot area, in SVG units.

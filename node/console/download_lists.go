@@ -86,9 +86,13 @@ type budgetRecord struct {
 func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
 	for _, b := range res.GetBudgets() {
-		sums := b.GetBalances()
+		sums, state := b.GetBalances(), v.budgetState(b)
+		if state == soldOut && sums.GetAvailableMinor() <= 0 {
+			state = "exhausted" // programs may read this word from the file
+		}
+
 		rows = append(rows, budgetRecord{
-			b.GetBudget(), b.GetDisplayName(), v.budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
+			b.GetBudget(), b.GetDisplayName(), state, b.GetCurrency(), decimals(b.GetCurrency()),
 			sums.GetFundedMinor(), netSpent(sums), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
 		})
 	}

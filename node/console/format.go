@@ -222,7 +222,7 @@ var stateClasses = map[string]string{
 	"compensating": "held", "stopped": "held", "waiting": "held", "trying": "held", "confirming": "held", "cancelling": "held", "uncertain": "bad", "stuck": "bad",
 	"compensated": "past", "skipped": "past", "refused": "past",
 	"critical": "bad", "warning": "held", "notice": "past",
-	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", "exhausted": "bad", "used up": "past",
+	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", soldOut: "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
 	"not paid": "held", toCollect: "held", writtenOff: "bad", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past",

@@ -130,8 +130,8 @@ func TestLaunchNeedsADiscount(t *testing.T) {
 	before := len(o.rows())
 
 	for query, want := range map[string]string{
-		"code=SAVE":                                       `Choose a discount, or "Priced by the shop"`,
-		"codes=5":                                         `Choose a discount, or "Priced by the shop"`,
+		"offer=&code=SAVE":                                `Choose a discount, or "Priced by the shop"`,
+		"via=single-use&codes=5":                          `Choose a discount, or "Priced by the shop"`,
 		"offer=other&code=SAVE":                           `Choose a discount, or "Priced by the shop"`,
 		"offer=shop&via=automatic":                        "if the shop prices it",
 		"offer=percent&code=SAVE&shipping=yes":            `Fill in the field "Percent off"`,

@@ -3,13 +3,9 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"html/template"
-	"math"
 	"slices"
-	"time"
 
 	"golang.org/x/sync/errgroup"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -20,54 +16,12 @@ const (
 	overviewBudgets = 100
 	// maxConcurrentCalls limits the calls in flight per page.
 	maxConcurrentCalls = 8
-	// exhaustionWarning is the remaining time below which a budget is highlighted.
-	exhaustionWarning = time.Hour
 )
-
-// budgetRow is a budget in a list.
-type budgetRow struct {
-	*cofferv1.Budget
-	State       string
-	UsageBar    template.HTML
-	Spent       int64  // net of refunds
-	RunsOut     string // untilExhausted as text, such as "in 2 h"; empty without a forecast
-	RunsOutSoon bool   // untilExhausted is below exhaustionWarning
-
-	untilExhausted time.Duration // estimated time until the funds run out
-}
-
-// budgetState returns a budget's display state. It depends on no forecast, so it is the same on every page.
-func (v *visit) budgetState(b *cofferv1.Budget) string {
-	switch {
-	case b.GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN, b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET:
-		return enumLabel(b.GetState())
-	case b.GetEndTime() != nil && !v.now.Before(b.GetEndTime().AsTime()):
-		return "ended"
-	case b.GetBalances().GetFundedMinor() <= 0:
-		return "not funded"
-	case v.now.Before(b.GetStartTime().AsTime()):
-		return "scheduled"
-	case b.GetBalances().GetAvailableMinor() <= 0:
-		return "exhausted"
-	}
-	return "open"
-}
-
-// budgetRowOf returns a budget with its display state, and with a forecast if history covers the last rateWindow.
-func (v *visit) budgetRowOf(b *cofferv1.Budget, history []*cofferv1.SpendingPoint) budgetRow {
-	balances := b.GetBalances()
-	row := budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), untilExhausted: math.MaxInt64}
-	rate := growthOf(history, b.GetCreateTime().AsTime())
-	if remaining, ok := rate.timeToExhaust(balances.GetAvailableMinor()); ok && row.State == "open" {
-		row.RunsOut, row.RunsOutSoon, row.untilExhausted = "in "+formatDuration(remaining), remaining < exhaustionWarning, remaining
-	}
-	return row
-}
 
 // currencyFunds totals the funds of the campaigns in one currency.
 type currencyFunds struct{ Held, Available int64 }
 
-// overviewPage is the first page: the sales and funds of all campaigns, and what needs attention.
+// overviewPage is the first page: the sales and funds of all campaigns, the credits, and what needs attention.
 type overviewPage struct {
 	v *visit
 
@@ -76,6 +30,9 @@ type overviewPage struct {
 	More              bool // the tenant has further budgets
 	Cases             []caseSummary
 	Live, Unreachable int // numbers of nodes
+
+	Credits            []*creditSales
+	CreditsUnavailable bool // the tenant has wallets, but the sums cannot answer
 }
 
 func showOverview(v *visit) (*page, error) {
@@ -89,6 +46,7 @@ func showOverview(v *visit) (*page, error) {
 	g.Go(p.loadCases)
 	g.Go(p.loadNodes)
 	p.Sales = readSales(v, "", salesDays)
+	p.loadCredits()
 
 	err := g.Wait()
 	return &page{Title: "Overview", Area: "Overview", Name: "overview", Data: p, CLI: budgetListCLI(p.Budgets)}, err
@@ -106,9 +64,8 @@ func (p *overviewPage) loadBudgets() error {
 	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
-			recent, err := p.v.spendingHistory(b, rateWindow, 1)
-			p.Budgets[i] = p.v.budgetRowOf(b, recent)
-			return err
+			p.Budgets[i] = p.v.budgetRowOf(b)
+			return p.Budgets[i].forecast(p.v)
 		})
 	}
 	err = g.Wait()
@@ -147,18 +104,17 @@ func chartIntervals(buckets uint32) uint32 {
 	return 6
 }
 
-// spendingHistory returns a budget's balances at intervals over period, ending now.
-func (v *visit) spendingHistory(b *cofferv1.Budget, period time.Duration, intervals uint32) ([]*cofferv1.SpendingPoint, error) {
-	h, err := v.budgets.GetSpending(v.ctx, &cofferv1.GetSpendingRequest{Budget: b.GetBudget(), Period: durationpb.New(period), Points: intervals + 1})
-	if err != nil && detailOf(err).GetReason() == "GONE" { // an archive file is unreadable, so omit the chart
-		return nil, nil
-	}
-	return h.GetPoints(), err
-}
-
 // urgency returns a sort key that puts budgets needing attention first.
 func urgency(r budgetRow) int {
-	return slices.Index([]string{"frozen", "exhausted", "open", "not funded", "scheduled", "ended", "closed"}, r.State)
+	return slices.Index([]string{"frozen", soldOut, "open", "not funded", "scheduled", "ended", "closed"}, r.State)
+}
+
+// FirstToRunOut returns the campaign with the earliest forecast, or nil if none has one.
+func (p *overviewPage) FirstToRunOut() *budgetRow {
+	if i := slices.IndexFunc(p.Budgets, func(r budgetRow) bool { return r.RunsOut != "" }); i >= 0 {
+		return &p.Budgets[i]
+	}
+	return nil
 }
 
 // Funds sums the listed campaigns by currency.

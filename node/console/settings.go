@@ -69,7 +69,7 @@ func budgetSettings(b *cofferv1.Budget, zone *time.Location) []labeledText {
 		{"A payment after the hold expires", lateCommitLabels[max(1, p.GetLateCommit())]},
 		{"An order may exceed its hold by", overCommit},
 		{"A hold lasts at most", formatDuration(p.GetMaxLifetime().AsDuration())},
-		{"An order that its own bucket cannot pay", whenBucketShort},
+		{"An order that its own part of the funds cannot pay", whenBucketShort},
 		{"While the store is unavailable, orders", whenUnavailable},
 		{"It freezes automatically when", freezesWhen},
 		{"After closing, refunds go to", p.GetReversalSink()},
