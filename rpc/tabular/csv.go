@@ -35,7 +35,7 @@ type column struct {
 	decimals      []int // index of the field with an amount's scale
 	optional      bool  // write a zero value as an empty cell
 	majorUnits    bool  // convert an amount from minor to major units
-	escapeNumbers bool  // escape text that looks like a number, date or truth value
+	escapeNumbers bool  // escape text that a spreadsheet would change into a number, date or truth value
 	timestamp     bool  // format Unix milliseconds as a time
 	// lastTime and lastText cache a time column's previous cell, since neighboring rows often share it.
 	lastTime int64
@@ -109,15 +109,15 @@ func (w *csvWriter[T]) Close() error {
 	return w.to.Error()
 }
 
-// escape prefixes an apostrophe to text that a spreadsheet would run as a formula or, if escapeNumbers is set, convert
-// to a value. Removing one leading apostrophe always restores the text.
+// escape prefixes an apostrophe to text that a spreadsheet would run as a formula or, if escapeNumbers is set, change
+// into another value. Removing one leading apostrophe always restores the text.
 func escape(text string, escapeNumbers bool) string {
 	trimmed := strings.TrimLeftFunc(text, unicode.IsSpace)
 	if trimmed == "" {
 		return text
 	}
 	first, _ := utf8.DecodeRuneInString(trimmed)
-	if strings.ContainsRune(escapedStarts, first) || escapeNumbers && spreadsheet.Converts(trimmed) {
+	if strings.ContainsRune(escapedStarts, first) || escapeNumbers && spreadsheet.Changes(text) {
 		return "'" + text
 	}
 	return text

@@ -28,9 +28,9 @@ const (
 	// Parquet holds every value unchanged.
 	Parquet
 	// Spreadsheet is CSV for opening in a spreadsheet application. It has a byte order mark, amounts in major units
-	// and local times. Text that looks like a number or a date also gets an apostrophe, unless its field has the tag
-	// `tabular:"plain"`. An apostrophe is also inserted between a semicolon and a formula, because some locales split
-	// cells there.
+	// and local times. Text that a spreadsheet would change, such as 007 or 1-2, also gets an apostrophe, unless its field
+	// has the tag `tabular:"plain"`. An apostrophe is also inserted between a semicolon and a formula, because some locales
+	// split cells there.
 	Spreadsheet
 )
 

@@ -61,12 +61,14 @@ func TestCSVFormats(t *testing.T) {
 
 func TestTextIsEscaped(t *testing.T) {
 	t.Parallel()
-	formulas := []string{"=1+1", "+1", "-a", "@SUM(A1)", "  =1", "\t=1", "\r\n=1", "＝1", "'quoted"}
+	formulas := []string{"=1+1", "+1", "-a", "@SUM(A1)", "  =1", "\t=1", "\r\n=1", "\r=1", "-1003", " +1003", "\t@1", "＝1", "'quoted"}
 	numbers := []string{"007", "1E5", "3-4", "12:30", "1,5", "50%"}
 	numbers = append(numbers, "MAR-10", "SEPT2", "1-Dec", "10 März 2026", "TRUE", "false", "WAHR", "$5", "(7)", "5 PM", "1 a",
 		"2026-03-01T10:00", "#N/A", "１２", "3月4日", "R$ 5", "10OUT")
+	numbers = append(numbers, "00", "123456789012", "1234567890123456", "1.5", "1.50", " 1003", "1003 ", "1-2", "2026-3", "3-2026", "1-2-3", "MAR1")
+	kept := []string{"0", "1003", "12345678901", "#1003", "1003_2", "1003-2", "100234-1", "112-1234567-7654321", "1-2-3-4"}
 	for _, format := range []Format{CSV, Spreadsheet} {
-		for _, text := range slices.Concat(formulas, numbers, []string{"o-1", "1a", "e", "a=b", "é", " ", "MARCH", "MARKET-10", "SPRING25", "TRUE-1", "a-1", "p-1", "t-1"}) {
+		for _, text := range slices.Concat(formulas, numbers, kept, []string{"o-1", "1a", "e", "a=b", "é", " ", "MARCH", "MARKET-10", "SPRING25", "TRUE-1", "a-1", "p-1", "t-1"}) {
 			cells, err := csv.NewReader(write(t, format, row{ID: text})).ReadAll()
 			if err != nil {
 				t.Fatal(err)

@@ -23,6 +23,12 @@ var (
 		nov november novembre noviembre novembro dec december dez dezember déc décembre dic diciembre dezembro dicembre`)
 	// otherValues matches error values, ISO times, times such as "5 p", and amounts such as "R$ 5".
 	otherValues = regexp.MustCompile(`(?i)^(#n/a|#[a-z/0]+[!?]|[\d-]+t\d+:[\d:.+z-]+|[\d:]+ [ap]|[a-z]{1,2}\$[\d .,]+)$`)
+	// keptNumber matches the numbers that a spreadsheet shows as they are written. From 12 digits on, it shows an exponent,
+	// and a fraction such as 1.5 is a date in some locales.
+	keptNumber = regexp.MustCompile(`^(0|[1-9]\d{0,10})$`)
+	// keptID matches IDs that are no number or date: those such as #1003 and 1003_2, and digits with hyphens that have too many
+	// parts, a part beyond any year, or one before 1900, as 1003-2 has.
+	keptID = regexp.MustCompile(`^(#\d+|\d+(_\d+)+|\d+(-\d+){3,}|(\d+-)+[1-9]\d{4,}(-\d+)*|[1-9]\d{4,}(-\d+)+|([1-9]|1[0-8])\d\d-\d+)$`)
 )
 
 func wordSet(words string) map[string]bool {
@@ -45,4 +51,10 @@ func Converts(text string) bool {
 		}
 	}
 	return strings.ContainsFunc(text, unicode.IsDigit)
+}
+
+// Changes is like Converts, but excludes text that a spreadsheet is known to show unchanged, such as 1003. Exports guard
+// only what changes. Imports use Converts, because the files of earlier releases guard more.
+func Changes(text string) bool {
+	return !keptNumber.MatchString(text) && !keptID.MatchString(text) && Converts(text)
 }

@@ -38,9 +38,9 @@ func (Export) Help() string {
 	return `The export reads the store and the archive, and all rows have the same cutoff. The default
 period is everything up to now, or the current month for report, postings and revenue
 with its details.
-The format "spreadsheet" is CSV with amounts in major units and an apostrophe before numeric
-IDs. A file appears only when it is complete, and only its owner can read it.
---timeout does not apply.
+The format "spreadsheet" is CSV with amounts in major units and an apostrophe before text
+that a spreadsheet would change, such as 007 or 1-2. A file appears only when it is complete,
+and only its owner can read it. --timeout does not apply.
 
   entries      One row per ledger entry, ordered by budget, bucket and seq. The five amounts
                are signed changes of the balances.
