@@ -47,8 +47,14 @@ func Run(ctx context.Context, p Process) (code int) {
 	if err != nil {
 		return c.Finish(err)
 	}
-	c.Flags = cli.FlagsOf(k)
+	c.Command, c.Flags = typedCommand(args), cli.FlagsOf(k)
 	return c.Finish(c.Repeat(func() error { return k.Run(c) }))
+}
+
+// typedCommand returns the first argument that is not a flag. The global flags take no values.
+func typedCommand(args []string) string {
+	i := slices.IndexFunc(args, func(arg string) bool { return !strings.HasPrefix(arg, "-") })
+	return args[max(0, i)]
 }
 
 // ProgramName returns the program name as the user typed it: coffer, ./coffer or bin/coffer. An absolute path, as

@@ -14,17 +14,17 @@ import (
 )
 
 type budgetReshard struct {
-	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget         string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	Buckets        uint32 `arg:"" help:"New number of buckets, 1 to 256." range:"1 to 256"`
 	cli.KeyFlag    `embed:""`
 	cli.DryRunFlag `embed:""`
 }
 
 func (budgetReshard) Help() string {
-	return `The budget stays available. Existing reservations keep their bucket, and the available
+	return `The campaign stays available. Existing reservations keep their bucket, and the available
 balance is atomically spread evenly across the new buckets. More buckets handle more
 concurrent load; with fewer, each can spend more before it has to borrow from the others. If
-the budget already has that many buckets, nothing changes.
+the campaign already has that many buckets, nothing changes.
 
 A call that spans buckets waits for the slowest. The number of buckets never shrinks
 automatically.
@@ -73,7 +73,7 @@ func (b *budgetReshard) printUnchanged(c *cli.Context) error {
 }
 
 type budgetBuckets struct {
-	Budget        string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget        string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.WatchFlag `embed:""`
 }
 

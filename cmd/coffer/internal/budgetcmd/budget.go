@@ -19,19 +19,19 @@ type Budget struct {
 	cli.ServerFlags `embed:""`
 
 	Create   budgetCreate   `cmd:"" help:"Create a campaign, with its funds, code and discount."`
-	Fund     budgetFund     `cmd:"" help:"Add funds to a budget."`
-	Defund   budgetDefund   `cmd:"" help:"Withdraw unreserved funds from a budget."`
-	Freeze   budgetFreeze   `cmd:"" help:"Reject new reservations until the budget is unfrozen."`
+	Fund     budgetFund     `cmd:"" help:"Add funds to a campaign."`
+	Defund   budgetDefund   `cmd:"" help:"Withdraw unreserved funds from a campaign."`
+	Freeze   budgetFreeze   `cmd:"" help:"Reject new reservations until the campaign is unfrozen."`
 	Unfreeze budgetUnfreeze `cmd:"" help:"Allow new reservations again."`
 	Close    budgetClose    `cmd:"" help:"Reject new reservations permanently."`
-	Update   budgetUpdate   `cmd:"" help:"Change a budget's discount, policy, name, schedule or alerts."`
-	History  budgetHistory  `cmd:"" help:"Show a budget's configuration changes."`
-	Reshard  budgetReshard  `cmd:"" help:"Change a budget's number of buckets while it is in use."`
+	Update   budgetUpdate   `cmd:"" help:"Change a campaign's discount, policy, name, schedule or alerts."`
+	History  budgetHistory  `cmd:"" help:"Show a campaign's configuration changes."`
+	Reshard  budgetReshard  `cmd:"" help:"Change a campaign's number of buckets while it is in use."`
 	Buckets  budgetBuckets  `cmd:"" help:"Show the balance and load of each bucket."`
-	Spending budgetSpending `cmd:"" help:"Show a budget's balances over time."`
+	Spending budgetSpending `cmd:"" help:"Show a campaign's balances over time."`
 	Sales    budgetSales    `cmd:"" help:"Show what campaigns have sold and cost."`
-	List     budgetList     `cmd:"" help:"List the tenant's budgets."`
-	Get      budgetGet      `cmd:"" help:"Show one budget and its buckets."`
+	List     budgetList     `cmd:"" help:"List the tenant's campaigns."`
+	Get      budgetGet      `cmd:"" help:"Show one campaign and its buckets."`
 }
 
 type budgetCreate struct {
@@ -41,16 +41,16 @@ type budgetCreate struct {
 	discountFlags  `embed:""`
 	Buckets        uint32        `help:"Number of buckets, 1 to 256. Buckets spread the load across nodes; a single node needs only one." default:"1" range:"1 to 256"`
 	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review). With --funds, the default is reclaim." enum:"reject,reclaim,case" default:"reject"`
-	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole budget is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
+	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole campaign is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
 	OnUnavailable  string        `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:"fail-closed,skip-benefit" default:"fail-closed"`
-	Risk           string        `help:"Which findings freeze the budget immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
+	Risk           string        `help:"Which findings freeze the campaign immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
 	OverPercent    int32         `help:"Percent by which a commit may exceed what was reserved (default: 0)." placeholder:"10" range:"0 to 1000"`
 	OverAmount     string        `help:"Amount by which a commit may exceed what was reserved, in major units (default: 0)." type:"decimal" placeholder:"5.00" range:"0 or more"`
-	Limit          []string      `help:"Limit that applies to the budget's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
-	ReversalSink   string        `help:"Budget that receives refunds after this one is closed." placeholder:"BUDGET"`
+	Limit          []string      `help:"Limit that applies to the campaign's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
+	ReversalSink   string        `help:"Campaign that receives refunds after this one is closed." placeholder:"CAMPAIGN"`
 	MaxLifetime    time.Duration `help:"Maximum lifetime of a reservation, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
 	Retention      time.Duration `help:"How long to keep entries and settled orders before archiving them (default: the server's archive.retention)." placeholder:"9600h" range:"1m to 876000h"`
-	Region         string        `help:"Name of this region, if the budget is shared with budgets of the same name in other regions (see: coffer region)." placeholder:"REGION"`
+	Region         string        `help:"Name of this region, if the campaign is shared with campaigns of the same name in other regions (see: coffer region)." placeholder:"REGION"`
 	budgetSettings `embed:""`
 }
 
@@ -115,18 +115,18 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		}
 		return c.Show(res, func() {
 			if res.Replayed { // print no balances: a replayed response has those from the time of creation
-				c.Hintf("budget %s created\n%s\n", b.Budget, replayNotice(b.Budget))
+				c.Hintf("%s %s created\n%s\n", display.Noun(c), b.Budget, replayNotice(c, b.Budget))
 				return
 			}
-			printBudgetResult(c, "created", res.Budget, false)
+			printBudgetResult(c, "created"+offerClause(c, res.Budget, ""), res.Budget, false)
 		})
 	})
 }
 
 type budgetFund struct {
-	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget             string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.RequiredAmount `embed:""`
-	Currency           string `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	Currency           string `help:"Currency; must match the campaign's (default: the campaign's)." placeholder:"BRL"`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
 }
@@ -152,9 +152,9 @@ func (b *budgetFund) Run(c *cli.Context) error {
 }
 
 type budgetDefund struct {
-	Budget             string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget             string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.RequiredAmount `embed:""`
-	Currency           string `help:"Currency; must match the budget's (default: the budget's)." placeholder:"BRL"`
+	Currency           string `help:"Currency; must match the campaign's (default: the campaign's)." placeholder:"BRL"`
 	Forfeit            bool   `help:"Book a wallet's credits as breakage, because the customer gets no money back."`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
@@ -194,7 +194,7 @@ func withAmount(
 		if currency == "" {
 			got, err := s.GetBudget(ctx, budget)
 			if err != nil {
-				return s.ExplainUnsent("the currency of budget "+budget, err)
+				return s.ExplainUnsent("the currency of "+display.Noun(c)+" "+budget, err)
 			}
 			currency = got.Budget.Currency
 		}
@@ -209,7 +209,7 @@ func withAmount(
 }
 
 type budgetFreeze struct {
-	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget          string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.KeyFlag     `embed:""`
 	cli.DryRunFlag  `embed:""`
 	cli.ConfirmFlag `embed:""`
@@ -218,7 +218,7 @@ type budgetFreeze struct {
 func (budgetFreeze) Help() string {
 	return `Existing reservations can still be committed, released and refunded. A reserve that is
 rejected during the freeze stays rejected; retry the order with the next --attempt. A shared
-budget is frozen in all regions.
+campaign is frozen in all regions.
 
 Example:
   coffer campaign freeze SPRING`
@@ -236,7 +236,7 @@ func (b *budgetFreeze) Run(c *cli.Context) error {
 }
 
 type budgetUnfreeze struct {
-	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget          string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.KeyFlag     `embed:""`
 	cli.DryRunFlag  `embed:""`
 	cli.ConfirmFlag `embed:""`
@@ -256,15 +256,15 @@ func (b *budgetUnfreeze) Run(c *cli.Context) error {
 }
 
 type budgetClose struct {
-	Budget          string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget          string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.KeyFlag     `embed:""`
 	cli.DryRunFlag  `embed:""`
 	cli.ConfirmFlag `embed:""`
 }
 
 func (budgetClose) Help() string {
-	return `Existing reservations can still be committed, released and refunded. A closed budget cannot
-be reopened. A shared budget is closed in all regions.
+	return `Existing reservations can still be committed, released and refunded. A closed campaign cannot
+be reopened. A shared campaign is closed in all regions.
 
 Example:
   coffer campaign close SPRING`
@@ -280,8 +280,8 @@ func (b *budgetClose) Run(c *cli.Context) error {
 		err = printBudgetChange(c, s, b.KeyFlag, "closed", res, err)
 		cur := res.GetBudget().GetCurrency()
 		if left := res.GetBudget().GetBalances().GetAvailableMinor(); err == nil && left > 0 && !c.JSON {
-			c.Hintf("\n%s was available and stays in the budget; withdraw it with: coffer campaign defund %s --minor %d\n",
-				terminal.Money(left, cur), b.Budget, left)
+			c.Hintf("\n%s was available and stays in the %s; withdraw it with: coffer campaign defund %s --minor %d\n",
+				terminal.Money(left, cur), display.Noun(c), b.Budget, left)
 			if res.GetBudget().GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
 				c.Hintf("add --forfeit if the customer gets no money back\n")
 			}
@@ -312,11 +312,11 @@ func printBudgetChange(c *cli.Context, s *cli.Server, k cli.KeyFlag, action stri
 	})
 }
 
-// printBudgetResult prints a line such as "budget SPRING frozen", which ends with the given action, and then the budget.
+// printBudgetResult prints a line such as "campaign SPRING frozen", which ends with the given action, and then the budget.
 func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replayed bool) {
-	c.Printf("budget %s %s\n", b.GetBudget(), action)
+	c.Printf("%s %s %s\n", display.Noun(c), b.GetBudget(), action)
 	if replayed {
-		c.Hintf("%s\n", replayNotice(b.GetBudget()))
+		c.Hintf("%s\n", replayNotice(c, b.GetBudget()))
 	}
 	c.Printf("\n")
 	display.BudgetTable(c, []*cofferv1.Budget{b})
@@ -327,6 +327,6 @@ func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replay
 }
 
 // replayNotice returns the notice for a replayed response.
-func replayNotice(name string) string {
-	return "already done; this is the original response, the budget may have changed since (coffer campaign get " + name + ")"
+func replayNotice(c *cli.Context, name string) string {
+	return "already done; this is the original response, the " + display.Noun(c) + " may have changed since (coffer campaign get " + name + ")"
 }

@@ -49,7 +49,15 @@ func (f *discountFlags) namesGoodsDiscount() bool {
 }
 
 func (f *discountFlags) isGiven() bool {
-	return f.namesGoodsDiscount() || f.givesAny("free-shipping", "minimum", "cap", "only", "except", "requires", "combines", "automatic")
+	return f.namesGoodsDiscount() || f.givesConditions() || f.givesAny("free-shipping", "combines", "automatic")
+}
+
+func (f *discountFlags) givesConditions() bool {
+	return f.givesAny("minimum", "cap", "only", "except", "requires")
+}
+
+func (f *discountFlags) takesSomethingOff() bool {
+	return f.Percent != 0 || f.AmountOff != "" || f.Buy != 0 || f.Get != 0 || f.FreeShipping
 }
 
 // applyTo returns a copy of a discount, which may be nil, with the terms that the flags name.
@@ -105,7 +113,7 @@ func (b *budgetUpdate) clearPayloadsAlone(ctx context.Context, c *cli.Context, s
 
 	got, err := s.GetBudget(ctx, b.Budget)
 	if err != nil {
-		return s.ExplainUnsent("budget "+b.Budget, err)
+		return s.ExplainUnsent(display.Noun(c)+" "+b.Budget, err)
 	}
 	if got.GetBudget().GetDiscount() == nil {
 		return cli.Usagef("campaign %s has no discount; pass --clear-payloads together with the one that its codes are to give", b.Budget)

@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/internal/campaign"
+	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -22,7 +24,6 @@ type launchFlags struct {
 // Check rejects an incomplete launch, and gives a launch the console's default for late commits.
 func (b *budgetCreate) Check(given map[string]bool) error {
 	b.given = given
-	hasDiscount := b.Percent != 0 || b.AmountOff != "" || b.Buy != 0 || b.Get != 0 || b.FreeShipping
 
 	switch {
 	case b.launchFlags == launchFlags{} && !given["funds"]:
@@ -31,7 +32,7 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 		return errors.New("to launch a campaign, pass --funds with an amount")
 	case b.Region != "":
 		return errors.New("--funds cannot be used with --region; create the campaign in each region, and then fund it once")
-	case given["code"] && !hasDiscount:
+	case given["code"] && !b.takesSomethingOff():
 		return errors.New("pass --code together with a discount: --percent, --amount-off, --buy and --get, or --free-shipping")
 	case given["code"] && b.Code == "":
 		return errors.New("--code is empty; pass a code, or leave the flag out")
@@ -43,8 +44,7 @@ func (b *budgetCreate) Check(given map[string]bool) error {
 
 // discount returns the discount of the new campaign, or nil if the flags leave all its terms at their defaults.
 func (b *budgetCreate) discount() (*cofferv1.Discount, error) {
-	hasTerms := b.Percent != 0 || b.FreeShipping || b.Combines || b.Automatic ||
-		b.givesAny("amount-off", "buy", "get", "minimum", "cap", "only", "except", "requires")
+	hasTerms := b.takesSomethingOff() || b.Combines || b.Automatic || b.givesConditions()
 	if !hasTerms {
 		return nil, nil
 	}
@@ -76,7 +76,26 @@ func (f *launchFlags) launch(c *cli.Context, budget *cofferv1.CreateBudgetReques
 	if d := budget.GetDiscount(); d != nil && !d.GetAutomatic() && f.Code == "" {
 		c.Notef("no cart gets this discount until the campaign has a code (coffer code create, coffer code generate) or is automatic\n")
 	}
-	return c.Show(res, func() { printBudgetResult(c, "launched", res.GetBudget(), res.GetReplayed()) })
+	action := "launched" + offerClause(c, res.GetBudget(), f.Code)
+	return c.Show(res, func() { printBudgetResult(c, action, res.GetBudget(), res.GetReplayed()) })
+}
+
+// offerClause ends the sentence about a new campaign with its discount, as in ": 10% off, with the code SPRING10". It is
+// empty under the name budget.
+func offerClause(c *cli.Context, b *cofferv1.Budget, code string) string {
+	d := b.GetDiscount()
+	if d == nil || display.Noun(c) != "campaign" {
+		return ""
+	}
+
+	clause := ": " + discount.Describe(d, b.GetCurrency())
+	switch {
+	case d.GetAutomatic():
+		clause += ", automatically"
+	case code != "":
+		clause += ", with the code " + code
+	}
+	return clause
 }
 
 func (f *launchFlags) parse(budget *cofferv1.CreateBudgetRequest) (*campaign.Launch, error) {

@@ -26,7 +26,7 @@ func (b *budgetList) Run(c *cli.Context) error {
 		}
 		return c.Show(res, func() {
 			if len(res.Budgets) == 0 && res.NextPageToken == "" {
-				c.Hintf("%s has no budgets; create one with: coffer campaign create NAME --currency BRL\n", c.TenantName())
+				c.Hintf("%s has no %ss; create one with: coffer campaign create NAME --currency BRL\n", c.TenantName(), display.Noun(c))
 				return
 			}
 			display.BudgetTable(c, res.Budgets)
@@ -36,7 +36,7 @@ func (b *budgetList) Run(c *cli.Context) error {
 }
 
 type budgetGet struct {
-	Budget        string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget        string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.WatchFlag `embed:""`
 }
 
@@ -51,7 +51,7 @@ func (b *budgetGet) Run(c *cli.Context) error {
 		return c.Show(res, func() {
 			display.BudgetTable(c, []*cofferv1.Budget{res.Budget})
 			cur := res.Budget.GetCurrency()
-			c.Printf("\n%s\n%s\n\n", display.PolicyText(res.Budget.GetPolicy(), cur), display.SettingsText(res.Budget))
+			c.Printf("\n%s\n%s\n\n", display.PolicyText(c, res.Budget.GetPolicy(), cur), display.SettingsText(res.Budget))
 			t := c.Table([]string{"bucket", "funded", "available", "reserved", "committed", "reversed", "entries"},
 				"bucket", "funded", "available", "reserved", "committed", "reversed", "entries")
 			for _, k := range res.Buckets {
@@ -65,7 +65,7 @@ func (b *budgetGet) Run(c *cli.Context) error {
 }
 
 type budgetSpending struct {
-	Budget string        `arg:"" help:"Name of the budget or wallet: KEY or FUNDER/KEY."`
+	Budget string        `arg:"" help:"Name of the campaign or wallet: KEY or FUNDER/KEY."`
 	Last   time.Duration `help:"Period to show, ending now." default:"1h" range:"1s to 9600h"`
 	Points uint32        `help:"Number of samples." default:"13" range:"2 to 100"`
 }

@@ -20,11 +20,11 @@ import (
 
 // budgetSettings holds the flags for a budget's display name, schedule and alerts.
 type budgetSettings struct {
-	Name       string         `help:"Display name of the budget." placeholder:"NAME"`
-	Starts     time.Time      `help:"When the budget starts accepting reservations; 1970-01-01T00:00:00Z means immediately." placeholder:"TIME"`
-	Ends       time.Time      `help:"When the budget stops accepting reservations; existing ones can still be committed. 1970-01-01T00:00:00Z means never." placeholder:"TIME"`
+	Name       string         `help:"Display name of the campaign." placeholder:"NAME"`
+	Starts     time.Time      `help:"When the campaign starts accepting reservations; 1970-01-01T00:00:00Z means immediately." placeholder:"TIME"`
+	Ends       time.Time      `help:"When the campaign stops accepting reservations; existing ones can still be committed. 1970-01-01T00:00:00Z means never." placeholder:"TIME"`
 	AlertSpent *uint32        `help:"Emit an alert event when this percentage of the funds is spent or held; 0 disables the alert." placeholder:"80" range:"0 to 100"`
-	AlertDry   *time.Duration `help:"Emit an alert event when the budget will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
+	AlertDry   *time.Duration `help:"Emit an alert event when the campaign will be exhausted within this time at the current rate; 0s disables the alert." placeholder:"2h" range:"0s to 9600h"`
 }
 
 // alerts returns a copy of the current alert settings with the two alert flags applied, or nil if neither is set.
@@ -43,24 +43,24 @@ func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.Budget
 }
 
 type budgetUpdate struct {
-	Budget         string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget         string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	discountFlags  `embed:""`
 	NoDiscount     bool           `help:"Remove the discount."`
 	ClearPayloads  bool           `help:"Remove the payloads of the shared codes, so that they give the campaign's discount."`
 	LateCommit     string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
 	Exhaustion     string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
 	OnUnavailable  string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
-	Risk           string         `help:"Which findings freeze the budget immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
+	Risk           string         `help:"Which findings freeze the campaign immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
 	OverPercent    *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
 	OverAmount     string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
-	ReversalSink   string         `help:"Budget that receives refunds after this one is closed; specify this budget to clear the setting." placeholder:"BUDGET"`
+	ReversalSink   string         `help:"Campaign that receives refunds after this one is closed; specify this campaign to clear the setting." placeholder:"CAMPAIGN"`
 	MaxLifetime    time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	Retention      *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
-	Region         string         `help:"Name of this region, to share the budget with other regions. Cannot be changed later." placeholder:"REGION"`
-	Limit          []string       `help:"Limit that applies to the budget's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
-	NoLimits       bool           `help:"Remove all limits from the budget." xor:"limits"`
+	Region         string         `help:"Name of this region, to share the campaign with other regions. Cannot be changed later." placeholder:"REGION"`
+	Limit          []string       `help:"Limit that applies to the campaign's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
+	NoLimits       bool           `help:"Remove all limits from the campaign." xor:"limits"`
 	budgetSettings `embed:""`
-	Version        uint64 `help:"Update only if the budget is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
+	Version        uint64 `help:"Update only if the campaign is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
 	cli.KeyFlag    `embed:""`
 	cli.DryRunFlag `embed:""`
 }
@@ -122,7 +122,7 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if b.NoDiscount {
 			req.Discount = &cofferv1.Discount{}
 		}
-		if err := b.mergeCurrent(ctx, s, req); err != nil {
+		if err := b.mergeCurrent(ctx, c, s, req); err != nil {
 			return err
 		}
 
@@ -150,7 +150,7 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 			err = b.reviewPayloads(ctx, c, s)
 		}
 		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
-			c.Hintf("\nThis changed region %s only; repeat it in the budget's other regions.\n", region)
+			c.Hintf("\nThis changed region %s only; repeat it in the %s's other regions.\n", region, display.Noun(c))
 		}
 		return err
 	})
@@ -158,13 +158,13 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 
 // mergeCurrent fills in the discount, the alerts and the over-commit policy. The API replaces each as a whole, so fields
 // without a flag are copied from the current budget.
-func (b *budgetUpdate) mergeCurrent(ctx context.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
+func (b *budgetUpdate) mergeCurrent(ctx context.Context, c *cli.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
 	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil && !b.isGiven() {
 		return nil
 	}
 	got, err := s.GetBudget(ctx, b.Budget)
 	if err != nil {
-		return s.ExplainUnsent("budget "+b.Budget, err)
+		return s.ExplainUnsent(display.Noun(c)+" "+b.Budget, err)
 	}
 	if b.isGiven() {
 		if req.Discount, err = b.applyTo(got.GetBudget().GetDiscount(), got.GetBudget().GetCurrency()); err != nil {
@@ -186,7 +186,7 @@ func (b *budgetUpdate) mergeCurrent(ctx context.Context, s *cli.Server, req *cof
 }
 
 type budgetHistory struct {
-	Budget        string `arg:"" help:"Name of the budget: KEY or FUNDER/KEY."`
+	Budget        string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
 	cli.PageFlags `embed:""`
 }
 
@@ -208,7 +208,7 @@ func (b *budgetHistory) Run(c *cli.Context) error {
 		}
 		return c.Show(res, func() {
 			if len(res.GetChanges()) == 0 {
-				c.Printf("budget %s has not changed since it was created\n", b.Budget)
+				c.Printf("%s %s has not changed since it was created\n", display.Noun(c), b.Budget)
 				return
 			}
 			cur := s.CurrencyOf(ctx, b.Budget)

@@ -13,6 +13,14 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// Noun returns what sentences call a budget: "campaign" if the command was given under that name, and otherwise "budget".
+func Noun(c *cli.Context) string {
+	if c.Command == "campaign" && !c.JSON {
+		return "campaign"
+	}
+	return "budget"
+}
+
 // BudgetTable prints budgets with their balances.
 func BudgetTable(c *cli.Context, list []*cofferv1.Budget) {
 	t := c.Table([]string{"budget", "state", "buckets", "funded", "available", "reserved", "committed", "reversed", "currency"},
@@ -57,7 +65,7 @@ func OffSchedule(c *cli.Context, s Scheduled) string {
 }
 
 // PolicyText formats a budget's policy on three or four lines.
-func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
+func PolicyText(c *cli.Context, p *cofferv1.BudgetPolicy, currency string) string {
 	var over []string
 	if v := p.GetOverCommit().GetPercent(); v != 0 {
 		over = append(over, fmt.Sprintf("%d %%", v))
@@ -72,9 +80,9 @@ func PolicyText(p *cofferv1.BudgetPolicy, currency string) string {
 	if len(over) == 0 {
 		over = []string{"none"}
 	}
-	sink := "this budget"
+	sink := "this " + Noun(c)
 	if p.GetReversalSink() != "" {
-		sink = "budget " + p.GetReversalSink()
+		sink = Noun(c) + " " + p.GetReversalSink()
 	}
 	retention := ""
 	if d := p.GetRetention(); d != nil {

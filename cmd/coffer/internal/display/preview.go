@@ -80,7 +80,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 	}
 	t.Print()
 	if after := res.GetAfter(); after.GetVersion() != res.GetBefore().GetVersion() {
-		c.Printf("\n%s\n%s\n", PolicyText(after.GetPolicy(), after.GetCurrency()), SettingsText(after))
+		c.Printf("\n%s\n%s\n", PolicyText(c, after.GetPolicy(), after.GetCurrency()), SettingsText(after))
 	}
 	previewWallets(c, res.GetWallets())
 	previewLimits(c, res.GetLimits())
