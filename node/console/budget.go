@@ -67,7 +67,7 @@ var periods = []struct {
 	length    time.Duration
 }{
 	{"15m", "15 minutes", 15 * time.Minute},
-	{"", "3 hours", 3 * time.Hour},
+	{"3h", "3 hours", 3 * time.Hour},
 	{"1d", "1 day", 24 * time.Hour},
 	{"7d", "7 days", 7 * 24 * time.Hour},
 	{"30d", "30 days", 30 * 24 * time.Hour},
@@ -162,21 +162,26 @@ func (d *campaignPage) Discounts() map[string][]string {
 
 // loadSpending adds the forecast and the chart.
 func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
-	length := periods[1].length // the default
-	for _, p := range periods {
-		chosen := p.Key == d.v.arg("over")
-		if chosen {
-			length = p.length
-		}
-		d.Periods = append(d.Periods, link{d.v.WithParam("over", p.Key), p.Name, chosen})
-	}
-
 	d.budgetRow = d.v.budgetRowOf(b)
 	if err := d.forecast(d.v); err != nil {
 		return err
 	}
 
-	length = max(10*time.Second, min(length, d.v.now.Sub(b.GetCreateTime().AsTime())))
+	// By default, the chart shows seven days, or three hours if the funds run out soon.
+	chosen := periods[3]
+	if d.RunsOutSoon {
+		chosen = periods[1]
+	}
+	for _, p := range periods {
+		if p.Key == d.v.arg("over") {
+			chosen = p
+		}
+	}
+	for _, p := range periods {
+		d.Periods = append(d.Periods, link{d.v.WithParam("over", p.Key), p.Name, p == chosen})
+	}
+
+	length := max(10*time.Second, min(chosen.length, d.v.now.Sub(b.GetCreateTime().AsTime())))
 	history, err := d.v.spending(b, length, chartIntervals(b.GetBuckets()), 0)
 	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history.GetPoints(), d.untilExhausted, d.RunsOut != "", d.v.zone)
 	return err

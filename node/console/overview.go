@@ -117,6 +117,16 @@ func (p *overviewPage) FirstToRunOut() *budgetRow {
 	return nil
 }
 
+// SoldOut returns the IDs of the campaigns that are sold out.
+func (p *overviewPage) SoldOut() (ids []string) {
+	for _, r := range p.Budgets {
+		if r.State == soldOut {
+			ids = append(ids, r.GetBudget())
+		}
+	}
+	return ids
+}
+
 // Funds sums the listed campaigns by currency.
 func (p *overviewPage) Funds() map[string]currencyFunds {
 	all := map[string]currencyFunds{}

@@ -82,6 +82,7 @@ func TestCampaignThatRefusesOrdersIsSoldOut(t *testing.T) {
 			after("fits", 26, "open")
 			after("refused", 1000, "sold out")
 			o.browserOf(t, "marketing").open("budget?id=SALE").has(t, "Only 0.74 BRL are left")
+			o.browserOf(t, "marketing").open("").has(t, `sold out</span> <a href="budget?id=SALE">`)
 			o.browserOf(t, "operator").open("fund?id=SALE&amount=50&reason=more").has(t, ">sold out<", "<b>open</b>")
 			after("small", 4, "open")
 		})
@@ -239,7 +240,7 @@ func TestCampaignPageFoldsWhatIsRare(t *testing.T) {
 	o.populate(o.at)
 
 	for _, who := range []string{"marketing", "finance", "operator"} {
-		for _, path := range []string{"", "budgets", "budget?id=SPRING", "codes?id=SPRING", "report", "export"} {
+		for _, path := range []string{"", "budgets", "budget?id=SPRING", "codes?id=SPRING", "code?id=" + o.codeID, "report", "export"} {
 			shown, _, _ := strings.Cut(o.browserOf(t, who).open(path).body, "Technical details")
 			o.wantHidden(who+" on /"+path, strings.ToLower(shown), "bucket", "revision", "command line", "idempotency")
 			if n := strings.Count(shown, `main"`) - 2; n > 1 { // two belong to the frame

@@ -28,7 +28,7 @@ var operations = []operation{
 	{call, "ListBudgets", ``},
 	{call, "ListBudgetChanges", `"budget":"summer"`},
 	{call, "GetBuckets", `"budget":"summer"`},
-	{search, "GetSpending", `"budget":"summer","period":"3600s","points":4`},
+	{search, "GetSpending", `"budget":"summer","period":"3600s","points":4,"orders":5`},
 	{call, "GetShares", `"budget":"shared"`},
 	{call, "ListCases", ``},
 	{call, "GetCase", `"case_id":"$case"`},
@@ -64,6 +64,7 @@ var operations = []operation{
 	{search, "ListOrders", `"page_size":5`}, // so few orders do not fill what it reads ahead in each slot
 	{call, "ListOrders", `"customer":"c-7"`},
 	{call, "GetSales", ``},
+	{call, "GetSales", `"credits":true`},
 	{call, "ListKeys", ``},
 	{call, "ListImportTargets", `"page_size":10`},
 	{call, "ListEntries", `"budget":"summer","page_size":10`},

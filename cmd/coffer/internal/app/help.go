@@ -38,6 +38,12 @@ func helpPrinter(c *cli.Context) kong.HelpPrinter {
 // dropAliases keeps aliases out of the help, for which kong has no option. The parser must not be used again.
 func dropAliases(n *kong.Node) {
 	n.Aliases = nil
+	for _, arg := range n.Positional {
+		if group := n.Parent.Name; arg.Name == aliases[group] {
+			arg.Name = group // as in "campaign freeze <campaign>"
+		}
+	}
+
 	for _, child := range n.Children {
 		dropAliases(child)
 	}

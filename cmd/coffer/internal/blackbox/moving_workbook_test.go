@@ -2,12 +2,16 @@ package blackbox
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/xuri/excelize/v2"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func workbookFile(t *testing.T, rows ...[]any) string {
@@ -43,4 +47,44 @@ code check 734417290099 => "balance_minor":"30"
 wallet import LONG --currency EUR => a spreadsheet rounded
 import BENEFITS --budget B --currency EUR => "totals_minor":{"EUR":1250}
 `+strings.Replace(inputColumns, "FILE", "BOOKINGS", 1)+inputSettled))
+}
+
+func TestSpreadsheetExportsRunNoFormulaAndImportAgain(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	from, to, dir := serve(t, t.TempDir()), serve(t, t.TempDir()), t.TempDir()
+
+	ids := []string{"1003", "#1003", "007", "1234567890123456", "1E5", "1-2", "MAR1", "TRUE", "=1+1", "+1", "@A1"}
+	for _, id := range ids {
+		from.cli(t, "wallet", "create", id, "--currency", "USD")
+		from.cli(t, "wallet", "grant", id, "--amount", "5", "--key", id)
+		from.cli(t, "charge", "create", id, "--wallet", id, "--amount", "1")
+	}
+	from.cli(t, "campaign", "create", "=A1", "--currency", "USD", "--funds", "9", "--code", "SAVE", "--percent", "10")
+
+	export := func(dataset, format string) (path, text string) {
+		path = filepath.Join(dir, dataset+"-"+format+".csv")
+		from.cli(t, "export", dataset, "--format", format, "--output", path)
+		raw, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return path, string(raw)
+	}
+
+	formula := regexp.MustCompile(`(?m)(^|,)"?\s*([=+@]|-[^\d])`)
+	for dataset := range strings.FieldsSeq("entries orders codes wallets statements report shares spending journal balances revenue-details") {
+		for _, format := range []string{"csv", "spreadsheet"} {
+			if _, text := export(dataset, format); formula.MatchString(text) || !strings.Contains(text, "'=") && dataset != "shares" {
+				t.Errorf("%s as %s has a formula, or no guarded one:\n%s", dataset, format, text)
+			}
+		}
+	}
+
+	path, text := export("wallets", "spreadsheet")
+	contains(t, text, "\n1003,", "\n#1003,", "\n'007,", "\n'1234567890123456,", "\n'1E5,", "\n'1-2,", "\n'MAR1,", "\n'TRUE,")
+	to.cli(t, "wallet", "import", path, "--keep-ids")
+	for _, id := range ids {
+		contains(t, to.cli(t, "wallet", "get", id), "4.00")
+	}
 }

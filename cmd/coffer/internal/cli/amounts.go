@@ -49,7 +49,7 @@ func (m AmountFlags) MinorUnits(currency string) (int64, error) {
 
 // KeyFlag holds the idempotency key of a command on a budget or wallet.
 type KeyFlag struct {
-	Key string `help:"Idempotency key. Each key takes effect once across all of the tenant's budgets (default: a random key)." placeholder:"KEY" empty:"specify a key, or omit the flag to generate one"`
+	Key string `help:"Idempotency key. Each key takes effect once across all of the tenant's campaigns and wallets (default: a random key)." placeholder:"KEY" empty:"specify a key, or omit the flag to generate one"`
 
 	generated bool // true if Key was generated
 }
