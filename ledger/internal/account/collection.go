@@ -60,10 +60,7 @@ func (a Account) WrittenOff() int64 {
 
 // unneededWaiver returns how much of an accepted shortfall the order no longer lacks.
 func (a Account) unneededWaiver() int64 {
-	if !a.Collection.Dated {
-		return max(0, a.Gap.Amount)
-	}
-
+	// A shortfall of 30 was accepted after a return. If 10 arrive, 20 stay waived, and the 10 are not owed for that return.
 	// A chargeback of 50 was accepted while 40 are to collect. If the shop wins, all 50 count again, and the 40 stay to collect.
 	return max(0, a.surplus()+a.Collection.Awaited)
 }

@@ -44,7 +44,7 @@ func isBeyondRules(at *position) bool {
 
 // isBeyondDates is like isBeyondRules, for what only the searches with dates send. collectionModel follows it all the same.
 func isBeyondDates(at *position, w world) bool {
-	e, m, before := at.last, &at.priced, at.previous.seen
+	e, before := at.last, at.previous.seen
 	returned, _ := at.till.returned()
 
 	switch {
@@ -56,9 +56,6 @@ func isBeyondDates(at *position, w world) bool {
 
 	case e.kind == writesOff: // a late collection may pay a difference instead
 		return at.seen.difference > 0
-
-	case m.accepted < 0 && returned > 0 && before.toCollect == 0 && at.seen.owed > 0: // late money may be owed instead
-		return true
 
 	case e.kind == pays && at.seen.paid > 1: // what an exchange has used may be owed again
 		return returned > 0 && e.amount > before.due
