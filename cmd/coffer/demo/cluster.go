@@ -166,13 +166,13 @@ func (d *cluster) restartKilled(ctx context.Context) error {
 		if old.dead.Err() == nil {
 			continue
 		}
-		<-old.done
+		stopped := <-old.done
 
 		n := newMember(old.id, electionTimeout(d.share))
 		n.raftStore = old.raftStore // a node must remember its votes
 		d.nodes[i] = n
 		d.link(n, true)
-		if err := errors.Join(old.raftTransport.Close(), d.start(ctx, n)); err != nil {
+		if err := errors.Join(stopped, old.raftTransport.Close(), d.start(ctx, n)); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -63,7 +65,7 @@ func (s *seller) signUp(ctx context.Context) error {
 	}
 
 	_, err = s.api.SetPlan(ctx, &cofferv1.SetPlanRequest{
-		Wallet: team, IdempotencyKey: "subscription-" + team, Plan: sub.plan, Period: cofferv1.PlanPeriod_PLAN_PERIOD_MONTH,
+		Wallet: team, IdempotencyKey: "subscription-" + team, Plan: sub.plan, Period: cofferv1.PlanPeriod_PLAN_PERIOD_MONTH, AnchorTime: timestamppb.New(s.now),
 		AmountMinor: sub.credits, Currency: unit, PriceMinor: &sub.price, PriceCurrency: currency,
 	})
 	return err
