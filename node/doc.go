@@ -42,4 +42,8 @@
 //
 // A node whose shutdown takes too long logs "shutdown timed out" and exits with code 1. The log entry names the parts
 // that still run in waiting_for, and has their stacks in goroutines.
+//
+// # Followers
+//
+// The followers of one partition run on different nodes, because one hot budget puts half of all entries into one partition.
 package node

@@ -98,4 +98,15 @@
 // With a tracer, each call gets a span under the caller's W3C Trace Context. A rejection does not mark the span as
 // failed, and the span omits its underlying cause. The caller's sampling flag is honored only for authorized calls, so
 // that unauthenticated callers cannot flood the collector. Trace IDs are logged either way.
+//
+// # Design decisions
+//
+//   - Unary calls are bound by transport and encoding, so the Go and TypeScript clients combine concurrent calls. The Go
+//     client sends the next batch early enough for it and the server to work at the same time.
+//   - Plain HTTP and JSON has two fast paths, each tested against the standard code, which handles whatever it declines.
+//     Package fastjson resolves a message's fields once instead of on each call. Package node/internal/keepalive takes an
+//     authenticated HTTP/1.1 connection from net/http during a run of small commands, and compares repeated headers instead
+//     of parsing them. Each adds a fifth to a quarter, and every call still passes all interceptors.
+//   - An API key remembers its former holders. Its name follows the holder for approvals, and generated codes depend on
+//     that name.
 package rpc

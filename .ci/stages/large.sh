@@ -6,7 +6,7 @@ demo() {
   grep -q '"audit": *"ok"' "$tmp/demo.json" || { cat "$tmp/demo.json"; echo 'the demo'\''s JSON has no "audit":"ok"'; exit 1; }
 }
 
-# These sizes check the results. docs/testing.md has those for the figures.
+# These sizes check the results. The tests' comments have those for the figures.
 measurements() {
   export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000
   go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders)$' ./cmd/coffer/internal/blackbox ./node/console

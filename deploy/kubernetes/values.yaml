@@ -1,7 +1,7 @@
 # embedded, postgres or fdb. Changing it moves no data: see "coffer store copy --help".
 engine: embedded
 
-# Required. Use a release's image, or build deploy/Dockerfile; fdb needs that of deploy/fdb/Dockerfile.
+# Required. Build deploy/Dockerfile, or deploy/fdb/Dockerfile for the engine fdb, and push it to your registry.
 image: ""
 imagePullSecrets: []
 

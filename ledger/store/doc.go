@@ -137,4 +137,36 @@
 // those hours may include only one side of the move.
 //
 // Multiple processes may share a store, because every transaction's reads are validated at commit.
+//
+// # Design decisions
+//
+//   - The parts of a batch import cell but not each other, except that redeem counts with usage. A write must call Cell.Pin
+//     before it relies on a value.
+//   - An outbox pointer carries the attributes of its block's new attempts. The order index then need not read their
+//     reservations, and personal data stays out of the permanent blocks.
+//   - Concurrent checks of codes share a transaction, so that they read their campaign once. It commits even if all codes
+//     are right, because a right guess must be ordered against wrong ones on other nodes.
+//   - One key leads from a committed payment to its order, under its channel until a statement has listed it. A checkout
+//     takes one more write, and closing a statement reads only the payments that are still awaited.
+//   - An order's history of up to 4 KiB lives in the order's row, which every change writes anyway.
+//   - A cart's holds in wallets share the expiry row of its other holds. The scanner reads each reservation anyway, which
+//     names the bucket, and a settled hold costs only that read.
+//   - A row records whether its index entries are spread, so raising the format migrates nothing.
+//   - An import runs ordinary commands in one batch, so that approvals apply. It records past usage in its own table, from
+//     which the audit can recount the counters.
+//   - An import names the fields that it does not state, and each balance records its last terms, because a balance that
+//     has ended has no grant to keep them.
+//   - A changed opening balance is one FUND that voids its predecessor, so the old balance stays until the new one is
+//     approved.
+//   - A gift card's end is its grants' expiry, so checks and reports cannot disagree.
+//   - A hot budget has no single bottleneck: the client, the server, decisions and the engine each take a similar share of
+//     CPU time. Much more speed would take both a custom protocol and dropping the order index. A custom codec would save
+//     less than a tenth.
+//   - A bulk load spends most of its time deciding, and on two keys per command: the reservation and its index row. On the
+//     embedded engine, a lane decides a batch of 8 or more commands while the previous one is applied and synced, which
+//     raises its throughput by a quarter. Searching the tables for absent keys costs too little to justify a filter over
+//     the whole store.
+//   - Tail latency comes mostly from garbage collection and write-buffer flushes. Reducing it would take a path that barely
+//     allocates.
+//   - The audit spends most of its time decoding and retracing reservations.
 package store

@@ -15,6 +15,7 @@ import (
 )
 
 // TestPagesWithManyOrders follows the console's links, except downloads, and logs the median time of each page.
+// For a measurement, set COFFER_TEST_ORDERS=1000000.
 func TestPagesWithManyOrders(t *testing.T) {
 	orders, _ := strconv.Atoi(os.Getenv("COFFER_TEST_ORDERS"))
 	if orders <= 0 {

@@ -41,4 +41,10 @@
 // new entries within one interval, or two while load is rising. It then replays that bucket from its first stored entry
 // and freezes the budget. A wallet is checked once the order index has seen its new entries, so damage to an idle
 // wallet is found by the daily replay. Idle cost grows with archived and shared budgets.
+//
+// # Size of archive files
+//
+// Old entries wait until they fill a file of about 100,000 entries, or for a day. With a retention under 16 days, they wait
+// for a sixteenth of the retention. This wait never triggers the archive's alert. No file is written until
+// archive.min_entries entries are waiting.
 package scan

@@ -53,4 +53,9 @@
 //   - repair: A repair is the call that was missed, and is refused once the order has changed (package order).
 //   - claimed-repair: The real message claims its repair, so nothing moves twice (package revision).
 //   - withdrawn-repair: A repair that has mistaken a refund for a reversal gives way to it (package revision).
+//
+// # Design decisions
+//
+//   - An order stores a statement's rows, and its account matches them with its calls on each read. The result then does
+//     not depend on which came first, and a wrong match by amount corrects itself.
 package account

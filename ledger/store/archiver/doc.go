@@ -64,4 +64,14 @@
 //
 // Redemptions that wait for approval stay in the store. So do the account of a paid order with a total, and a key for
 // each of its payments.
+//
+// # Orders without a benefit
+//
+// A paid order without a benefit keeps its dropped reservations out of the archive, because a stub does not say whether its
+// benefit was spent.
+//
+// # Repeats of archived calls
+//
+// The archive has no record of a call that moved only money, such as a payout or a partial dispute. A repeat of such a call
+// therefore opens a case, which a person resolves without a change if the books already have that refund.
 package archiver

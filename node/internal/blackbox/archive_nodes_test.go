@@ -206,6 +206,7 @@ func (a *archiveFaults) runFaulty(ctx context.Context, mayPause bool) {
 }
 
 // Seeds take turns at format 6, format 7 and a raise within a file.
+// For a long run, set COFFER_TEST_ARCHIVE_SEEDS=500.
 func TestArchiveSurvivesKillsAndPauses(t *testing.T) {
 	t.Parallel()
 	seeds, _ := strconv.Atoi(os.Getenv("COFFER_TEST_ARCHIVE_SEEDS"))

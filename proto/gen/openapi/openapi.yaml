@@ -4529,7 +4529,7 @@ components:
     HoldCartRequest:
       properties:
         address:
-          description: The shopper's IP address. Wrong codes are counted by customer and by address.
+          description: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts by /64.
           maxLength: 128
           type: string
         attributes:

@@ -171,6 +171,7 @@ func (d *lostDisk) resend() {
 
 // A node is killed under checkouts and loses its directory, again and again, with one location for all its backups.
 // killsEnv sets the number of losses.
+// COFFER_TEST_S3=URL uses the bucket "ledger" of a local server, with the key "id" and the secret "key".
 func TestLostDisk(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

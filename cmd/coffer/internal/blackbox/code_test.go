@@ -78,6 +78,7 @@ func startGeneration(t *testing.T, c *client.Client, count int) {
 }
 
 // A server is killed three times while it generates a batch, which still ends with exactly its number of codes.
+// For a long run, set COFFER_TEST_CODES=1000000.
 func TestGenerateSurvivesKills(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -143,6 +144,7 @@ func checkDistinct(t *testing.T, c *client.Client, count int) {
 const measuredCodes = 300_000
 
 // This test logs the latency of reserves and code lookups before, during and after the generation of a large batch.
+// For a measurement, set COFFER_TEST_CODES=10000000.
 func TestForegroundDuringGeneration(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv(codesEnv))
 	if err != nil {

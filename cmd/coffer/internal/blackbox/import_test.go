@@ -231,6 +231,7 @@ func TestImportInterrupted(t *testing.T) {
 
 // The voucher payments of Olist's public data set import with the known totals. Its license keeps the file out of the
 // repository.
+// They are 5,775 rows of its Brazilian e-commerce data (CC BY-NC-SA 4.0), in the file that COFFER_TEST_VOUCHERS names.
 func TestImportVouchers(t *testing.T) {
 	long.Test(t)
 	t.Parallel()

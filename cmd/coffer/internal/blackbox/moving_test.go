@@ -221,6 +221,7 @@ func peakMemory(cmd *exec.Cmd) string {
 }
 
 // A server is killed three times during an import. Each card then exists once, and their sum is that of the file.
+// To measure its time and memory, set COFFER_TEST_CARDS=1000000.
 func TestImportSurvivesKills(t *testing.T) {
 	count, err := strconv.Atoi(os.Getenv("COFFER_TEST_CARDS"))
 	if err != nil {

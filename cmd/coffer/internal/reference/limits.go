@@ -47,6 +47,7 @@ func writeLimits(p *page, root string) {
 		}
 	}
 	writeFieldLimits(p)
+	writeOwnIDs(p)
 }
 
 func ledgerLimits(src constReader) []limitGroup {

@@ -11,6 +11,9 @@ import (
 
 // A payout of 247.50 moves no benefit. Once it is undone, the order owes the 247.50 again, and the shop pays them unseen.
 // The rules for undos therefore measure money too. A dispute that the shop wins costs it nothing, so reversals do not count.
+//
+// A statement cannot wait for approval, so its row about a failed payout above the threshold stays unmatched. A person undoes
+// the payout, has that approved, and imports the statement again.
 
 // UndoneMoney returns the money of the refund with the given ID, and that of the order's other refunds that are undone.
 func UndoneMoney(a account.Account, refunds []revision.Refund, id string) (own, others int64) {

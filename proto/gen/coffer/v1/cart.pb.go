@@ -168,7 +168,8 @@ type HoldCartRequest struct {
 	Codes []string `protobuf:"bytes,4,rep,name=codes,proto3" json:"codes,omitempty"`
 	// The customer, who must have logged in. Leave it empty for a guest.
 	Customer string `protobuf:"bytes,5,opt,name=customer,proto3" json:"customer,omitempty"`
-	// The shopper's IP address. Wrong codes are counted by customer and by address.
+	// The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts
+	// by /64.
 	Address string `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"`
 	// If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under
 	// the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.

@@ -92,7 +92,8 @@ class Orders(Service):
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
-        address: The shopper's IP address. Wrong codes are counted by customer and by address.
+        address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
+        and IPv6 counts by /64.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
@@ -531,7 +532,8 @@ class AsyncOrders(AsyncService):
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
-        address: The shopper's IP address. Wrong codes are counted by customer and by address.
+        address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
+        and IPv6 counts by /64.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It

@@ -56,7 +56,8 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   customer: string;
 
   /**
-   * The shopper's IP address. Wrong codes are counted by customer and by address.
+   * The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts
+   * by /64.
    *
    * @generated from field: string address = 6;
    */
