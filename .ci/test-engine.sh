@@ -58,14 +58,20 @@ every_package() {
 
 main_paths() {
   only ./ledger/store/internal/blackbox Lifecycle DuplicatesInOneBatch BatchNeverOversells ReplayEqualsBalances DueBlocksAppearWhenDue \
-    FencedCommand EventsAreTheEntries QueueLife PaymentOfALostCommit
+    FencedCommand EventsAreTheEntries QueueLife PaymentOfALostCommit LimitAlertsThatWaitForSpending
   only ./shard ThousandCallersOfOneKey ExactBudgetSpendsItsLastUnit CommandsOnOneOrderRunInTheirOrder TwoNodesOnOneBucket \
     LinearizableOnASharedStore
   only ./rpc ReserveOverEveryProtocol ExecuteAnswersEachCommandInOrder LostAnswerIsSentAgainWithTheSameKey AuditStream
   only ./node CartsAcrossNodes ChangedDiscountAppliesOnEveryNode
   only ./node/internal/blackbox TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
     FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe RefusalsOfACartLookAlike PaidOrdersAreListed \
-    BackfillListsEarlierOrders AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit
+    BackfillListsEarlierOrders AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit \
+    EachOrderSaysWhyItsCodeWasRefused CodeFollowsItsCampaignAtOnceOnEveryNode RacingLaunchesStopAtTheMaximum \
+    TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants
+
+  # The rules of carts, promotions, collections and metered calls.
+  local scripts='cart-reloads|promotion-terms|promotion-choice|promotion-automatic|collection|collection-records|sold-card|usage|delivered-charges'
+  tests -timeout 30m -run "^TestScripts\$/./^($scripts)\$" ./cmd/coffer/internal/scripts || failed=1
 }
 
 releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa 0.8.0:1f25ecba)
