@@ -13,17 +13,24 @@ import (
 func (s *couponService) FindGiftCards(
 	ctx context.Context, m *cofferv1.FindGiftCardsRequest,
 ) (*cofferv1.FindGiftCardsResponse, error) {
-	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
-	find, text := s.codes.FindCards, m.GetSuffix()
-	if m.GetSaleKey() != "" {
-		find, text = s.codes.CardsOfSale, m.GetSaleKey()
-	}
-
-	all, next, err := find(ctx, tenantOf(ctx), text, page)
+	all, next, err := s.findCards(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	return &cofferv1.FindGiftCardsResponse{Coupons: couponMessages(all, false), NextPageToken: next}, nil
+}
+
+func (s *couponService) findCards(ctx context.Context, m *cofferv1.FindGiftCardsRequest) ([]coupons.View, string, error) {
+	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
+
+	switch {
+	case m.GetAll():
+		return s.codes.Cards(ctx, tenantOf(ctx), page)
+	case m.GetSaleKey() != "":
+		return s.codes.CardsOfSale(ctx, tenantOf(ctx), m.GetSaleKey(), page)
+	default:
+		return s.codes.FindCards(ctx, tenantOf(ctx), m.GetSuffix(), page)
+	}
 }
 
 func (s *couponService) GetCodeRedemptions(

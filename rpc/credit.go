@@ -106,7 +106,12 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	v, err := s.wallets.findWallet(ctx, m.GetWallet())
+	find := s.wallets.findWallet
+	if m.GetOfCustomer() {
+		find = s.wallets.findStoreCredit
+	}
+
+	v, err := find(ctx, m.GetWallet())
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 // debtReader extends Reader, whose methods are frozen.
 type debtReader interface {
 	Debts(ctx context.Context, tenant string, page db.Page) (debts []fact.Row, next string, err error)
+	Buyers(ctx context.Context, facts []fact.Row) ([]views.Buyer, error)
 }
 
 var _ debtReader = (*views.Views)(nil)
@@ -32,12 +33,18 @@ func (s *reservationService) ListOwingOrders(
 		return nil, err
 	}
 
+	buyers, err := s.debts.Buyers(ctx, debts)
+	if err != nil {
+		return nil, err
+	}
+
 	res := &cofferv1.ListOwingOrdersResponse{NextPageToken: next}
 	for i := range debts {
 		d := &debts[i]
 		res.Orders = append(res.Orders, &cofferv1.OwingOrder{
 			OrderId: d.Order, OwedMinor: d.Stake.Amount, Currency: d.Stake.Currency,
 			StartTime: convert.Timestamp(d.Received), Overdue: d.State == fact.Exception,
+			Customer: buyers[i].Customer, Email: buyers[i].Email,
 		})
 	}
 	return res, nil
@@ -46,6 +53,7 @@ func (s *reservationService) ListOwingOrders(
 // collectionReader extends Reader likewise.
 type collectionReader interface {
 	Collections(ctx context.Context, tenant string, page db.Page) (open []fact.Row, next string, err error)
+	Buyers(ctx context.Context, facts []fact.Row) ([]views.Buyer, error)
 }
 
 var _ collectionReader = (*views.Views)(nil)
@@ -62,12 +70,18 @@ func (s *reservationService) ListOrdersToCollect(
 		return nil, err
 	}
 
+	buyers, err := s.collections.Buyers(ctx, open)
+	if err != nil {
+		return nil, err
+	}
+
 	res := &cofferv1.ListOrdersToCollectResponse{NextPageToken: next}
 	for i := range open {
 		f := &open[i]
 		res.Orders = append(res.Orders, &cofferv1.OrderToCollect{
 			OrderId: f.Order, ToCollectMinor: f.Stake.Amount, Currency: f.Stake.Currency,
 			StartTime: convert.Timestamp(f.Received), CollectByTime: convert.Timestamp(f.Deadline), Overdue: f.State == fact.Exception,
+			Customer: buyers[i].Customer, Email: buyers[i].Email,
 		})
 	}
 	return res, nil

@@ -50,6 +50,18 @@ func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budge
 	return wallet, err
 }
 
+// findStoreCredit returns the wallet that findBudget chooses, with all of its grants.
+func (f walletFinder) findStoreCredit(ctx context.Context, customer string) (*views.Budget, error) {
+	wallet, err := f.findBudget(ctx, customer)
+	if err != nil {
+		return nil, err
+	}
+	if wallet == nil {
+		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "wallet", Value: customer, Message: "does not exist"}
+	}
+	return f.reads.Wallet(ctx, wallet.ID)
+}
+
 func (f walletFinder) find(
 	ctx context.Context, name string, read func(context.Context, ledger.BudgetID) (*views.Budget, error),
 ) (*views.Budget, error) {

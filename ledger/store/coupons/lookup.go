@@ -66,6 +66,11 @@ func (s *Store) FindCards(ctx context.Context, tenant, suffix string, p db.Page)
 	return s.page(ctx, schema.CardsBySuffix.Prefix(s.keys, tenant, suffix), func(*View) bool { return true }, p)
 }
 
+// Cards returns one page of the codes of all gift cards, sorted by their last characters.
+func (s *Store) Cards(ctx context.Context, tenant string, p db.Page) ([]View, string, error) {
+	return s.page(ctx, schema.CardsBySuffix.Prefix(s.keys, tenant), func(*View) bool { return true }, p)
+}
+
 // CustomerUsage returns what the customer in attributes has used of a code, or nil if the code does not count that.
 func (s *Store) CustomerUsage(ctx context.Context, c *coupon.Code, attributes []ledger.Attribute) (u *limits.Usage, err error) {
 	if use := c.Counters(attributes)[0]; use.Of != 0 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -48,9 +49,31 @@ func customerOf(o *order.Order) string {
 	return ledger.AttributeValue(o.CurrentAttributes(), ledger.CustomerAttribute)
 }
 
+// emailAttribute is the attribute with the e-mail address of an order's buyer.
+const emailAttribute = "email"
+
+// Buyer says who has placed an order. Either field may be empty.
+type Buyer struct{ Customer, Email string }
+
+func buyerOf(o *order.Order) Buyer {
+	if o == nil {
+		return Buyer{}
+	}
+	return Buyer{Customer: customerOf(o), Email: ledger.AttributeValue(o.CurrentAttributes(), emailAttribute)}
+}
+
+// Buyers returns the buyer of each fact's order.
+func (s *Views) Buyers(ctx context.Context, facts []fact.Row) ([]Buyer, error) {
+	return db.ReadEach(ctx, s.db, facts, ordersPerTx, func(r kv.Reader, f fact.Row) (Buyer, error) {
+		o, err := s.ReadableOrder(r, f.Tenant, f.Order)
+		return buyerOf(o), err
+	})
+}
+
 // PaidOrder is an item of [Views.PaidOrders]. The Sale of an order without a total has only a verdict.
 type PaidOrder struct {
 	ID, Customer string
+	Email        string
 	Paid         time.Time
 	order.Sale
 }
@@ -86,7 +109,8 @@ func (s *Views) PaidOrders(ctx context.Context, q OrderQuery, p db.Page) (page O
 
 	page.Next = next
 	for _, o := range orders {
-		page.Orders = append(page.Orders, PaidOrder{ID: o.ID, Customer: customerOf(o), Paid: o.Paid, Sale: s.saleOf(ctx, o)})
+		buyer := buyerOf(o)
+		page.Orders = append(page.Orders, PaidOrder{ID: o.ID, Customer: buyer.Customer, Email: buyer.Email, Paid: o.Paid, Sale: s.saleOf(ctx, o)})
 	}
 	return page, ctx.Err()
 }

@@ -945,6 +945,9 @@ components:
         include_lifetime:
           description: If true, the response has the wallet's lifetime totals, which take further reads.
           type: boolean
+        of_customer:
+          description: If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for that customer. Another person's gift card of that name is then not found.
+          type: boolean
         wallet:
           description: The wallet's name. For store credit that the console has created, the customer's id works too.
           maxLength: 257

@@ -3425,6 +3425,9 @@ components:
       type: object
     FindGiftCardsRequest:
       properties:
+        all:
+          description: If true, lists the codes of all gift cards, sorted by their last characters. Then suffix and sale_key are ignored.
+          type: boolean
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
@@ -4403,6 +4406,9 @@ components:
       properties:
         include_lifetime:
           description: If true, the response has the wallet's lifetime totals, which take further reads.
+          type: boolean
+        of_customer:
+          description: If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for that customer. Another person's gift card of that name is then not found.
           type: boolean
         wallet:
           description: The wallet's name. For store credit that the console has created, the customer's id works too.
@@ -6745,6 +6751,11 @@ components:
           type: string
         currency:
           type: string
+        customer:
+          description: The order's attributes of these names, if it has them.
+          type: string
+        email:
+          type: string
         order_id:
           type: string
         overdue:
@@ -6857,6 +6868,11 @@ components:
       properties:
         currency:
           type: string
+        customer:
+          description: The order's attributes of these names, if it has them.
+          type: string
+        email:
+          type: string
         order_id:
           type: string
         overdue:
@@ -6884,6 +6900,9 @@ components:
           description: What campaigns have paid, and what gift cards and store credit have, less what has returned to them.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        email:
+          description: The order's attribute email, if it has one.
           type: string
         order_id:
           type: string
@@ -12215,7 +12234,7 @@ paths:
         - CouponService
   /coffer.v1.CouponService/FindGiftCards:
     post:
-      description: FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
+      description: FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are masked.
       operationId: CouponFindGiftCards
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -3322,7 +3322,9 @@ type FindGiftCardsRequest struct {
 	PageSize  uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// The idempotency key of a card's sale or top-up. If it is set, suffix is ignored.
-	SaleKey       string `protobuf:"bytes,4,opt,name=sale_key,json=saleKey,proto3" json:"sale_key,omitempty"`
+	SaleKey string `protobuf:"bytes,4,opt,name=sale_key,json=saleKey,proto3" json:"sale_key,omitempty"`
+	// If true, lists the codes of all gift cards, sorted by their last characters. Then suffix and sale_key are ignored.
+	All           bool `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3383,6 +3385,13 @@ func (x *FindGiftCardsRequest) GetSaleKey() string {
 		return x.SaleKey
 	}
 	return ""
+}
+
+func (x *FindGiftCardsRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
 }
 
 type FindGiftCardsResponse struct {
@@ -3998,13 +4007,14 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
 	"_no_claims\"E\n" +
 	"\x17UpdateCodeBatchResponse\x12*\n" +
-	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\"\xad\x01\n" +
+	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\"\xbf\x01\n" +
 	"\x14FindGiftCardsRequest\x12 \n" +
 	"\x06suffix\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06suffix\x12%\n" +
 	"\tpage_size\x18\x02 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12#\n" +
-	"\bsale_key\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\asaleKey\"l\n" +
+	"\bsale_key\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\asaleKey\x12\x10\n" +
+	"\x03all\x18\x05 \x01(\bR\x03all\"l\n" +
 	"\x15FindGiftCardsResponse\x12+\n" +
 	"\acoupons\x18\x01 \x03(\v2\x11.coffer.v1.CouponR\acoupons\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"?\n" +

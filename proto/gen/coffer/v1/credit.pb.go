@@ -3370,8 +3370,11 @@ type GetWalletRequest struct {
 	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// If true, the response has the wallet's lifetime totals, which take further reads.
 	IncludeLifetime bool `protobuf:"varint,2,opt,name=include_lifetime,json=includeLifetime,proto3" json:"include_lifetime,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for that customer. Another
+	// person's gift card of that name is then not found.
+	OfCustomer    bool `protobuf:"varint,3,opt,name=of_customer,json=ofCustomer,proto3" json:"of_customer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetWalletRequest) Reset() {
@@ -3414,6 +3417,13 @@ func (x *GetWalletRequest) GetWallet() string {
 func (x *GetWalletRequest) GetIncludeLifetime() bool {
 	if x != nil {
 		return x.IncludeLifetime
+	}
+	return false
+}
+
+func (x *GetWalletRequest) GetOfCustomer() bool {
+	if x != nil {
+		return x.OfCustomer
 	}
 	return false
 }
@@ -5745,11 +5755,13 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x17\n" +
-	"\acode_id\x18\x04 \x01(\tR\x06codeId\"a\n" +
+	"\acode_id\x18\x04 \x01(\tR\x06codeId\"\x82\x01\n" +
 	"\x10GetWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12)\n" +
-	"\x10include_lifetime\x18\x02 \x01(\bR\x0fincludeLifetime\"u\n" +
+	"\x10include_lifetime\x18\x02 \x01(\bR\x0fincludeLifetime\x12\x1f\n" +
+	"\vof_customer\x18\x03 \x01(\bR\n" +
+	"ofCustomer\"u\n" +
 	"\x11GetWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x125\n" +
 	"\blifetime\x18\x02 \x01(\v2\x19.coffer.v1.WalletLifetimeR\blifetime\"\xb9\x02\n" +

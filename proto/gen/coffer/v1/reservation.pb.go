@@ -2441,8 +2441,10 @@ type PaidOrder struct {
 	ToCollectMinor int64 `protobuf:"varint,11,opt,name=to_collect_minor,json=toCollectMinor,proto3" json:"to_collect_minor,omitempty"`
 	// What a person has given up collecting.
 	WrittenOffMinor int64 `protobuf:"varint,12,opt,name=written_off_minor,json=writtenOffMinor,proto3" json:"written_off_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The order's attribute email, if it has one.
+	Email         string `protobuf:"bytes,13,opt,name=email,proto3" json:"email,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PaidOrder) Reset() {
@@ -2557,6 +2559,13 @@ func (x *PaidOrder) GetWrittenOffMinor() int64 {
 		return x.WrittenOffMinor
 	}
 	return 0
+}
+
+func (x *PaidOrder) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
 }
 
 type ListOrdersToCollectRequest struct {
@@ -2675,7 +2684,10 @@ type OrderToCollect struct {
 	StartTime     *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	CollectByTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=collect_by_time,json=collectByTime,proto3" json:"collect_by_time,omitempty"`
 	// True once that date has passed, and the order has a case.
-	Overdue       bool `protobuf:"varint,6,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Overdue bool `protobuf:"varint,6,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// The order's attributes of these names, if it has them.
+	Customer      string `protobuf:"bytes,7,opt,name=customer,proto3" json:"customer,omitempty"`
+	Email         string `protobuf:"bytes,8,opt,name=email,proto3" json:"email,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2750,6 +2762,20 @@ func (x *OrderToCollect) GetOverdue() bool {
 		return x.Overdue
 	}
 	return false
+}
+
+func (x *OrderToCollect) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *OrderToCollect) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
 }
 
 type ListOwingOrdersRequest struct {
@@ -2867,7 +2893,10 @@ type OwingOrder struct {
 	// Since when the order has owed money without a break.
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	// True once the debt has outlasted facts.payout_deadline, and so has a case.
-	Overdue       bool `protobuf:"varint,5,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	Overdue bool `protobuf:"varint,5,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// The order's attributes of these names, if it has them.
+	Customer      string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	Email         string `protobuf:"bytes,7,opt,name=email,proto3" json:"email,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2935,6 +2964,20 @@ func (x *OwingOrder) GetOverdue() bool {
 		return x.Overdue
 	}
 	return false
+}
+
+func (x *OwingOrder) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *OwingOrder) GetEmail() string {
+	if x != nil {
+		return x.Email
+	}
+	return ""
 }
 
 // OrderPayment is a successful payment of an order.
@@ -6955,7 +6998,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1e\n" +
 	"\n" +
 	"incomplete\x18\x03 \x01(\bR\n" +
-	"incomplete\"\xcd\x03\n" +
+	"incomplete\"\xe3\x03\n" +
 	"\tPaidOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
 	"\bpay_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\apayTime\x12\x1a\n" +
@@ -6972,14 +7015,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"owed_minor\x18\n" +
 	" \x01(\x03R\towedMinor\x12(\n" +
 	"\x10to_collect_minor\x18\v \x01(\x03R\x0etoCollectMinor\x12*\n" +
-	"\x11written_off_minor\x18\f \x01(\x03R\x0fwrittenOffMinor\"l\n" +
+	"\x11written_off_minor\x18\f \x01(\x03R\x0fwrittenOffMinor\x12\x14\n" +
+	"\x05email\x18\r \x01(\tR\x05email\"l\n" +
 	"\x1aListOrdersToCollectRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"x\n" +
 	"\x1bListOrdersToCollectResponse\x121\n" +
 	"\x06orders\x18\x01 \x03(\v2\x19.coffer.v1.OrderToCollectR\x06orders\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8a\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xbc\x02\n" +
 	"\x0eOrderToCollect\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12(\n" +
 	"\x10to_collect_minor\x18\x02 \x01(\x03R\x0etoCollectMinor\x12\x1a\n" +
@@ -6987,14 +7031,16 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12B\n" +
 	"\x0fcollect_by_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\rcollectByTime\x12\x18\n" +
-	"\aoverdue\x18\x06 \x01(\bR\aoverdue\"h\n" +
+	"\aoverdue\x18\x06 \x01(\bR\aoverdue\x12\x1a\n" +
+	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x14\n" +
+	"\x05email\x18\b \x01(\tR\x05email\"h\n" +
 	"\x16ListOwingOrdersRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"p\n" +
 	"\x17ListOwingOrdersResponse\x12-\n" +
 	"\x06orders\x18\x01 \x03(\v2\x15.coffer.v1.OwingOrderR\x06orders\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xb7\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xe9\x01\n" +
 	"\n" +
 	"OwingOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1d\n" +
@@ -7003,7 +7049,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\bcurrency\x18\x03 \x01(\tR\bcurrency\x129\n" +
 	"\n" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x18\n" +
-	"\aoverdue\x18\x05 \x01(\bR\aoverdue\"\xa4\x02\n" +
+	"\aoverdue\x18\x05 \x01(\bR\aoverdue\x12\x1a\n" +
+	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12\x14\n" +
+	"\x05email\x18\a \x01(\tR\x05email\"\xa4\x02\n" +
 	"\fOrderPayment\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1a\n" +

@@ -2305,6 +2305,8 @@ class PaidOrder(TypedDict):
     to_collect_minor: int
     #: What a person has given up collecting.
     written_off_minor: int
+    #: The order's attribute email, if it has one.
+    email: str
 
 
 class ListOrdersResponse(TypedDict):
@@ -2326,6 +2328,9 @@ class OrderToCollect(TypedDict):
     collect_by_time: NotRequired[str]
     #: True once that date has passed, and the order has a case.
     overdue: bool
+    #: The order's attributes of these names, if it has them.
+    customer: str
+    email: str
 
 
 class ListOrdersToCollectResponse(TypedDict):
@@ -2344,6 +2349,9 @@ class OwingOrder(TypedDict):
     start_time: NotRequired[str]
     #: True once the debt has outlasted facts.payout_deadline, and so has a case.
     overdue: bool
+    #: The order's attributes of these names, if it has them.
+    customer: str
+    email: str
 
 
 class ListOwingOrdersResponse(TypedDict):

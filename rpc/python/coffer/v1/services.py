@@ -1274,16 +1274,21 @@ class CreditService(Service):
         *,
         wallet: str,
         include_lifetime: bool | None = None,
+        of_customer: bool | None = None,
     ) -> messages.GetWalletResponse:
         """GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 
         wallet: The wallet's name. For store credit that the console has created, the customer's id works too.
 
         include_lifetime: If true, the response has the wallet's lifetime totals, which take further reads.
+
+        of_customer: If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for
+        that customer. Another person's gift card of that name is then not found.
         """
         return self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
             "wallet": wallet,
             "include_lifetime": include_lifetime,
+            "of_customer": of_customer,
         })
 
     def list_wallets(
@@ -3982,20 +3987,26 @@ class CouponService(Service):
         page_size: int | None = None,
         page_token: str | None = None,
         sale_key: str | None = None,
+        all: bool | None = None,
     ) -> messages.FindGiftCardsResponse:
-        """FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
+        """FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are
+        masked.
 
         suffix: The characters that the masked code shows, normally the last four.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
 
         sale_key: The idempotency key of a card's sale or top-up. If it is set, suffix is ignored.
+
+        all: If true, lists the codes of all gift cards, sorted by their last characters. Then suffix and sale_key
+        are ignored.
         """
         return self._unary("CouponService/FindGiftCards", messages.FindGiftCardsResponse, {
             "suffix": suffix,
             "page_size": page_size,
             "page_token": page_token,
             "sale_key": sale_key,
+            "all": all,
         })
 
     def get_code_redemptions(

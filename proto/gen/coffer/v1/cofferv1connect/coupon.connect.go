@@ -272,7 +272,7 @@ type CouponServiceClient interface {
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
 	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
 	UpdateCode(context.Context, *v1.UpdateCodeRequest) (*v1.UpdateCodeResponse, error)
-	// FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
+	// FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are masked.
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
@@ -352,7 +352,7 @@ type CouponServiceHandler interface {
 	// UpdateCode changes, pauses or resumes a code, and keeps its counts. A later end revives an expired code. Approval
 	// rules for LIMIT apply, except to a pause. A shared code of a shared budget changes in all regions.
 	UpdateCode(context.Context, *v1.UpdateCodeRequest) (*v1.UpdateCodeResponse, error)
-	// FindGiftCards lists the gift cards whose codes end in the given characters. The codes are masked.
+	// FindGiftCards lists the gift cards whose codes end in the given characters, or all of them. The codes are masked.
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
