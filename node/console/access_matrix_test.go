@@ -116,6 +116,7 @@ var pageCalls = map[string][2]string{
 	"orders":    {"ReservationService/ListReservations", "budget=SPRING"},
 	"order":     {"LedgerService/ExplainOrder", "id=o-1"},
 	"wallets":   {"CreditService/ListWallets"},
+	"cards":     {"CouponService/FindGiftCards"},
 	"wallet":    {"CreditService/GetWallet", "id=acme"},
 	"payments":  {"PaymentService/ListPayments"},
 	"payment":   {"PaymentService/GetPayment", "id=p-2"},

@@ -123,7 +123,7 @@ func (v *visit) takeCode() string {
 }
 
 func (v *visit) confirmReplaceCard() (*confirmation, error) {
-	w, form, err := v.walletForm("Replace the gift card", "Replace card")
+	w, form, err := v.walletForm("Replace "+v.NameOf(v.arg("id")), "Replace card")
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (v *visit) replaceCard() (string, error) {
 }
 
 func (v *visit) confirmExtendCard() (*confirmation, error) {
-	_, form, err := v.walletForm("Extend the gift card", "Extend")
+	_, form, err := v.walletForm("Extend "+v.NameOf(v.arg("id")), "Extend")
 	if err != nil {
 		return nil, err
 	}

@@ -172,7 +172,7 @@ func toCollectChange(before, after *cofferv1.Order) change {
 
 // verdictText returns an order's state with its difference, such as "overpaid by 10.00 USD".
 func verdictText(o *cofferv1.Order) string {
-	state := orderState(o)
+	state := verdictLabel(o)
 	if o.GetDifferenceMinor() > 0 {
 		state += " by " + money.Text(o.GetDifferenceMinor(), o.GetCurrency())
 	}

@@ -12,13 +12,51 @@ const (
 	namedByCustomer = "The customer's ID"
 )
 
-// customerWallet is like namedWallet, but returns nil if the customer has none yet.
+// customerWallet returns the wallet that checkout spends for the customer of the parameter id, or nil if there is none yet.
 func (v *visit) customerWallet() (*cofferv1.Wallet, error) {
-	w, err := v.namedWallet()
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: v.arg("id"), OfCustomer: true})
 	if detailOf(err).GetReason() == "BUDGET_NOT_FOUND" {
 		return nil, nil
 	}
-	return w, err
+	return res.GetWallet(), err
+}
+
+// checkNewWallet rejects a first wallet whose name a gift card has. The credit of customer 17 would go to whoever has card 17.
+func (v *visit) checkNewWallet(naming string) error {
+	id := v.arg("id")
+	if naming != namedByCustomer || v.Card(id) == nil {
+		return nil
+	}
+	return formError("The wallet " + id + " is " + v.NameOf(id) + ", which does not belong to this customer. " +
+		"Choose a random wallet name if the form offers one, or give the customer a gift card instead.")
+}
+
+// previewNewWallet checks the first wallet of a customer, and adds to form what may keep the credit from reaching them.
+func (v *visit) previewNewWallet(form *confirmation) error {
+	naming, err := v.naming()
+	if err = cmp.Or(err, v.checkNewWallet(naming)); err != nil {
+		return err
+	}
+
+	if id := v.arg("id"); v.Card(id) != nil {
+		form.Notes = append(form.Notes, "The credit goes to the customer "+id+", and not to "+v.NameOf(id)+", whose wallet has the same name.")
+	}
+	return nil
+}
+
+// warnOfUnknownCustomer adds a note to form if nothing has the exact ID of a customer without a wallet.
+func (v *visit) warnOfUnknownCustomer(form *confirmation) error {
+	d, err := v.customerHistory(v.arg("id"))
+	if err != nil {
+		return ignoreFailedLookup(err)
+	}
+
+	d.Carts = nil // they match in any case, but checkout finds a wallet only by the exact ID
+	if !d.Known() {
+		form.Notes = append(form.Notes, "No recent order or coupon has the customer ID "+d.ID+". A cart finds this credit only if "+
+			"checkout sends exactly that ID, which is usually not the customer's e-mail address.")
+	}
+	return nil
 }
 
 // assignedWallet returns the random name of a customer's goodwill wallet, or "".
@@ -61,6 +99,9 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 	case w != nil:
 		wallet = w.GetWallet()
 		form.Text += "the wallet " + wallet + "."
+		if v.Card(wallet) != nil {
+			form.Text = "The credit counts as free, and goes to " + v.NameOf(wallet) + "."
+		}
 		form.Fields[1].Options, form.Fields[1].Hint = []string{w.GetCurrency()}, ""
 	case v.erasable():
 		naming, err := v.naming()
@@ -79,10 +120,19 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 	}
 	form.Fields = append(form.Fields, reasonField(v, "Shown in the wallet's statement"))
 
+	if w == nil {
+		if err := v.warnOfUnknownCustomer(form); err != nil {
+			return nil, err
+		}
+	}
+
 	return v.withTwoSteps(form, func() error {
 		g, err := v.newCredits()
-		if err != nil || w == nil {
+		if err != nil {
 			return err
+		}
+		if w == nil {
+			return v.previewNewWallet(form)
 		}
 
 		g.Wallet, g.Free = wallet, true
@@ -113,7 +163,7 @@ func (v *visit) goodwillWallet(currency string) (string, error) {
 	}
 
 	naming, err := v.naming()
-	if err != nil {
+	if err = cmp.Or(err, v.checkNewWallet(naming)); err != nil {
 		return "", err
 	}
 

@@ -18,7 +18,7 @@ func (v *visit) confirmGrant() (*confirmation, error) {
 		return nil, err
 	}
 	return v.withFundPreview(&confirmation{
-		Title: "Grant credits to " + id, Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
+		Title: "Grant credits to " + v.NameOf(id), Area: "Wallets", Button: "Grant", Back: v.To("wallet", "id", id),
 		Fields: []field{
 			originField(v),
 			priceField(v),

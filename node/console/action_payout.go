@@ -1,6 +1,8 @@
 package console
 
 import (
+	"cmp"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -113,7 +115,7 @@ func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
 	form.Changes = []change{{"Owed to the customer", money.Text(owed, currency), money.Text(owed-g.GetAmountMinor(), currency)}}
 	if w == nil {
 		form.Text += " This customer has no wallet yet, so check the spelling. A new wallet will be created."
-		return nil
+		return cmp.Or(v.warnOfUnknownCustomer(form), v.previewNewWallet(form))
 	}
 
 	g.Wallet = w.GetWallet()

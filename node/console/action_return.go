@@ -19,6 +19,8 @@ const (
 	returnPart       = "What is entered below"
 	returnEverything = "Everything, with shipping"
 
+	wholeOrder = "The whole order"
+
 	unitsField = "units"
 )
 
@@ -38,7 +40,7 @@ func (s orderSummary) Shares(l *cofferv1.PricedLineShares) string {
 	var parts []string
 	for _, b := range s.GetOrder().GetBenefits() {
 		if share := l.GetSharesMinor()[b.GetBenefitKey()]; share > 0 {
-			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+s.payerName(b.GetBenefitKey()))
+			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+payerName(s.Payers, b.GetBenefitKey()))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -70,6 +72,7 @@ func (v *visit) confirmReturn() (*confirmation, error) {
 		return nil, err
 	}
 
+	v.clearWholeOrder()
 	form := &confirmation{
 		Title: "Return for order " + id, Area: "Orders", Button: "Confirm return", Back: v.To("order", "id", id),
 		Text: "Each discount, gift card and wallet gets its share back at once. The order then owes the rest, " +
@@ -122,7 +125,7 @@ func returnFields(s orderSummary) []field {
 	currency := s.GetOrder().GetCurrency()
 	fields := []field{{Name: "extent", Label: "Return", Options: []string{returnPart, returnEverything}}}
 
-	var ids []string
+	ids := []string{wholeOrder}
 	for _, shares := range s.GetLines() {
 		l := shares.GetLine()
 		ids = append(ids, l.GetLineId())
@@ -132,11 +135,12 @@ func returnFields(s orderSummary) []field {
 		})
 	}
 
-	return append(fields,
-		field{Name: "fee", Label: "Fee in " + currency, Optional: true, Max: 30, Hint: "What the shop keeps of the price"},
-		field{Name: "goodwill", Label: "Goodwill in " + currency, Optional: true, Max: 30, Hint: "Instead of units, if the customer keeps the goods"},
-		field{Name: "line", Label: "Line of the goodwill", Optional: true, Suggestions: ids, Hint: "Leave empty if it is for the whole order"},
+	fee := field{Name: "fee", Label: "Fee in " + currency, Optional: true, Max: 30, Hint: "What the shop keeps of the price"}
+	goodwill := folded("Goodwill instead, if the customer keeps the goods",
+		field{Name: "goodwill", Label: "Goodwill in " + currency, Optional: true, Max: 30},
+		field{Name: "line", Label: "Goodwill for", Options: ids},
 	)
+	return slices.Concat(fields, []field{fee}, goodwill)
 }
 
 func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, error) {
@@ -155,7 +159,7 @@ func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 	case goodwill != 0 && (hasGoods || fee != 0):
 		return nil, formError("Enter goodwill by itself, without units or a fee.")
 	case goodwill == 0 && v.arg("line") != "":
-		return nil, formError("Enter the goodwill for that line, or leave the line empty.")
+		return nil, formError("Enter the goodwill for that line, or choose the whole order.")
 	case goodwill == 0 && !hasGoods, everything && len(lines) > 0:
 		return nil, formError("Either enter units or goodwill, or choose Everything.")
 	}
@@ -189,7 +193,17 @@ func (v *visit) returnedUnits() (lines []*cofferv1.RefundLine, _ error) {
 	return lines, nil
 }
 
-func (v *visit) enterReturn() (string, error) { return v.sendRefund(v.returnRequest) }
+// clearWholeOrder makes the first choice of the goodwill's line name no line.
+func (v *visit) clearWholeOrder() {
+	if v.arg("line") == wholeOrder {
+		v.r.Form.Del("line")
+	}
+}
+
+func (v *visit) enterReturn() (string, error) {
+	v.clearWholeOrder()
+	return v.sendRefund(v.returnRequest)
+}
 
 func (v *visit) sendRefund(build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) (string, error) {
 	s, err := v.orderWithLines(v.arg("id"))

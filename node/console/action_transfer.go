@@ -8,7 +8,7 @@ import (
 )
 
 func (v *visit) confirmTransferCredits() (*confirmation, error) {
-	w, form, err := v.walletForm("Transfer credits from "+v.arg("id"), "Transfer")
+	w, form, err := v.walletForm("Transfer credits from "+v.NameOf(v.arg("id")), "Transfer")
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (v *visit) transferCredits() (string, error) {
 }
 
 func (v *visit) confirmRedeemCode() (*confirmation, error) {
-	w, form, err := v.walletForm("Redeem a code into "+v.arg("id"), "Redeem")
+	w, form, err := v.walletForm("Redeem a code into "+v.NameOf(v.arg("id")), "Redeem")
 	if err != nil {
 		return nil, err
 	}

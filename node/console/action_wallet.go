@@ -106,7 +106,7 @@ func (v *visit) takeBack() (string, error) {
 }
 
 func (v *visit) confirmMerge() (*confirmation, error) {
-	_, form, err := v.walletForm("Merge "+v.arg("id")+" into another wallet", "Merge")
+	_, form, err := v.walletForm("Merge "+v.NameOf(v.arg("id"))+" into another wallet", "Merge")
 	if err != nil {
 		return nil, err
 	}

@@ -86,7 +86,7 @@ func TestOrderThatAwaitsMoneyIsNotCalledPaid(t *testing.T) {
 		p.has(t, shipAndWait, ">to collect<", "To collect</dt><dd>90.00", "The order was placed, with its money to be collected later.")
 		p.omits(t, "Do not ship", "nothing is left to do", ">paid<", "customer paid", "<dt>Due", "<h2>Payments", "is pending", `href="collect`)
 
-		b.open("to-collect").has(t, invoicePage, "90.00 BRL", `"By">14 March<`, `"Age">3 days`)
+		b.open("to-collect").has(t, invoicePage, "90.00 BRL", "customer?id=c-90", `"By">14 March<`, `"Age">3 days`)
 		b.open("owing").omits(t, invoicePage)
 		for _, list := range []string{"orders?customer=c-90", "customer?id=c-90"} {
 			row := b.open(list).part(`href="`+invoicePage, "</tbody>")
@@ -162,7 +162,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	s.missDate()
 
 	finance := s.as(t, "finance")
-	p := finance.open(finance.overdueCase()).part("<main", "</main>")
+	p := finance.open(finance.overdueCase()).unfolded()
 	p.has(t, "What an operator can do", "record the collection", "extend the date", "writes the amount off")
 	p.omits(t, `class="button`, "coffer order commit")
 
@@ -171,6 +171,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	p.has(t, "Ship, and collect 5.00 BRL by 14 March.", "That date has passed.", "Payment is overdue")
 	p.omits(t, "Do not ship", "coffer order commit")
 	b.open("to-collect").has(t, ">overdue<")
+	b.open("orders?customer=c-90").has(t, ">overdue<")
 
 	form := b.open("collect-by?id=invoice")
 	for day, want := range map[string]string{
@@ -191,7 +192,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	writeOff.has(t, "Write off 3.00 BRL")
 	for range 2 {
 		p = b.fill(writeOff, "reason", "too small")
-		p.has(t, "The amount was written off.", "Total</dt><dd>97.00", "3.00 BRL were written off.", ">written off<")
+		p.has(t, "The amount was written off.", subtotal("97.00"), "3.00 BRL were written off.", ">written off<")
 		p.omits(t, "<dt>To collect", "Open case")
 	}
 
@@ -212,7 +213,8 @@ func TestRefusedParcelOwesNothing(t *testing.T) {
 	preview.omits(t, "until you refund", "Due from the customer")
 
 	p := b.fill(preview)
-	p.has(t, "Nothing more is owed.")
+	p.has(t, "Nothing more is owed.", ">returned<")
+	b.open("orders?customer=c-90").part("<tbody>", "</tbody>").has(t, ">returned<")
 	p.omits(t, "still owed", "went back on payment", "to pay out", "Do not ship", "Ship, and collect")
 }
 

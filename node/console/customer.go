@@ -22,7 +22,7 @@ const (
 type customerData struct {
 	ID       string
 	Refusals []refusalRow
-	Paid     *cofferv1.ListOrdersResponse
+	Paid     []paidOrderRow
 	// Orders lists benefits and charges, and Carts the orders that have neither and are not in Paid.
 	Orders  []orderRow
 	Carts   []string
@@ -31,9 +31,12 @@ type customerData struct {
 	// Limits lists the limits that the customer has used, has an exception to, or was refused by. Unused lists the
 	// other per-customer limits.
 	Limits, Unused []allowance
-	// MoreOrders, MoreCoupons and MoreLimits are set if a list is incomplete. Archived is set if older orders may be in
-	// the archive.
-	MoreOrders, MoreCoupons, MoreLimits, Archived bool
+	// MorePaid, MoreOrders, MoreCoupons and MoreLimits are set if a list is incomplete. Archived is set if older orders
+	// may be in the archive.
+	MorePaid, MoreOrders, MoreCoupons, MoreLimits, Archived bool
+
+	// Matches lists what the search finds for an ID that is no customer's, such as an e-mail address.
+	Matches []searchResult
 
 	// charged lists the wallets that the orders charged.
 	charged []string
@@ -139,11 +142,11 @@ func isPerCustomer(l *cofferv1.Limit) bool {
 
 // Known reports whether any order or coupon names the customer.
 func (d *customerData) Known() bool {
-	return len(d.Refusals)+len(d.Paid.GetOrders())+len(d.Orders)+len(d.Carts)+len(d.Coupons) > 0
+	return len(d.Refusals)+len(d.Paid)+len(d.Orders)+len(d.Carts)+len(d.Coupons) > 0
 }
 
 func (d *customerData) listsAsPaid(order string) bool {
-	return slices.ContainsFunc(d.Paid.GetOrders(), func(o *cofferv1.PaidOrder) bool { return o.GetOrderId() == order })
+	return slices.ContainsFunc(d.Paid, func(o paidOrderRow) bool { return o.GetOrderId() == order })
 }
 
 func (v *visit) customer() (*page, error) {
@@ -160,6 +163,12 @@ func (v *visit) customer() (*page, error) {
 	var g errgroup.Group
 	g.Go(func() error { return cmp.Or(v.loadAllowances(d), v.loadCodeAllowances(d)) })
 	g.Go(func() error { return v.loadWallets(d) })
+	if !d.Known() {
+		g.Go(func() (err error) {
+			d.Matches, _, err = v.find(id, "")
+			return err
+		})
+	}
 	return &page{
 		Title: "Customer " + id, Area: "Customers", Name: "customer", Data: d, CLI: "coffer order list --customer " + shellQuote(id),
 	}, g.Wait()
@@ -169,9 +178,15 @@ func (v *visit) customer() (*page, error) {
 func (v *visit) customerHistory(id string) (*customerData, error) {
 	d := &customerData{ID: id}
 	var g errgroup.Group
-	g.Go(func() (err error) {
-		d.Paid, err = v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{Customer: id, PageSize: customerRows})
-		return ignoreFailedLookup(err)
+	g.Go(func() error {
+		res, err := v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{Customer: id, PageSize: customerRows})
+		if err != nil {
+			return ignoreFailedLookup(err)
+		}
+
+		d.MorePaid = res.GetNextPageToken() != ""
+		d.Paid, err = v.paidOrderRows(res)
+		return err
 	})
 	g.Go(func() (err error) {
 		d.Carts, err = findCarts(v, customerAttribute, id)
@@ -270,7 +285,7 @@ func (v *visit) loadWallets(d *customerData) error {
 	var g errgroup.Group
 	for i, id := range ids {
 		g.Go(func() error {
-			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id})
+			res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: id, OfCustomer: id == d.ID})
 			if res.GetWallet().GetWallet() == id { // the customer's ID also finds the goodwill wallet
 				wallets[i] = res.GetWallet()
 			}

@@ -167,3 +167,38 @@ func TestDownloads(t *testing.T) {
 	}
 	b.open("report?from=2026-03&kind=wallets").has(t, "Owed to customers", "<b>480</b>")
 }
+
+func TestAddressUnderCustomersFindsItsOrders(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+	s.catchUp()
+
+	p := b.send("show?view=customer", "id", "c-55@example.com").unfolded()
+	p.has(t, "Results for", "customer?id=c-55", linedPage)
+	p.omits(t, "button main")
+	b.open("customer?id=pi_9").has(t, "Results for", linedPage)
+
+	const warning = "No recent order or coupon has the customer ID"
+	credit := []string{"amount", "5", "currency", "BRL", "reason", "late"}
+	for _, id := range []string{"c-55%40example.com", "C-55"} {
+		form := b.open("goodwill?id=" + id)
+		form.has(t, warning)
+		b.preview(form, credit...).has(t, warning)
+	}
+	b.preview(b.open("goodwill?id=c-55"), credit...).omits(t, warning)
+
+	s.returnSock()
+	b.preview(b.open("store-credit?order=lined"), "id", "c-55@example.com", "reason", "asked").has(t, warning)
+}
+
+func TestWalletNamesItsCustomer(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+	s.must(s.api.CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{Wallet: "c-55", Currency: "BRL"}))
+	s.catchUp()
+
+	b.open("wallet?id=c-55").has(t, "customer?id=c-55")
+	b.open("wallet?id=card-1").omits(t, "customer?id=")
+}

@@ -33,12 +33,12 @@ var templateFuncs = template.FuncMap{
 	"count":         count,
 	"number":        func(n int64) string { return money.Major(n, "") },
 	"state":         stateBadge,
-	"orderState":    orderState,
 	"label":         enumLabel,
 	"words":         lowerWords,
 	"payload":       formatPayload,
 	"nonzero":       amountOrDash,
 	"delta":         signedAmount,
+	"trimCurrency": func(text, currency string) string { return strings.TrimSuffix(text, " "+currency) },
 	"capitalize":    capitalize,
 	"unquote":       unquoteReason,
 	"reclaimAction": reclaimAction,
@@ -184,7 +184,7 @@ var approvalEvidence = regexp.MustCompile(`^(.+) requested ([A-Z_]+) \(`)
 func caseEvidence(c *cofferv1.Case) string {
 	m := approvalEvidence.FindStringSubmatch(c.GetEvidence())
 	if c.GetKind() != "APPROVAL_ASKED" || m == nil {
-		return capitalize(withoutCollectionHint(c.GetEvidence()))
+		return capitalize(c.GetEvidence())
 	}
 	command := cmp.Or(displayNames["ENTRY_TYPE_"+m[2]], displayNames[m[2]], lowerWords(m[2]))
 	return strings.Replace(c.GetEvidence(), m[0], "Requested by "+m[1]+": "+command+" (", 1)
@@ -225,7 +225,7 @@ var stateClasses = map[string]string{
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", soldOut: "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
-	"not paid": "held", toCollect: "held", writtenOff: "bad", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past",
+	"not paid": "held", toCollect: "held", writtenOff: "bad", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past", "replaced": "past",
 }
 
 // stateBadge renders a state as a badge that does not rely on color.

@@ -218,6 +218,8 @@ type browser struct {
 	*testing.T
 	*http.Client
 	at string
+	// check, if set, is called with each page that followLinks opens.
+	check func(*page)
 }
 
 func newBrowser(t *testing.T, at string) *browser {
@@ -226,7 +228,7 @@ func newBrowser(t *testing.T, at string) *browser {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &browser{t, &http.Client{Jar: jar, Timeout: time.Minute}, at}
+	return &browser{T: t, Client: &http.Client{Jar: jar, Timeout: time.Minute}, at: at}
 }
 
 // page is an HTTP response.

@@ -22,6 +22,7 @@ type orderPage struct {
 	Refusals        []timelineRow        // what the order's carts were refused, which neither of the two repeats
 	Waiting         []*cofferv1.Approval // open requests
 	Budgets         []string             // budgets with entries for the order
+	Actions []link
 	Entries         int                  // number of ledger entries
 }
 
@@ -49,13 +50,14 @@ func showOrder(v *visit) (*page, error) {
 		return nil, err
 	}
 
-	if !d.Summary.HasTotal() {
+	d.Actions = v.orderActions(id, d.Summary)
+	if d.Summary.HasTotal() {
+		d.Story = withHistory(plainRows(d.Timeline), res.GetHistory())
+	} else {
 		d.Timeline = withHistory(d.Timeline, res.GetHistory())
-		return p, nil
 	}
 
-	d.Story = withHistory(plainRows(d.Timeline), res.GetHistory())
-	d.Summary.Payers, err = readPayers(v, res.GetReservations())
+	d.Summary.Payers, err = v.readPayers(d.Summary.GetOrder(), res.GetReservations())
 	return p, err
 }
 

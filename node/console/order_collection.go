@@ -1,7 +1,6 @@
 package console
 
 import (
-	"regexp"
 	"slices"
 	"time"
 
@@ -53,20 +52,16 @@ func (v *visit) DueDate(t *timestamppb.Timestamp) string {
 	return local.Format(layout)
 }
 
+// Day formats the date of t in the user's time zone, such as "14 March 2031".
+func (v *visit) Day(t *timestamppb.Timestamp) string { return t.AsTime().In(v.zone).Format("2 January 2006") }
+
 // hasPassed reports whether t is set, and is not in the future.
 func (v *visit) hasPassed(t *timestamppb.Timestamp) bool {
 	return t != nil && !v.now.Before(t.AsTime())
 }
 
-// judgedOrder is an order, or its row in a list.
-type judgedOrder interface {
-	GetVerdict() cofferv1.OrderVerdict
-	GetToCollectMinor() int64
-	GetWrittenOffMinor() int64
-}
-
-// orderState returns the label of a verdict. An order that ships is "paid" only if all its money is collected.
-func orderState(o judgedOrder) string {
+// verdictLabel returns the label of an order's verdict. An order that ships is "paid" only if all its money is collected.
+func verdictLabel(o *cofferv1.Order) string {
 	ships := o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_SHIP
 
 	switch {
@@ -109,11 +104,6 @@ func (s orderSummary) LacksDate() bool {
 func (s orderSummary) collection() string {
 	return money.Text(s.GetOrder().GetToCollectMinor(), s.GetOrder().GetCurrency()) + " by " + s.CollectBy
 }
-
-// collectionHint matches the end of an overdue collection's evidence, which is meant for the command line.
-var collectionHint = regexp.MustCompile(`; commit what you collect \(.*`)
-
-func withoutCollectionHint(text string) string { return collectionHint.ReplaceAllString(text, "") }
 
 // AwaitsCollection reports whether the case is open, and about money that is overdue.
 func (d *caseData) AwaitsCollection() bool {

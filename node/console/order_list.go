@@ -12,8 +12,9 @@ var benefitFilters = []string{"budget", "with", "state", "age"}
 // orderList lists the paid orders.
 type orderList struct {
 	Customer, From, To string
-	Paid               *cofferv1.ListOrdersResponse
-	Next               string
+	Paid []paidOrderRow
+	Incomplete bool
+	Next string
 }
 
 func showOrderList(v *visit) (*page, error) {
@@ -36,9 +37,26 @@ func showOrderList(v *visit) (*page, error) {
 		return showBenefitList(v)
 	}
 
-	d.Paid = res
+	d.Paid, err = v.paidOrderRows(res)
+	d.Incomplete = res.GetIncomplete()
 	d.Next = newListPage(v, res.GetOrders(), res.GetNextPageToken()).Next
-	return &page{Title: "Orders", Area: "Orders", Name: "paid-orders", Data: d, CLI: "coffer order list"}, nil
+	return &page{Title: "Orders", Area: "Orders", Name: "paid-orders", Data: d, CLI: "coffer order list"}, err
+}
+
+// paidOrderRow is an order in a list, with the state that its own page shows.
+type paidOrderRow struct {
+	*cofferv1.PaidOrder
+	State string
+}
+
+func (v *visit) paidOrderRows(res *cofferv1.ListOrdersResponse) ([]paidOrderRow, error) {
+	return mapConcurrently(res.GetOrders(), func(o *cofferv1.PaidOrder) (paidOrderRow, error) {
+		s, err := v.orderState(o.GetOrderId())
+		if err != nil || s.GetOrderResponse == nil { // one order that cannot be read must not hide the others
+			return paidOrderRow{o, enumLabel(o.GetVerdict())}, v.ctx.Err()
+		}
+		return paidOrderRow{o, s.Advice().Label}, nil
+	})
 }
 
 // findCarts returns the latest orders without a benefit that have an attribute, in upper or lower case.

@@ -1,62 +1,68 @@
 package console
 
 import (
-	"golang.org/x/sync/errgroup"
+	"slices"
+	"strings"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // payer is a discount, gift card or wallet that pays for an order.
 type payer struct {
-	*cofferv1.Reservation
-	// Name is the benefit's code, which is masked unless it is shared, or else its key.
-	Name string
+	*cofferv1.BenefitState
+	// Name is what staff call the benefit, such as "code TEN". CodeID is empty if it has no code.
+	Name, CodeID string
 	// IsWallet is set if a refund of the benefit reaches the customer.
 	IsWallet bool
 }
 
-// readPayers returns the attempts that hold or have spent an amount.
-func readPayers(v *visit, attempts []*cofferv1.Reservation) (payers []*payer, _ error) {
-	var g errgroup.Group
-	g.SetLimit(maxConcurrentCalls)
+// Net returns what the benefit pays after its refunds.
+func (p *payer) Net() int64 { return p.GetAmountMinor() - p.GetReversedMinor() }
 
-	for _, r := range attempts {
-		if r.GetHeldMinor()+r.GetCommittedMinor() > 0 {
-			p := &payer{Reservation: r, Name: r.GetBenefitKey()}
-			payers = append(payers, p)
-			g.Go(func() error { return ignoreElsewhere(p.identify(v)) })
+// readPayers returns the benefits of an order. The attempts of those benefits have their codes.
+func (v *visit) readPayers(o *cofferv1.Order, attempts []*cofferv1.Reservation) ([]*payer, error) {
+	return mapConcurrently(o.GetBenefits(), func(b *cofferv1.BenefitState) (*payer, error) {
+		p := &payer{BenefitState: b, Name: b.GetBenefitKey()}
+		for _, r := range attempts {
+			if r.GetBenefitKey() == b.GetBenefitKey() && r.GetAttempt() == b.GetAttempt() {
+				p.CodeID = r.GetCodeId()
+			}
 		}
-	}
-	return payers, g.Wait()
+		return p, ignoreElsewhere(p.identify(v))
+	})
 }
 
 func (p *payer) identify(v *visit) error {
-	if p.GetCodeId() == "" {
-		res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: p.GetBudget()})
-		p.IsWallet = res.GetWallet().GetWallet() == p.GetBudget()
+	if card := v.Card(p.GetBudget()); card != nil {
+		p.Name, p.CodeID, p.IsWallet = cardName(card), card.GetCodeId(), true
+		return nil
+	}
+
+	if p.CodeID != "" {
+		res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: p.CodeID})
+		if err == nil {
+			p.Name = "code " + maskedCode(res.GetCoupon())
+		}
 		return err
 	}
 
-	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: p.GetCodeId()})
-	if err != nil {
-		return err
-	}
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: p.GetBudget()})
+	p.IsWallet = res.GetWallet().GetWallet() == p.GetBudget()
 
-	p.IsWallet = res.GetCoupon().GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD
-	p.Name = "code " + maskedCode(res.GetCoupon())
-	if p.IsWallet {
-		p.Name = "gift card " + maskedCode(res.GetCoupon())
+	// HoldCart makes up its keys. Those of HoldOrder are the shop's own words.
+	switch {
+	case p.IsWallet && strings.HasPrefix(p.Name, "wallet"):
+		p.Name = "store credit"
+	case strings.HasPrefix(p.Name, "discount:"):
+		p.Name = "automatic discount"
 	}
-	return nil
+	return err
 }
 
-// payerName returns the name of a benefit's latest attempt.
-func (s orderSummary) payerName(benefit string) string {
-	name := benefit
-	for _, p := range s.Payers {
-		if p.GetBenefitKey() == benefit {
-			name = p.Name
-		}
+// payerName returns the name of the benefit with a key.
+func payerName(payers []*payer, key string) string {
+	if i := slices.IndexFunc(payers, func(p *payer) bool { return p.GetBenefitKey() == key }); i >= 0 {
+		return payers[i].Name
 	}
-	return name
+	return key
 }

@@ -23,7 +23,19 @@ type orderSummary struct {
 	Payers    []*payer
 }
 
-func (v *visit) orderSummary(id string) (s orderSummary, err error) {
+func (v *visit) orderSummary(id string) (orderSummary, error) {
+	s, err := v.orderState(id)
+	if err != nil {
+		return s, err
+	}
+
+	registered, err := v.payments.ListPayments(v.ctx, &cofferv1.ListPaymentsRequest{OrderId: id})
+	s.Payments = s.paymentRows(registered.GetPayments())
+	return s, err
+}
+
+// orderState returns a summary without its Payments.
+func (v *visit) orderState(id string) (s orderSummary, err error) {
 	s.GetOrderResponse, err = v.reservations.GetOrder(v.ctx, &cofferv1.GetOrderRequest{OrderId: id})
 	s.Overfull = detailOf(err).GetReason() == string(ledger.OperationLimit) // the page still lists its benefits
 	if ignoreNotFound(err) != nil && !s.Overfull {
@@ -32,10 +44,7 @@ func (v *visit) orderSummary(id string) (s orderSummary, err error) {
 
 	date := s.GetOrder().GetCollectByTime()
 	s.CollectBy, s.Overdue = v.DueDate(date), v.hasPassed(date)
-
-	registered, err := v.payments.ListPayments(v.ctx, &cofferv1.ListPaymentsRequest{OrderId: id})
-	s.Payments = s.paymentRows(registered.GetPayments())
-	return s, err
+	return s, nil
 }
 
 // HasTotal reports whether the order's revision states its total.

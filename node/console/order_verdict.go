@@ -80,6 +80,9 @@ func (s orderSummary) Advice() advice {
 		return advice{Label: needsReview, Heading: doNotShip, Text: text}
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED:
+		if s.HasLines() && !slices.ContainsFunc(s.GetPayments(), hasMoney) { // as with a refused parcel
+			return advice{Label: "returned"}
+		}
 		return advice{Label: "refunded"}
 
 	default:
@@ -91,6 +94,8 @@ func (s orderSummary) Advice() advice {
 }
 
 func hasGivenBack(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() < p.GetAmountMinor() }
+
+func hasMoney(p *cofferv1.OrderPayment) bool { return p.AmountMinor == nil || p.GetAmountMinor() > 0 }
 
 func keepsMoney(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() > 0 }
 
@@ -131,7 +136,10 @@ func (s orderSummary) adviseShipping() advice {
 		a.Heading = fmt.Sprintf("Ship only revision %d.", paid)
 		a.Text = "The order was edited afterwards, and the edit is not paid."
 	case s.HasTotal():
-		a.Heading = fmt.Sprintf("Ship revision %d.", paid)
+		a.Heading = "Ready to ship."
+		if paid < s.GetLastRevision() { // the shop knows a later cart too
+			a.Heading = fmt.Sprintf("Ship revision %d.", paid)
+		}
 		a.Text = "If you have shipped it already, nothing is left to do."
 		a.Routine = true
 	}

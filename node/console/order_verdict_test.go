@@ -59,7 +59,7 @@ func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
 	b.open("order?id=basket").omits(t, "<dt>Total", "<dt>Due")
 
 	s.holdPriced(1, 8000)
-	b.open(pricedPage).has(t, ">not paid<", "Total</dt><dd>80.00", "Due</dt><dd>30.00")
+	b.open(pricedPage).has(t, ">not paid<", subtotal("80.00"), "Due</dt><dd>30.00")
 
 	s.payPriced("pi_1", 2000)
 	p := b.open(pricedPage)
@@ -71,11 +71,11 @@ func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
 
 	s.reversePriced("excess", "pi_2", 500)
 	p = b.open(pricedPage)
-	p.has(t, ">paid<", "Ship revision 1.", ">partly returned<", "5.00 BRL of payment pi_2")
+	p.has(t, ">paid<", "Ready to ship.", ">partly returned<", "5.00 BRL of payment pi_2")
 	p.omits(t, `role="alert"`)
 
 	s.holdPriced(2, 9500)
-	b.open(pricedPage).has(t, "Ship only revision 1.", "Total</dt><dd>95.00", "Due</dt><dd>15.00")
+	b.open(pricedPage).has(t, "Ship only revision 1.", subtotal("95.00"), "Due</dt><dd>15.00")
 }
 
 func TestPaymentThatWentBackSaysSo(t *testing.T) {
@@ -87,9 +87,7 @@ func TestPaymentThatWentBackSaysSo(t *testing.T) {
 
 	p := b.open(pricedPage)
 	p.has(t, ">underpaid<", "30.00 BRL too little", ">reversal<")
-	if got := p.paymentState("pi_1"); got != "returned" {
-		t.Errorf("the payment is %q, want returned", got)
-	}
+	p.part(`id="receipt"`, "</section>").text().has(t, "Payment pi_1 returned 30.00 Refunded -30.00")
 }
 
 func TestOperatorAcceptsADifference(t *testing.T) {
@@ -104,7 +102,7 @@ func TestOperatorAcceptsADifference(t *testing.T) {
 	p.omits(t, "order?id=basket")
 
 	b.perform(pricedPage, "accept-difference")
-	support.open(pricedPage).has(t, ">paid<", "Ship revision 1.")
+	support.open(pricedPage).has(t, ">paid<", "Ready to ship.")
 	b.open("order-cases").omits(t, pricedPage)
 }
 
@@ -143,7 +141,7 @@ func TestRefundFormTakesThePaymentsAmount(t *testing.T) {
 	p := preview("payment_amount", "20.00", cardAmount, "3.00")
 	p.has(t, "Refund of payment pi_1", "20.00 BRL", "Refund of card")
 	for range 2 {
-		b.fill(p).has(t, "The refund was recorded.", "Total</dt><dd>57.00", "Ship revision 1.")
+		b.fill(p).has(t, "The refund was recorded.", subtotal("57.00"), "Ready to ship.")
 	}
 	s.wantRefunded("card-1", 300)
 }
@@ -169,7 +167,7 @@ func TestOrderWithoutBenefitsHasAVerdict(t *testing.T) {
 		OrderId: "priced", Revision: 1, TotalMinor: new(int64(3000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),
 	}))
 	s.payPriced("pi_1", 3000)
-	b.send("search", "q", "priced").has(t, "Ship revision 1.", "refund-order?")
+	b.send("search", "q", "priced").has(t, "Ready to ship.", "refund-order?")
 	b.open("refund-order?id=priced").has(t, "Amount of the payment")
 
 	s.reversePriced("dispute", "pi_1", 1000)

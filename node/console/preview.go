@@ -108,8 +108,8 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 			form.Changes = append(form.Changes, change{t.Name, before[i].Text, t.Text})
 		}
 	}
-	form.Changes = append(form.Changes, walletChanges(res)...)
-	if err := previewRefund(form, order); err != nil {
+	form.Changes = append(form.Changes, v.walletChanges(res)...)
+	if err := v.previewRefund(form, order); err != nil {
 		return err
 	}
 	form.previewed = order
@@ -121,12 +121,12 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 }
 
 // walletChanges returns a preview row for each debt that changes, and for each balance beside the command's own.
-func walletChanges(res *cofferv1.PreviewResponse) (changes []change) {
+func (v *visit) walletChanges(res *cofferv1.PreviewResponse) (changes []change) {
 	for _, w := range res.GetWallets() {
 		before, after := w.GetBefore(), w.GetAfter()
 		add := func(name string, from, to int64) {
 			if from != to {
-				changes = append(changes, change{name + after.GetWallet(), money.Text(from, after.GetCurrency()), money.Text(to, after.GetCurrency())})
+				changes = append(changes, change{name + v.NameOf(after.GetWallet()), money.Text(from, after.GetCurrency()), money.Text(to, after.GetCurrency())})
 			}
 		}
 
@@ -139,7 +139,7 @@ func walletChanges(res *cofferv1.PreviewResponse) (changes []change) {
 }
 
 // previewRefund adds the refund of an order to form. Both the order and its refund may be nil.
-func previewRefund(form *confirmation, o *cofferv1.Order) error {
+func (v *visit) previewRefund(form *confirmation, o *cofferv1.Order) error {
 	r := o.GetRefund()
 	// The ledger rejects no refund that names a payment, but a person can still correct this one.
 	if r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING {
@@ -157,13 +157,30 @@ func previewRefund(form *confirmation, o *cofferv1.Order) error {
 		form.Changes = append(form.Changes, change{"Refund of " + name, before, after})
 	}
 
+	payers, err := v.refundedPayers(o)
+	if err != nil {
+		return err
+	}
 	for _, s := range r.GetShares() {
-		add(s.GetBenefitKey(), s.GetAmountMinor(), s.GetCurrency())
+		add(payerName(payers, s.GetBenefitKey()), s.GetAmountMinor(), s.GetCurrency())
 	}
 	if r.GetPaymentAmountMinor() > 0 {
 		add("payment "+r.GetPaymentId(), r.GetPaymentAmountMinor(), o.GetCurrency())
 	}
 	return nil
+}
+
+// refundedPayers returns the payers of an order whose refund has shares, if the user may read the order.
+func (v *visit) refundedPayers(o *cofferv1.Order) ([]*payer, error) {
+	if len(o.GetRefund().GetShares()) == 0 {
+		return nil, nil
+	}
+
+	res, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: o.GetOrderId()})
+	if err != nil {
+		return nil, ignoreFailedLookup(err)
+	}
+	return v.readPayers(o, res.GetReservations())
 }
 
 // limitChange returns a preview row with the amount left under a limit before and after a command.

@@ -4,11 +4,13 @@ import (
 	"context"
 	"html"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -56,6 +58,17 @@ func (p *page) part(from, to string) *page {
 }
 
 func (p *page) unfolded() *page { return p.part("<main", `<details class="technical"`) }
+
+func subtotal(amount string) string { return `with any tax</span><td class="num">` + amount }
+
+var markup = regexp.MustCompile(`(\s|<[^>]*>)+`)
+
+// text returns the page without its markup.
+func (p *page) text() *page {
+	text := *p
+	text.body = markup.ReplaceAllString(p.body, " ")
+	return &text
+}
 
 func (p *page) isAt(t *testing.T, want string) {
 	t.Helper()
@@ -160,7 +173,8 @@ func TestReceiptSaysWhereTheRefundIs(t *testing.T) {
 
 	p := b.open("order?id=coded")
 	p.omits(t, card, `id="refund"`)
-	p.unfolded().has(t, "6.00 BRL of code TEN", card[len(card)-4:], "The customer paid.")
+	p.has(t, "6.00 BRL of code TEN")
+	p.unfolded().has(t, "Code TEN", card[len(card)-4:], "The customer paid.")
 	p.unfolded().omits(t, "Reserved", "ledger")
 
 	p = b.perform("order?id=coded", "return", sockUnits, "2").part(`id="refund"`, "</section>")
@@ -169,6 +183,62 @@ func TestReceiptSaysWhereTheRefundIs(t *testing.T) {
 
 	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "refund", "re_1").part(`id="refund"`, "</section>")
 	p.has(t, "16.00 BRL</b> went back on payment pi_coded", "Nothing more is owed.")
+}
+
+func TestReceiptAddsUp(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	card := s.sellWithCodes()
+	name := "Gift card …" + card[len(card)-4:]
+
+	p := b.open("order?id=coded").unfolded()
+	p.part(`<dl class="figures`, "</dl>").text().has(t, "Paid 40.00 BRL and 50.00 by gift card or credit")
+	p.text().has(t, "Ready to ship.",
+		"1 × shoes 60.00 2 × socks 40.00 Subtotal with any tax 100.00 Code TEN AUTUMN -10.00 "+name+" -50.00 Total to pay 40.00 Payment pi_coded 40.00")
+	p.omits(t, "revision", "<dt>Total")
+
+	// One sock of 20.00 returns 2.00 to the campaign and 10.00 to the card. Of the other 8.00, 3.00 are paid out.
+	b.perform("order?id=coded", "return", sockUnits, "1")
+	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "amount", "3", "refund", "re_1").unfolded()
+	p.text().has(t, "1 × socks 20.00 Subtotal with any tax 80.00 Code TEN AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
+		"Total to pay 32.00 Payment pi_coded partly returned 40.00 Refunded -3.00 Owed to the customer 5.00")
+	p.has(t, `class="button main" href="payout?id=coded"`)
+}
+
+func TestReceiptNamesWhatIsNoLine(t *testing.T) {
+	t.Parallel()
+	s := openInvoiceTill(t)
+	s.sellOnCredit()
+	b := s.as(t, "support")
+	b.open(invoicePage).text().has(t, "Coupon AUTUMN -10.00 Total to pay 90.00 To collect by 14 March 90.00")
+
+	s.holdInvoice(2)
+	b.open(invoicePage).text().has(t, "Ship only revision 1", "1 × b 40.00 Unpaid edit 20.00 Subtotal with any tax 120.00")
+}
+
+func TestListsOfOrdersNameGuests(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	const guest = "<i>bo</i>@example.com"
+	for _, id := range []string{"owes", "unpaid"} {
+		s.must(s.api.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
+			OrderId: id, Revision: 1, Currency: "BRL", Attributes: map[string]string{"email": guest},
+			Lines: []*cofferv1.PricedLine{{LineId: "<i>sofa</i>", PriceMinor: 1000}},
+		}))
+	}
+	s.pay("owes", "pi_1")
+	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "owes", RefundId: "r", GoodwillMinor: 100}))
+	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{
+		OrderId: "unpaid", Revision: 1, AmountMinor: new(int64), CollectByTime: timestamppb.New(s.Now().Add(time.Hour)),
+	}))
+
+	for _, path := range []string{"orders", "owing", "to-collect", "order?id=owes"} {
+		p := b.open(path)
+		p.has(t, guest)
+		if strings.Contains(p.body, "<i>") {
+			t.Errorf("%s has a user's text as markup", path)
+		}
+	}
 }
 
 func TestOrdersListsThePaidOrders(t *testing.T) {
@@ -181,7 +251,7 @@ func TestOrdersListsThePaidOrders(t *testing.T) {
 	s.sellSofa()
 	b := s.as(t, "support")
 
-	b.open("orders").part(linedPage, "<tr>").has(t, "c-55", "80.00", `"Discounts">8.00`, `"Owed">8.00`, ">paid<")
+	b.open("orders").part(linedPage, "<tr>").has(t, "c-55", "80.00", `"Discounts">8.00`, `"Owed">8.00`, ">partly refunded<")
 	for query, want := range map[string][2]string{
 		"customer=" + ana: {sofaPage, linedPage}, "to=" + first: {linedPage, sofaPage}, "budget=AUTUMN": {linedPage, sofaPage},
 	} {

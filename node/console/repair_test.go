@@ -35,7 +35,7 @@ func TestLatePaymentOffersItsRepair(t *testing.T) {
 	p.omits(t, "Collect the difference", "repair-case")
 
 	s.as(t, "operator").perform(pricedPage, "repair-case")
-	support.open(pricedPage).has(t, ">paid<", "Ship revision 1.")
+	support.open(pricedPage).has(t, ">paid<", "Ready to ship.")
 }
 
 func TestFinanceProposesARepair(t *testing.T) {

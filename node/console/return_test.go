@@ -69,6 +69,9 @@ func TestGoodwillNamesItsLine(t *testing.T) {
 	s, b := openTill(t)
 	s.sellLined()
 
+	b.open("return?id=lined").part(`<select id="line"`, "</select>").text().has(t, "The whole order shoes socks")
+	b.preview(b.open("return?id=lined"), sockUnits, "1", "line", "The whole order", "reason", "torn").omits(t, `role="alert"`, "The whole order")
+
 	preview := b.preview(b.open("return?id=lined"), "goodwill", "10.00", "line", "socks", "reason", "torn")
 	b.fill(preview).has(t, "Goodwill of 10.00 BRL, for socks")
 	b.open("return?id=lined").has(t, "Up to 1, for 60.00 BRL", "Up to 2, for 30.00 BRL")
@@ -87,7 +90,7 @@ func TestReturnRejectsBadInput(t *testing.T) {
 		"have not come back":       {sockUnits, "3"},
 		"the customer has given":   {sockUnits, "1", "fee", "18.01"},
 		"Enter goodwill by itself": {sockUnits, "1", "goodwill", "1"},
-		"leave the line empty":     {sockUnits, "1", "line", "socks"},
+		"choose the whole order":    {sockUnits, "1", "line", "socks"},
 	} {
 		b.preview(form, append(values, "reason", "torn")...).has(t, want)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/search"
 )
@@ -35,29 +36,9 @@ func (v *visit) search() (*page, error) {
 	if q == "" {
 		return p, nil
 	}
-	var matches []search.Match
-	var g errgroup.Group
-	if v.arg("page") == "" { // later pages list only orders and charges
-		services := search.Services{
-			Budgets: v.budgets, Coupons: v.coupons, Ledger: v.ledger, Limits: v.limits, Reservations: v.reservations,
-			Payments: v.payments,
-		}
-		g.Go(func() (err error) {
-			matches, err = services.Find(v.ctx, q)
-			return err
-		})
-	}
-	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: v.arg("page")})
-	// Ignore the error that q is not a valid order ID, or that the user may not find orders.
-	if findersErr := g.Wait(); err == nil || slices.Contains([]string{"id", "role", "key"}, detailOf(err).GetField()) {
-		err = findersErr
-	}
-	for _, m := range matches {
-		kind := capitalize(strings.Replace(m.Kind, "budget", "campaign", 1))
-		to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
-		d.Rows = append(d.Rows, searchResult{kind, m.Name, to, capitalize(m.Description)})
-	}
-	d.Query, d.Rows = v.masked(q), v.appendOrders(d.Rows, res)
+
+	rows, res, err := v.find(q, v.arg("page"))
+	d.Query, d.Rows = v.masked(q), rows
 	if token := res.GetNextPageToken(); token != "" && d.Query == q {
 		d.Next = v.To("search", "q", q, "page", token)
 	}
@@ -80,6 +61,54 @@ func (v *visit) search() (*page, error) {
 	return nil, nil // already redirected
 }
 
+// find returns one page of the results for q, and the response that has its orders and charges.
+func (v *visit) find(q, token string) (rows []searchResult, _ *cofferv1.FindReservationsResponse, _ error) {
+	var matches []search.Match
+	var g errgroup.Group
+	if token == "" { // later pages list only orders and charges
+		services := search.Services{
+			Budgets: v.budgets, Coupons: v.coupons, Ledger: v.ledger, Limits: v.limits, Reservations: v.reservations,
+			Payments: v.payments,
+		}
+		g.Go(func() (err error) {
+			matches, err = services.Find(v.ctx, q)
+			return err
+		})
+	}
+
+	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Id: q, PageSize: pageSize, PageToken: token})
+	// Ignore the error that q is not a valid order ID, or that the user may not find orders.
+	if findersErr := g.Wait(); err == nil || slices.Contains([]string{"id", "role", "key"}, detailOf(err).GetField()) {
+		err = findersErr
+	}
+
+	rows, _ = mapConcurrently(matches, func(m search.Match) (searchResult, error) { return v.searchResult(m), nil })
+	return v.appendOrders(rows, res), res, err
+}
+
+func (v *visit) searchResult(m search.Match) searchResult {
+	kind := capitalize(strings.Replace(m.Kind, "budget", "campaign", 1))
+	to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
+	row := searchResult{kind, m.Name, to, capitalize(m.Description)}
+
+	switch m.Kind {
+	case "wallet":
+		row.ID = v.Label(m.ID)
+	case "code":
+		res, _ := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: m.ID}) // without it, the row stays that of a code
+		if !isGiftCard(res.GetCoupon()) {
+			break
+		}
+
+		card, _ := v.cardRow(res.GetCoupon())
+		row.Kind, row.Description = "Gift card", capitalize(card.State)
+		if card.Wallet != nil {
+			row.Description += ", with " + money.Text(card.Wallet.GetBalanceMinor(), card.Wallet.GetCurrency())
+		}
+	}
+	return row
+}
+
 // appendOrders adds a row for each order and charge in res that has none yet.
 func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservationsResponse) []searchResult {
 	add := func(kind, id, description string) {
@@ -88,7 +117,7 @@ func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservations
 		}
 	}
 	for _, r := range res.GetReservations() {
-		add("Order", r.GetOrderId(), r.GetBenefitKey()+" of "+r.GetBudget())
+		add("Order", r.GetOrderId(), "Paid by "+v.NameOf(r.GetBudget()))
 	}
 
 	// The page of a registered payment links to its order.
@@ -102,7 +131,7 @@ func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservations
 		add("Order", id, "A request was refused or had no effect")
 	}
 	for _, j := range res.GetJobs() {
-		add("Charge", j.GetJobId(), "Charged to "+j.GetWallet())
+		add("Charge", j.GetJobId(), "Charged to "+v.NameOf(j.GetWallet()))
 	}
 	return rows
 }

@@ -33,7 +33,7 @@ func benefitAmounts(b benefit, currency string) []labeledText {
 // budgetValues returns all budget values that commands can change, in a fixed order.
 func (v *visit) budgetValues(b *cofferv1.Budget) []labeledText {
 	return append([]labeledText{
-		{"Available in " + b.GetBudget(), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
+		{"Available in " + v.NameOf(b.GetBudget()), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
 		{"Funded", money.Text(b.GetBalances().GetFundedMinor(), b.GetCurrency())},
 		{"State", v.budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},

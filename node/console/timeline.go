@@ -26,6 +26,9 @@ var (
 	repairCommit  = regexp.MustCompile(`commit_order( \(.*?\))? of [\d.]+( \w+)?`)
 )
 
+// paymentRevision matches the revision in the description of a registered payment.
+var paymentRevision = regexp.MustCompile(`, for revision \d+`)
+
 // plainRows returns the events that a receipt does not fold away.
 func plainRows(rows []timelineRow) (plain []timelineRow) {
 	for _, r := range rows {
@@ -34,6 +37,8 @@ func plainRows(rows []timelineRow) (plain []timelineRow) {
 			r.Text = consoleRefund.ReplaceAllString(r.Text, "a refund")
 			r.Text = repairCommit.ReplaceAllString(r.Text, "a repair that records a payment")
 		}
+
+		r.Text = paymentRevision.ReplaceAllString(r.Text, "")
 
 		if r.Marker == "refused" || slices.Contains([]string{"approval", "case", "payment"}, r.GetAbout()) {
 			plain = append(plain, r)
@@ -75,7 +80,7 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 		marker, effect := effectOf(e, currency)
 		text := withoutErrorCode(e.GetText())
 		if e.GetAbout() == "case" { // omit the case ID, since the row links to the case
-			text = withoutCollectionHint(strings.Replace(text, "case "+e.GetAboutId(), "a case", 1))
+			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
 		}
 		rows = append(rows, timelineRow{TimelineEvent: e, Text: text, Marker: marker, Effect: effect})
 	}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -34,6 +35,8 @@ type visit struct {
 	key string
 	// submitting is set while an action is performed, as opposed to previewed.
 	submitting bool
+	// cards caches the results of Card by wallet.
+	cards sync.Map
 	// Tenant is the tenant whose data is shown.
 	Tenant string
 }
@@ -69,6 +72,7 @@ func (v *visit) CanSee(page string) bool {
 		"customer": cofferv1connect.CouponServiceListCustomerCodesProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
 		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
+		"cards": cofferv1connect.CouponServiceFindGiftCardsProcedure,
 		"to-collect":  cofferv1connect.ReservationServiceListOrdersToCollectProcedure,
 	}[page]
 	return listed && v.May(procedure)

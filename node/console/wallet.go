@@ -13,7 +13,31 @@ func (v *visit) walletList() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, nil
+
+	// The template would read the cards one after another.
+	_, err = mapConcurrently(res.GetWallets(), func(w *cofferv1.Wallet) (*cofferv1.Coupon, error) { return v.Card(w.GetWallet()), nil })
+	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, err
+}
+
+// WalletState returns the state of a wallet or, if it is a gift card, that of the card.
+func (v *visit) WalletState(w *cofferv1.Wallet) string {
+	if card := v.Card(w.GetWallet()); card != nil && w.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN {
+		return cardState(card, w)
+	}
+	return enumLabel(w.GetState())
+}
+
+// walletCustomer returns the holder of a gift card, or a wallet's name if a customer with that ID has ordered, or "".
+func (v *visit) walletCustomer(wallet string) (string, error) {
+	if card := v.Card(wallet); card != nil {
+		return card.GetCustomer(), nil
+	}
+
+	res, err := v.reservations.FindReservations(v.ctx, &cofferv1.FindReservationsRequest{Attribute: customerAttribute, Id: wallet, PageSize: 1})
+	if len(res.GetReservations())+len(res.GetJobs())+len(res.GetOrderIds()) == 0 {
+		return "", ignoreFailedLookup(err)
+	}
+	return wallet, nil
 }
 
 // shownGrants is the number of grants that a wallet's page lists unless the user asks for all.
@@ -25,6 +49,7 @@ type walletData struct {
 	Lifetime *cofferv1.WalletLifetime // nil if it is not known yet
 	Limits   []limitRow
 	Codes    []*cofferv1.Coupon // the wallet's gift card codes, up to topCodes
+	Customer string
 	// NextGrants are the grants that the page lists. AllGrants is the URL that lists the others too, if there are any.
 	NextGrants []*cofferv1.WalletGrant
 	AllGrants  string
@@ -69,6 +94,10 @@ func (v *visit) wallet() (*page, error) {
 		return nil, err
 	}
 
+	if d.Customer, err = v.walletCustomer(id); err != nil {
+		return nil, err
+	}
+
 	period, err := v.statementPeriod(d)
 	if err != nil {
 		return nil, err
@@ -79,7 +108,7 @@ func (v *visit) wallet() (*page, error) {
 	if d.walletStatement, err = v.walletStatement(period); err != nil {
 		return nil, err
 	}
-	return &page{Title: id, Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id) + " --by-job --newest"}, nil
+	return &page{Title: v.Label(id), Area: "Wallets", Name: "wallet", Data: d, CLI: "coffer wallet statement " + shellQuote(id) + " --by-job --newest"}, nil
 }
 
 // walletWithLifetime returns a wallet, with its totals if they can be read.

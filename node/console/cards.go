@@ -1,0 +1,156 @@
+package console
+
+import (
+	"cmp"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Staff and customers know a gift card by the last characters of its code, so pages show those instead of its wallet's name.
+
+// maxCardCodes is the most codes of one gift card that are read, including those that were replaced.
+const maxCardCodes = 128
+
+// Card returns the current code of the gift card that a wallet is. It returns nil for any other wallet or campaign, and if
+// the codes cannot be read, so that the page falls back to the wallet's name.
+func (v *visit) Card(wallet string) *cofferv1.Coupon {
+	cached, _ := v.cards.LoadOrStore(wallet, sync.OnceValue(func() *cofferv1.Coupon { return v.readCard(wallet) }))
+	read, _ := cached.(func() *cofferv1.Coupon)
+	return read()
+}
+
+func (v *visit) readCard(wallet string) *cofferv1.Coupon {
+	// One code is enough to tell a campaign, which may have millions, from a gift card.
+	res, _ := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: wallet, PageSize: 1})
+	if len(res.GetCoupons()) == 0 || !isGiftCard(res.GetCoupons()[0]) {
+		return nil
+	}
+
+	current := res.GetCoupons()[0]
+	if token := res.GetNextPageToken(); token != "" {
+		others, _ := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: wallet, PageSize: maxCardCodes, PageToken: token})
+		for _, c := range others.GetCoupons() {
+			if supersedes(c, current) {
+				current = c
+			}
+		}
+	}
+	return current
+}
+
+// supersedes reports whether code a names their card better than b: a revoked code comes last, and otherwise the older one.
+func supersedes(a, b *cofferv1.Coupon) bool {
+	if isRevoked(a) != isRevoked(b) {
+		return isRevoked(b)
+	}
+	return a.GetCreateTime().AsTime().After(b.GetCreateTime().AsTime())
+}
+
+func isGiftCard(c *cofferv1.Coupon) bool { return c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD }
+
+func isRevoked(c *cofferv1.Coupon) bool { return c.GetState() == cofferv1.CodeState_CODE_STATE_REVOKED }
+
+func cardName(c *cofferv1.Coupon) string { return "gift card " + maskedCode(c) }
+
+// NameOf returns what pages call a campaign or wallet: "gift card …K7PA" for a gift card, and otherwise its name.
+func (v *visit) NameOf(budget string) string {
+	if card := v.Card(budget); card != nil {
+		return cardName(card)
+	}
+	return budget
+}
+
+// Label is like NameOf for a heading or a table cell.
+func (v *visit) Label(budget string) string {
+	if v.Card(budget) != nil {
+		return capitalize(v.NameOf(budget))
+	}
+	return budget
+}
+
+// cardRow is a code in the list of gift cards.
+type cardRow struct {
+	*cofferv1.Coupon
+	Name, State string
+	// Wallet is nil if the code was replaced, so that the list has each balance once.
+	Wallet *cofferv1.Wallet
+}
+
+func (v *visit) cardList() (*page, error) {
+	suffix := v.arg("suffix")
+	res, err := v.coupons.FindGiftCards(v.ctx, &cofferv1.FindGiftCardsRequest{
+		Suffix: suffix, All: suffix == "", PageSize: pageSize, PageToken: v.arg("page"),
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	rows, err := mapConcurrently(res.GetCoupons(), v.cardRow)
+	d := struct {
+		Suffix string
+		listPage[cardRow]
+	}{suffix, newListPage(v, rows, res.GetNextPageToken())}
+	return &page{Title: "Gift cards", Area: "Wallets", Name: "cards", Data: d}, err
+}
+
+// codeOrCard shows a code, and gives that of a gift card a page of its own.
+func (v *visit) codeOrCard() (*page, error) {
+	p, err := v.code()
+	if err != nil {
+		return nil, err
+	}
+
+	d, _ := p.Data.(*codeData)
+	if !isGiftCard(d.Coupon) {
+		return p, nil
+	}
+
+	card, err := v.cardRow(d.Coupon)
+	p.Title, p.Name, p.Data = "Gift card", "card", struct {
+		*codeData
+		Card cardRow
+	}{d, card}
+	return p, err
+}
+
+func (v *visit) cardRow(c *cofferv1.Coupon) (cardRow, error) {
+	row := cardRow{Coupon: c, Name: capitalize(cardName(c)), State: "replaced"}
+	if isRevoked(c) && cmp.Or(v.Card(c.GetBudget()), c).GetCodeId() != c.GetCodeId() {
+		return row, nil
+	}
+
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: c.GetBudget()})
+	row.Wallet, row.State = res.GetWallet(), cardState(c, res.GetWallet())
+	return row, err
+}
+
+// cardState says why a gift card does not pay, or else "active".
+func cardState(c *cofferv1.Coupon, w *cofferv1.Wallet) string {
+	switch {
+	case c.GetState() != cofferv1.CodeState_CODE_STATE_ACTIVE:
+		return enumLabel(c.GetState())
+	case w.GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN:
+		return enumLabel(w.GetState())
+	case w.GetBalanceMinor()+w.GetHeldMinor() <= 0:
+		return "used up"
+	}
+	return enumLabel(c.GetState())
+}
+
+// mapConcurrently returns the result of read for each item of a page.
+func mapConcurrently[T, R any](items []T, read func(T) (R, error)) ([]R, error) {
+	var g errgroup.Group
+	g.SetLimit(maxConcurrentCalls)
+
+	results := make([]R, len(items))
+	for i, item := range items {
+		g.Go(func() (err error) {
+			results[i], err = read(item)
+			return err
+		})
+	}
+	return results, g.Wait()
+}

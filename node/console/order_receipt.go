@@ -1,0 +1,88 @@
+package console
+
+import "slices"
+
+// receipt holds the sums of an order with a total. Goods, discounts and gift cards are net of returns:
+//
+//	goods       80.00   shoes and one sock; the other sock has come back
+//	discount    -8.00
+//	gift card  -40.00
+//	to pay      32.00
+//	paid        40.00   so 8.00 are owed, until they are refunded
+type receipt struct {
+	// Benefits lists the discounts, and then the gift cards and store credit.
+	Benefits []*payer
+	// Adjustment is what the total has beside its lines and fees, such as a write-off.
+	Adjustment int64
+	// ToPay is the total less the benefits, of which FromWallets is the part of gift cards and store credit.
+	ToPay, FromWallets int64
+	// Paid is what the payments have brought in, and Refunded what has gone back on them.
+	Paid, Refunded int64
+	// PaidUnknown is set if a payment has no amount, or another currency.
+	PaidUnknown bool
+}
+
+// Receipt adds up an order that has a total.
+func (s orderSummary) Receipt() receipt {
+	o := s.GetOrder()
+	r := receipt{ToPay: o.GetTotalMinor()}
+
+	if s.HasLines() {
+		r.Adjustment = o.GetTotalMinor() - s.GetFeesMinor()
+		for _, l := range s.GetLines() {
+			r.Adjustment -= l.GetLine().GetPriceMinor()
+		}
+	}
+
+	var wallets []*payer
+	for _, p := range s.Payers {
+		amount := p.Net()
+		if p.GetCurrency() != o.GetCurrency() { // points do not lower a total in money
+			amount = 0
+		}
+		r.ToPay -= amount
+
+		if p.IsWallet {
+			wallets, r.FromWallets = append(wallets, p), r.FromWallets+amount
+		} else {
+			r.Benefits = append(r.Benefits, p)
+		}
+	}
+	r.Benefits = append(r.Benefits, wallets...)
+
+	for _, p := range slices.DeleteFunc(slices.Clone(s.GetPayments()), isCommitWithoutMoney) {
+		if p.AmountMinor == nil || p.GetCurrency() != o.GetCurrency() {
+			r.PaidUnknown = true
+			continue
+		}
+
+		r.Paid += p.GetAmountMinor()
+		if p.StandingMinor != nil {
+			r.Refunded += p.GetAmountMinor() - p.GetStandingMinor()
+		}
+	}
+	return r
+}
+
+// orderActions returns what the user can do with an order. The first is the likeliest next step.
+func (v *visit) orderActions(id string, s orderSummary) (links []link) {
+	owes := s.GetOrder().GetOwedMinor() > 0
+
+	for _, a := range []struct {
+		action, name, parameter string
+		applies                 bool
+	}{
+		{payoutPath, "Record payout…", "id", owes && s.PayoutPayments() != nil},
+		{"store-credit", "Give store credit…", "order", owes},
+		{"collect", "Record collection…", "id", s.TakesCollection()},
+		{returnPath, "Return…", "id", s.Returnable()},
+		{refundOrderPath, "Refund order…", "id", s.Refundable()},
+		{"collect-by", "Extend date…", "id", s.AwaitsMoney()},
+		{"collect-by", "Collect later…", "id", s.TakesCollection() && s.LacksDate()},
+	} {
+		if a.applies && v.Can(a.action) {
+			links = append(links, link{To: v.To(a.action, a.parameter, id), Name: a.name})
+		}
+	}
+	return links
+}
