@@ -38,7 +38,7 @@ var templateFuncs = template.FuncMap{
 	"payload":       formatPayload,
 	"nonzero":       amountOrDash,
 	"delta":         signedAmount,
-	"trimCurrency": func(text, currency string) string { return strings.TrimSuffix(text, " "+currency) },
+	"trimCurrency":  func(text, currency string) string { return strings.TrimSuffix(text, " "+currency) },
 	"capitalize":    capitalize,
 	"unquote":       unquoteReason,
 	"reclaimAction": reclaimAction,

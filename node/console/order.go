@@ -22,8 +22,8 @@ type orderPage struct {
 	Refusals        []timelineRow        // what the order's carts were refused, which neither of the two repeats
 	Waiting         []*cofferv1.Approval // open requests
 	Budgets         []string             // budgets with entries for the order
-	Actions []link
-	Entries         int                  // number of ledger entries
+	Actions         []link
+	Entries         int // number of ledger entries
 }
 
 func showOrder(v *visit) (*page, error) {

@@ -52,8 +52,10 @@ func (v *visit) DueDate(t *timestamppb.Timestamp) string {
 	return local.Format(layout)
 }
 
-// Day formats the date of t in the user's time zone, such as "14 March 2031".
-func (v *visit) Day(t *timestamppb.Timestamp) string { return t.AsTime().In(v.zone).Format("2 January 2006") }
+// Day formats the date of t in the user's time zone, such as "14 Mar 2031".
+func (v *visit) Day(t *timestamppb.Timestamp) string {
+	return t.AsTime().In(v.zone).Format("2 Jan 2006")
+}
 
 // hasPassed reports whether t is set, and is not in the future.
 func (v *visit) hasPassed(t *timestamppb.Timestamp) bool {

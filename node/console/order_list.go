@@ -12,9 +12,9 @@ var benefitFilters = []string{"budget", "with", "state", "age"}
 // orderList lists the paid orders.
 type orderList struct {
 	Customer, From, To string
-	Paid []paidOrderRow
-	Incomplete bool
-	Next string
+	Paid               []paidOrderRow
+	Incomplete         bool
+	Next               string
 }
 
 func showOrderList(v *visit) (*page, error) {

@@ -194,13 +194,13 @@ func TestReceiptAddsUp(t *testing.T) {
 	p := b.open("order?id=coded").unfolded()
 	p.part(`<dl class="figures`, "</dl>").text().has(t, "Paid 40.00 BRL and 50.00 by gift card or credit")
 	p.text().has(t, "Ready to ship.",
-		"1 × shoes 60.00 2 × socks 40.00 Subtotal with any tax 100.00 Code TEN AUTUMN -10.00 "+name+" -50.00 Total to pay 40.00 Payment pi_coded 40.00")
+		"1 × shoes 60.00 2 × socks 40.00 Subtotal with any tax 100.00 Code TEN from AUTUMN -10.00 "+name+" -50.00 Total to pay 40.00 Payment pi_coded 40.00")
 	p.omits(t, "revision", "<dt>Total")
 
 	// One sock of 20.00 returns 2.00 to the campaign and 10.00 to the card. Of the other 8.00, 3.00 are paid out.
 	b.perform("order?id=coded", "return", sockUnits, "1")
 	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "amount", "3", "refund", "re_1").unfolded()
-	p.text().has(t, "1 × socks 20.00 Subtotal with any tax 80.00 Code TEN AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
+	p.text().has(t, "1 × socks 20.00 Subtotal with any tax 80.00 Code TEN from AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
 		"Total to pay 32.00 Payment pi_coded partly returned 40.00 Refunded -3.00 Owed to the customer 5.00")
 	p.has(t, `class="button main" href="payout?id=coded"`)
 }
@@ -210,7 +210,7 @@ func TestReceiptNamesWhatIsNoLine(t *testing.T) {
 	s := openInvoiceTill(t)
 	s.sellOnCredit()
 	b := s.as(t, "support")
-	b.open(invoicePage).text().has(t, "Coupon AUTUMN -10.00 Total to pay 90.00 To collect by 14 March 90.00")
+	b.open(invoicePage).text().has(t, "Coupon from AUTUMN -10.00 Total to pay 90.00 To collect by 14 March 90.00")
 
 	s.holdInvoice(2)
 	b.open(invoicePage).text().has(t, "Ship only revision 1", "1 × b 40.00 Unpaid edit 20.00 Subtotal with any tax 120.00")

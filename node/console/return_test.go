@@ -90,7 +90,7 @@ func TestReturnRejectsBadInput(t *testing.T) {
 		"have not come back":       {sockUnits, "3"},
 		"the customer has given":   {sockUnits, "1", "fee", "18.01"},
 		"Enter goodwill by itself": {sockUnits, "1", "goodwill", "1"},
-		"choose the whole order":    {sockUnits, "1", "line", "socks"},
+		"choose the whole order":   {sockUnits, "1", "line", "socks"},
 	} {
 		b.preview(form, append(values, "reason", "torn")...).has(t, want)
 	}
