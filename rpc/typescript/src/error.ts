@@ -16,6 +16,15 @@ export function isRejection({ code }: ConnectError): boolean {
 
 /** The error of a call that failed after all its attempts. */
 export class CofferError extends Error {
+  /**
+   * A program can load this package twice, as when it mixes CommonJS with ES modules. `instanceof` must still recognize the
+   * errors of the other copy, or a handler would mistake a rejection for a crash.
+   */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    const isOwn = Function.prototype[Symbol.hasInstance].call(this, value);
+    return isOwn || (this === CofferError && value instanceof Error && value.name === "CofferError" && "detail" in value);
+  }
+
   override readonly name = "CofferError";
 
   /** The field, value, limit, state and advice. Empty if no Coffer server responded. */
