@@ -83,7 +83,7 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 	}
 
 	next := *a
-	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: v.usageToRecord(c)}, v.atLeast(6))
+	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: v.usageToRecord(c, &next)}, v.atLeast(6))
 	next.CaseOpened = a.CaseOpened || holdEnded
 	if added || next.CaseOpened != a.CaseOpened {
 		d.Attempt = &next

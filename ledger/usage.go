@@ -76,12 +76,21 @@ func (a *Attempt) UsageIn(first, last uint64) (sum ModelUsage) {
 	return sum
 }
 
-// usageToRecord returns the usage of c, or nil if it has none that can be stored.
-func (v *View) usageToRecord(c *Command) *ModelUsage {
+// usageToRecord returns the usage of c on the attempt a, or nil if it has none that can be stored. Tokens without a model get
+// that of the attribute, so that they keep it when an erasure removes the attributes.
+func (v *View) usageToRecord(c *Command, a *Attempt) *ModelUsage {
 	if c.Usage == nil || !v.atLeast(9) || c.Usage.check() != nil {
 		return nil
 	}
-	return c.Usage
+	if c.Usage.Model != "" {
+		return c.Usage
+	}
+	return &ModelUsage{Model: AttributeValue(a.Attributes, ModelAttribute), Tokens: c.Usage.Tokens}
+}
+
+// repeats reports whether u states nothing but what is recorded, which may be nil.
+func (u *ModelUsage) repeats(recorded *ModelUsage) bool {
+	return recorded != nil && u.Tokens == recorded.Tokens && (u.Model == "" || u.Model == recorded.Model)
 }
 
 // usageWarning says what the accepted command c has stated in vain, or returns "". a is its attempt afterwards.
@@ -93,7 +102,7 @@ func (v *View) usageWarning(c *Command, a *Attempt) string {
 		return "the usage is not recorded: " + invalid.Reason()
 	case !v.atLeast(9):
 		return "the usage is not recorded, because that requires store format 9"
-	case recorded == nil || *recorded != *c.Usage:
+	case !c.Usage.repeats(recorded):
 		return "the usage is not recorded, because the first request with this id stands"
 	case c.Usage.Model != "" && c.Usage.Model != a.Model():
 		return fmt.Sprintf("the tokens do not count for the model %q, because a job keeps that of its first settlement", c.Usage.Model)

@@ -311,7 +311,7 @@ components:
             type: string
           type: array
         tax_percent:
-          description: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
+          description: A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up. Leave it 0 if the price includes tax.
           type: number
       required:
         - line_id
@@ -1362,7 +1362,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         model:
-          description: Up to 128 bytes. It is never erased, so keep personal data out of it.
+          description: Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of it.
           type: string
         output_tokens:
           example: "1250"

@@ -334,7 +334,8 @@ type CartLine struct {
 	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
 	// Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
-	// A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
+	// A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up. Leave it 0
+	// if the price includes tax.
 	TaxPercent float64 `protobuf:"fixed64,5,opt,name=tax_percent,json=taxPercent,proto3" json:"tax_percent,omitempty"`
 	// If true, the line gets no discount, and does not count towards a minimum.
 	NoDiscount bool `protobuf:"varint,6,opt,name=no_discount,json=noDiscount,proto3" json:"no_discount,omitempty"`

@@ -819,7 +819,7 @@ func (x *Outcome) GetWarning() string {
 // a trillion.
 type ModelUsage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Up to 128 bytes. It is never erased, so keep personal data out of it.
+	// Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of it.
 	Model            string `protobuf:"bytes,1,opt,name=model,proto3" json:"model,omitempty"`
 	InputTokens      int64  `protobuf:"varint,2,opt,name=input_tokens,json=inputTokens,proto3" json:"input_tokens,omitempty"`
 	OutputTokens     int64  `protobuf:"varint,3,opt,name=output_tokens,json=outputTokens,proto3" json:"output_tokens,omitempty"`

@@ -1044,7 +1044,8 @@ class ModelUsage(TypedDict, total=False):
     """ModelUsage is what a call to a model has used. Coffer adds the tokens up, and prices nothing. Each count is
     from 0 to a trillion.
     """
-    #: Up to 128 bytes. It is never erased, so keep personal data out of it.
+    #: Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of
+    #: it.
     model: str
     input_tokens: int
     output_tokens: int
@@ -1732,8 +1733,8 @@ class CartLine(TypedDict, total=False):
     price_minor: int
     #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: bool
-    #: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes
-    #: tax.
+    #: A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up.
+    #: Leave it 0 if the price includes tax.
     tax_percent: float
     #: If true, the line gets no discount, and does not count towards a minimum.
     no_discount: bool

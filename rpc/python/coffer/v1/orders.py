@@ -19,8 +19,8 @@ class CartLine(TypedDict):
     price_minor: int
     #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: NotRequired[bool]
-    #: A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes
-    #: tax.
+    #: A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up.
+    #: Leave it 0 if the price includes tax.
     tax_percent: NotRequired[float]
     #: If true, the line gets no discount, and does not count towards a minimum.
     no_discount: NotRequired[bool]

@@ -165,7 +165,8 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
   shipping: boolean;
 
   /**
-   * A tax on top of the discounted price, such as 8.875. It is rounded half up. Leave it 0 if the price includes tax.
+   * A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up. Leave it 0
+   * if the price includes tax.
    *
    * @generated from field: double tax_percent = 5;
    */

@@ -193,7 +193,7 @@ export const OutcomeSchema: GenMessage<Outcome> = /*@__PURE__*/
  */
 export type ModelUsage = Message<"coffer.v1.ModelUsage"> & {
   /**
-   * Up to 128 bytes. It is never erased, so keep personal data out of it.
+   * Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of it.
    *
    * @generated from field: string model = 1;
    */
