@@ -956,7 +956,8 @@
                 "permanent_minor": "5000",
                 "expiring_minor": "0",
                 "free_minor": "0",
-                "bought_minor": "5000"
+                "bought_minor": "5000",
+                "expiring_total_minor": "0"
               },
               "code": "GIFT-3C5V-8W2Z-K7PA",
               "code_id": "cd_3b768a67f69f4c2d6890c9c4_K7PA"
@@ -1015,7 +1016,8 @@
                 "permanent_minor": "0",
                 "expiring_minor": "0",
                 "free_minor": "0",
-                "bought_minor": "0"
+                "bought_minor": "0",
+                "expiring_total_minor": "0"
               }
             }
         - text: The wallet exists with another unit.
@@ -1071,7 +1073,8 @@
                 "permanent_minor": "1000",
                 "expiring_minor": "0",
                 "free_minor": "0",
-                "bought_minor": "1000"
+                "bought_minor": "1000",
+                "expiring_total_minor": "0"
               }
             }
         - text: The wallet has not been created.
@@ -1313,7 +1316,8 @@
                     "left_minor": "900",
                     "start_time": "2030-01-01T12:00:00Z"
                   }
-                ]
+                ],
+                "expiring_total_minor": "0"
               }
             }
         - text: The wallet does not exist.
