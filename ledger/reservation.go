@@ -216,6 +216,8 @@ type Receipt struct {
 type OrderTotal struct {
 	Amount   int64
 	Currency string
+	// Shared is set if another campaign has counted the order first. It requires store format 9.
+	Shared bool
 }
 
 // Outcome is the state of a reservation right after a command.

@@ -91,6 +91,7 @@ func salesRows(all []reports.Sold) (rows []*cofferv1.SalesRow) {
 	for _, s := range all {
 		rows = append(rows, &cofferv1.SalesRow{
 			Day: s.Day, Budget: s.Campaign, Currency: s.Currency, Orders: s.Orders, SalesMinor: s.Sales, CostMinor: s.Cost,
+			SharedOrders: s.SharedOrders, SharedSalesMinor: s.SharedSales,
 		})
 	}
 	return rows

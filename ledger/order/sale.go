@@ -67,7 +67,23 @@ func saleToRecord(o *Order, r *revision.Revision, cost *revision.Cost, earlier [
 	if slices.ContainsFunc(earlier, sameCampaign) || hasSold(o, campaign) {
 		return nil
 	}
-	return &ledger.OrderTotal{Amount: r.Price.Total, Currency: r.Price.Currency}
+
+	// A sale and free shipping have each sold the cart of 100, but together they have sold 100 and not 200.
+	shared := o.History.Format9 && isCounted(o, earlier)
+	return &ledger.OrderTotal{Amount: r.Price.Total, Currency: r.Price.Currency, Shared: shared}
+}
+
+// isCounted reports whether a campaign is the first to count the order, in an earlier step or a receipt. The steps of a
+// commit run in any order, so a receipt that is shared may precede that of the first campaign.
+func isCounted(o *Order, earlier []ledger.Command) bool {
+	isFirst := func(sale *ledger.OrderTotal) bool { return sale != nil && !sale.Shared }
+
+	for a := range paidAttempts(o) {
+		if slices.ContainsFunc(a.Receipts, func(rc ledger.Receipt) bool { return isFirst(rc.Sale) }) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(earlier, func(step ledger.Command) bool { return isFirst(step.Step.Sale) })
 }
 
 // hasSold reports whether a campaign has counted the order, or was spent in it before the pending change.

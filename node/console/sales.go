@@ -15,10 +15,16 @@ const salesDays = 30
 // sold sums rows of sales in one currency. Sales is gross.
 type sold struct{ Orders, Sales, Cost int64 }
 
-func (s *sold) add(r *cofferv1.SalesRow) {
+// add adds a row. In a sum of all campaigns, an order with two of them counts once.
+func (s *sold) add(r *cofferv1.SalesRow, ofAll bool) {
 	s.Orders += r.GetOrders()
 	s.Sales += r.GetSalesMinor()
 	s.Cost += r.GetCostMinor()
+
+	if ofAll {
+		s.Orders -= r.GetSharedOrders()
+		s.Sales -= r.GetSharedSalesMinor()
+	}
 }
 
 // Average returns the gross total of the average order, rounded to the nearest minor unit.
@@ -36,6 +42,7 @@ type campaignSales struct {
 	*cofferv1.GetSalesResponse
 	// Shown is false if the sales are unavailable, or if the user may not see them.
 	Shown bool
+	ofAll bool
 }
 
 // readSales reads the sales of a campaign, or of all if it is "", on the last days in the user's time zone.
@@ -57,7 +64,7 @@ func readSales(v *visit, campaign string, days int) campaignSales {
 		v.log.Warn().Err(err).Msg("sales unavailable")
 		res = &cofferv1.GetSalesResponse{Unavailable: true}
 	}
-	return campaignSales{res, !res.GetUnavailable()}
+	return campaignSales{res, !res.GetUnavailable(), campaign == ""}
 }
 
 // Of returns those of the rows that count a campaign's orders, which is one for each currency.
@@ -83,7 +90,7 @@ func (s campaignSales) in(currency string) *currencySales {
 	c := &currencySales{Currency: currency}
 	for _, r := range s.GetLifetime() {
 		if r.GetCurrency() == currency {
-			c.Lifetime.add(r)
+			c.Lifetime.add(r, s.ofAll)
 		}
 	}
 
@@ -93,10 +100,13 @@ func (s campaignSales) in(currency string) *currencySales {
 			continue
 		}
 
-		byDay[r.GetDay()] += r.GetSalesMinor()
-		c.Period.add(r)
+		var row sold
+		row.add(r, s.ofAll)
+		byDay[r.GetDay()] += row.Sales
+
+		c.Period.add(r, s.ofAll)
 		if r.GetDay() == s.GetLastDay() {
-			c.Today.add(r)
+			c.Today.add(r, s.ofAll)
 		}
 	}
 

@@ -63,12 +63,12 @@ func TestMarketingSeesSales(t *testing.T) {
 	b.open("budget?id=SPRING").has(t, figure("Orders", "2<"), figure("Gross sales", "150.01"), figure("Average order", "75.01"),
 		figure("Cost", "20.00"), "10% off", ": 100.00 BRL</title>", ": 50.01 BRL</title>")
 	b.open("budgets").has(t, ">150.01 <", ">50.01 <")
-	b.open("").has(t, figure("Orders today", "2<"), figure("Gross sales today", "100.02"), figure("Cost today", "15.00"),
-		figure("Orders in 30 days", "3<"), figure("Gross sales in 30 days", "200.02"), figure("Cost in 30 days", "25.00"), "counts twice")
+	b.open("").has(t, figure("Orders today", "1<"), figure("Gross sales today", "50.01"), figure("Cost today", "15.00"),
+		figure("Orders in 30 days", "2<"), figure("Gross sales in 30 days", "150.01"), figure("Cost in 30 days", "25.00"), ": 50.01 BRL</title>")
 
 	// In São Paulo, all orders are of today.
 	b.fill(b.open("zone"), "zone", "America/Sao_Paulo")
-	b.open("").has(t, figure("Orders today", "3<"))
+	b.open("").has(t, figure("Orders today", "2<"))
 	b.open("budget?id=SPRING").has(t, ": 150.01 BRL</title>")
 
 	o.Clock.Advance(30 * 24 * time.Hour)

@@ -39,7 +39,7 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 		FromCart: s.FromCart,
 	}
 	if s.Sale != nil {
-		m.Step.SaleMinor, m.Step.SaleCurrency = s.Sale.Amount, s.Sale.Currency
+		m.Step.SaleMinor, m.Step.SaleCurrency, m.Step.SaleShared = s.Sale.Amount, s.Sale.Currency, s.Sale.Shared
 	}
 	for _, credit := range s.Credits {
 		m.Step.Credits = append(m.Step.Credits, &cofferv1.OrderStepCredit{
@@ -79,7 +79,7 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 		Reclaim: s.GetReclaim(), FromCart: s.GetFromCart(),
 	}
 	if s.GetSaleCurrency() != "" {
-		c.Step.Sale = &ledger.OrderTotal{Amount: s.GetSaleMinor(), Currency: s.GetSaleCurrency()}
+		c.Step.Sale = &ledger.OrderTotal{Amount: s.GetSaleMinor(), Currency: s.GetSaleCurrency(), Shared: s.GetSaleShared()}
 	}
 	c.Step.Expires, _ = TimeOf("expire_time", s.GetExpireTime())
 	for _, credit := range s.GetCredits() {

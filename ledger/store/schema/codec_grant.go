@@ -68,6 +68,7 @@ const (
 	reservationRejectedCommits
 	reservationSales
 	reservationUsage
+	reservationSharedSales
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -68,6 +68,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.rejectedCommits(r)
 	e.receiptSales(r)
 	e.usages(r)
+	e.sharedSales(r)
 	return e
 }
 
@@ -188,6 +189,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.rejectedCommits(r)
 	d.receiptSales(r)
 	d.usages(r)
+	d.sharedSales(r)
 	return d.end()
 }
 

@@ -85,3 +85,29 @@ func (d *dec) receiptSales(r *ledger.Reservation) {
 		}
 	})
 }
+
+// sharedSales writes whether each sale is shared (format 9).
+func (e *enc) sharedSales(r *ledger.Reservation) {
+	isShared := func(a ledger.Attempt) bool {
+		at := saleReceipt(&a)
+		return at >= 0 && a.Receipts[at].Sale.Shared
+	}
+
+	e.tagged(reservationSharedSales, slices.ContainsFunc(r.Attempts, isShared), func() {
+		for i := range r.Attempts {
+			if saleReceipt(&r.Attempts[i]) >= 0 {
+				e.flag(isShared(r.Attempts[i]))
+			}
+		}
+	})
+}
+
+func (d *dec) sharedSales(r *ledger.Reservation) {
+	d.tagged(reservationSharedSales, func() {
+		for i := range r.Attempts {
+			if at := saleReceipt(&r.Attempts[i]); at >= 0 {
+				r.Attempts[i].Receipts[at].Sale.Shared = d.flag()
+			}
+		}
+	})
+}

@@ -9281,6 +9281,15 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        shared_orders:
+          description: The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract it when you add up campaigns.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shared_sales_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     ScheduledGrant:
       properties:

@@ -105,6 +105,8 @@ const (
 	walletShares
 	// campaignSales has the orders of a campaign as additions, and their totals as spent (store format 8).
 	campaignSales
+	// sharedSales is the part of campaignSales that another campaign has counted first (store format 9).
+	sharedSales
 )
 
 // width returns the number of figures that the class uses.

@@ -21,6 +21,12 @@ func emitSales(b *ledger.Block, effects effects, emit func(*change)) {
 		c.group = group{class: campaignSales, funder: id.Funder, key: id.Key, currency: sale.Currency}
 		c.count(sale.Amount)
 		emit(&c)
+
+		if sale.Shared {
+			shared := c
+			shared.group.class = sharedSales
+			emit(&shared)
+		}
 	}
 }
 
@@ -28,6 +34,8 @@ func emitSales(b *ledger.Block, effects effects, emit func(*change)) {
 type Sold struct {
 	Day, Campaign, Currency string
 	Orders, Sales, Cost     int64
+	// SharedOrders and SharedSales are the parts that another campaign has counted first.
+	SharedOrders, SharedSales int64
 }
 
 // Sales holds the rows of each day, their totals, and the totals that include all earlier days.
@@ -63,6 +71,9 @@ func (t salesTable) add(day string, g *group, f *figures) {
 	case campaignSales:
 		row.Orders += f[additions]
 		row.Sales += f[spent]
+	case sharedSales:
+		row.SharedOrders += f[additions]
+		row.SharedSales += f[spent]
 	case campaigns:
 		row.Cost += f[spent] - f[refunded]
 	}

@@ -32,7 +32,7 @@ func (s *Scope) contains(g *group) bool {
 		return false
 	case !s.Campaign.IsZero():
 		return g.funder == s.Campaign.Funder && g.key == s.Campaign.Key
-	case g.class == campaigns, g.class == campaignShares, g.class == campaignSales:
+	case g.class == campaigns, g.class == campaignShares, g.class == campaignSales, g.class == sharedSales:
 		return s.Campaigns
 	}
 	return s.Wallets

@@ -474,6 +474,7 @@ type OrderStep struct {
 	// The order's total, for the COMMIT that first spends a campaign in it.
 	SaleMinor     int64  `protobuf:"varint,15,opt,name=sale_minor,json=saleMinor,proto3" json:"sale_minor,omitempty"`
 	SaleCurrency  string `protobuf:"bytes,16,opt,name=sale_currency,json=saleCurrency,proto3" json:"sale_currency,omitempty"`
+	SaleShared    bool   `protobuf:"varint,17,opt,name=sale_shared,json=saleShared,proto3" json:"sale_shared,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -618,6 +619,13 @@ func (x *OrderStep) GetSaleCurrency() string {
 		return x.SaleCurrency
 	}
 	return ""
+}
+
+func (x *OrderStep) GetSaleShared() bool {
+	if x != nil {
+		return x.SaleShared
+	}
+	return false
 }
 
 // OrderStepCredit is limit usage that a revision will return.
@@ -993,7 +1001,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\";\n" +
 	"\vOrderBucket\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\rR\x05index\"\xfc\x03\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\"\x9d\x04\n" +
 	"\tOrderStep\x12\x14\n" +
 	"\x05fence\x18\x01 \x01(\x04R\x05fence\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x16\n" +
@@ -1013,7 +1021,9 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\tfrom_cart\x18\x0e \x01(\bR\bfromCart\x12\x1d\n" +
 	"\n" +
 	"sale_minor\x18\x0f \x01(\x03R\tsaleMinor\x12#\n" +
-	"\rsale_currency\x18\x10 \x01(\tR\fsaleCurrency\"\x96\x01\n" +
+	"\rsale_currency\x18\x10 \x01(\tR\fsaleCurrency\x12\x1f\n" +
+	"\vsale_shared\x18\x11 \x01(\bR\n" +
+	"saleShared\"\x96\x01\n" +
 	"\x0fOrderStepCredit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12;\n" +

@@ -1342,9 +1342,13 @@ type SalesRow struct {
 	// The totals of those orders. The figure is gross: discounts and returns are not deducted. The export of sales has both.
 	SalesMinor int64 `protobuf:"varint,5,opt,name=sales_minor,json=salesMinor,proto3" json:"sales_minor,omitempty"`
 	// What the campaign has spent on any order, less what refunds have returned to it.
-	CostMinor     int64 `protobuf:"varint,6,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CostMinor int64 `protobuf:"varint,6,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	// The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract it when you
+	// add up campaigns.
+	SharedOrders     int64 `protobuf:"varint,7,opt,name=shared_orders,json=sharedOrders,proto3" json:"shared_orders,omitempty"`
+	SharedSalesMinor int64 `protobuf:"varint,8,opt,name=shared_sales_minor,json=sharedSalesMinor,proto3" json:"shared_sales_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SalesRow) Reset() {
@@ -1415,6 +1419,20 @@ func (x *SalesRow) GetSalesMinor() int64 {
 func (x *SalesRow) GetCostMinor() int64 {
 	if x != nil {
 		return x.CostMinor
+	}
+	return 0
+}
+
+func (x *SalesRow) GetSharedOrders() int64 {
+	if x != nil {
+		return x.SharedOrders
+	}
+	return 0
+}
+
+func (x *SalesRow) GetSharedSalesMinor() int64 {
+	if x != nil {
+		return x.SharedSalesMinor
 	}
 	return 0
 }
@@ -1735,7 +1753,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"sold_minor\x18\a \x01(\x03R\tsoldMinor\x12!\n" +
 	"\fearned_minor\x18\b \x01(\x03R\vearnedMinor\x12%\n" +
-	"\x0edeferred_minor\x18\t \x01(\x03R\rdeferredMinor\"\xa8\x01\n" +
+	"\x0edeferred_minor\x18\t \x01(\x03R\rdeferredMinor\"\xfb\x01\n" +
 	"\bSalesRow\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12\x1a\n" +
@@ -1744,7 +1762,9 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vsales_minor\x18\x05 \x01(\x03R\n" +
 	"salesMinor\x12\x1d\n" +
 	"\n" +
-	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\"\xb8\x03\n" +
+	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\x12#\n" +
+	"\rshared_orders\x18\a \x01(\x03R\fsharedOrders\x12,\n" +
+	"\x12shared_sales_minor\x18\b \x01(\x03R\x10sharedSalesMinor\"\xb8\x03\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +

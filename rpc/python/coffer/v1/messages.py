@@ -5557,6 +5557,10 @@ class SalesRow(TypedDict):
     sales_minor: int
     #: What the campaign has spent on any order, less what refunds have returned to it.
     cost_minor: int
+    #: The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract
+    #: it when you add up campaigns.
+    shared_orders: int
+    shared_sales_minor: int
 
 
 class CreditsRow(TypedDict):
