@@ -17,15 +17,13 @@ import sqlite3
 import time
 import uuid
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, AsyncIterator, Awaitable, Callable, TypeVar
+from typing import TYPE_CHECKING, AsyncIterator
 
 import meter_history as history
 from coffer import AsyncClient, CofferError
 
 if TYPE_CHECKING:
-    from coffer.v1.messages import ModelUsage, Reservation
-
-Response = TypeVar("Response")
+    from coffer.v1.messages import ModelUsage
 
 CURRENCY = "CREDIT"  # the unit of your wallets
 HOLD_TTL = "15m"  # longer than your longest call, unless that call sets its own
@@ -38,8 +36,6 @@ NO_ROOM = {"DEBT_CAP", "INSUFFICIENT_BUDGET", "LIMIT_REACHED"}
 # The rejections of a settlement that may concern only what it takes beyond its hold.
 TOO_MUCH = NO_ROOM | {"OVER_COMMIT"}
 NOT_APPROVED = {"APPROVAL_REQUIRED", "APPROVAL_REJECTED"}
-# The rejections of a field that the server or its store is too old for, or that is invalid.
-NOT_ACCEPTED = {"INVALID_ARGUMENT", "UPGRADE_REQUIRED"}
 
 log = logging.getLogger(__name__)
 
@@ -69,7 +65,7 @@ class Meter:
         self._db.execute("""CREATE TABLE IF NOT EXISTS finals
                             (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER)""")
         self._db.execute("CREATE INDEX IF NOT EXISTS finals_by_due ON finals (due)")
-        self._db.execute("CREATE TABLE IF NOT EXISTS usages (id TEXT PRIMARY KEY, usage TEXT NOT NULL)")  # of final costs, as JSON
+        self._db.execute("CREATE TABLE IF NOT EXISTS usages (id TEXT PRIMARY KEY, usage TEXT NOT NULL)")  # as JSON
         self._db.execute("CREATE TEMP VIEW counts AS SELECT * FROM charges WHERE id NOT IN (SELECT id FROM finals)")
         self._db.execute("CREATE TEMP VIEW open_overruns AS SELECT rowid AS position, * FROM overruns WHERE id NOT IN (SELECT id FROM finals)")
 
@@ -122,11 +118,11 @@ class Meter:
         reach Coffer stands, and voids a refund of the other that awaits approval. So to write off a rejected
         difference, state what the call has paid, and close its case.
 
-        usage has the call's model and tokens. The first usage to reach Coffer stands.
+        usage has the call's model and tokens. The first tokens to reach Coffer stand.
         """
         _check_cost(cost)
         if usage:
-            self._db.execute("INSERT OR REPLACE INTO usages VALUES (?, ?)", [charge_id, json.dumps(usage, default=str)])
+            self._set_usage(charge_id, usage)
         self._db.execute("INSERT OR REPLACE INTO finals VALUES (?, ?, ?, ?, ?, NULL)", [charge_id, cost, cost, time.time(), RETRY_SECONDS])
 
     def succeeded_late(self, charge_id: str, cost: int) -> None:
@@ -160,7 +156,9 @@ class Meter:
                 await asyncio.gather(*(self._finish_final(charge_id, cost) for charge_id, cost in finals))
 
                 if not counts and not finals:
-                    return
+                    break
+
+            self._db.execute("DELETE FROM usages WHERE id NOT IN (SELECT id FROM charges UNION ALL SELECT id FROM finals)")
 
     def unsettled(self) -> dict[str, int]:
         """Returns what the calls that have ended still owe, including overruns, by charge ID.
@@ -196,6 +194,8 @@ class Meter:
         # The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
         charge_id = str(uuid.uuid4())
         self._db.execute("INSERT INTO charges VALUES (?, 0, NULL)", [charge_id])
+        if attributes and "model" in attributes:
+            self._set_usage(charge_id, {"model": attributes["model"]})  # an erasure removes attributes, but no usage
 
         try:
             await self._credits.hold(job_id=charge_id, wallet=wallet, amount_minor=at_most, currency=CURRENCY, ttl=ttl, attributes=attributes)
@@ -242,7 +242,7 @@ class Meter:
     async def _settle(self, charge_id: str, cost: int) -> None:
         """Settles the cost, or lowers it to the hold: while it waited for room, the hold would expire and pay nothing."""
         try:
-            await self._credits.settle(job_id=charge_id, amount_minor=cost)
+            await history.settle(self._coffer, charge_id, cost, self._usage(charge_id))
         except CofferError as error:
             if error.unanswered or error.reason not in TOO_MUCH:
                 raise
@@ -277,13 +277,11 @@ class Meter:
         self._db.execute("DELETE FROM charges WHERE id = ?", [charge_id])
         self.close_overrun(charge_id)
         self._db.execute("DELETE FROM finals WHERE id = ? AND cost = ?", [charge_id, cost])
-        self._db.execute("DELETE FROM usages WHERE id = ? AND id NOT IN (SELECT id FROM finals)", [charge_id])
 
     async def _settle_final(self, charge_id: str, cost: int) -> bool:
         """Settles the call, even at 0, so that no count can be billed later. Returns False if a difference may be left."""
         try:
-            settle = functools.partial(self._credits.settle, job_id=charge_id, amount_minor=cost)
-            settled = await _send_with(settle, usage=self._usage(charge_id))
+            settled = await history.settle(self._coffer, charge_id, cost, self._usage(charge_id))
             return not settled["outcome"]["replayed"]
         except CofferError as error:
             if error.reason == "IDEMPOTENCY_CONFLICT":
@@ -327,7 +325,7 @@ class Meter:
                 return False
 
         if owed > 0:
-            await self._charge_difference(charges, owed)
+            await history.charge_difference(self._coffer, charges, owed, self._usage(charge_id))
             return False
 
         if refund is None:
@@ -341,58 +339,29 @@ class Meter:
             raise
         return False
 
-    async def _charge_difference(self, charges: list[Reservation], amount: int) -> None:
-        """Bills more for a settled call. The work is delivered, so only the debt cap can stop that."""
-        call = charges[0]
-        job_id = history.difference_id(call["order_id"], len(charges))
-
-        # 80 exceeded the debt cap, and have a case. Under a new ID, the repair of that case would bill them twice.
-        unpaid = history.unpaid(charges)
-        if unpaid:
-            job_id, amount = unpaid["order_id"], unpaid["amount_minor"]
-
-        # A call's tokens count once, and all of its credits count for their model.
-        stated = history.stated_usage(charges)
-        usage = {"model": stated["model"]} if stated else self._usage(call["order_id"])
-
-        # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
-        charge = functools.partial(self._credits.charge, job_id=job_id, wallet=call["budget"], amount_minor=amount,
-                                   currency=call["currency"], attributes=call["attributes"])
-        await _send_with(charge, delivered=True, usage=usage)
-
     async def _add_usage(self, charge_id: str) -> None:
         """States a settled call's tokens with a charge of 0, if no difference has carried them."""
-        if not self._usage(charge_id):
+        usage = self._usage(charge_id)
+        if not usage:
             return
 
         charges = await history.read_charges(self._coffer, charge_id)
-        if history.stated_usage(charges) or history.unpaid(charges):
+        if not history.adds_usage(charges, usage) or history.unpaid(charges):
             return
 
         try:
-            await self._charge_difference(charges, 0)
+            await history.charge_difference(self._coffer, charges, 0, usage)
         except CofferError as error:
             if error.unanswered:
                 raise
             log.warning("the usage of charge %s is not recorded: %s", charge_id, error)
 
+    def _set_usage(self, charge_id: str, usage: ModelUsage) -> None:
+        self._db.execute("INSERT OR REPLACE INTO usages VALUES (?, ?)", [charge_id, json.dumps(usage, default=str)])
+
     def _usage(self, charge_id: str) -> ModelUsage | None:
         row = self._db.execute("SELECT usage FROM usages WHERE id = ?", [charge_id]).fetchone()
         return json.loads(row[0], parse_float=str, parse_constant=str) if row else None  # the client sends no floats
-
-
-async def _send_with(send: Callable[..., Awaitable[Response]], **optional: Any) -> Response:
-    """Sends a bill with optional fields. While Coffer does not accept them, it drops the last one and tries again."""
-    fields = {name: value for name, value in optional.items() if value}
-
-    while fields:
-        try:
-            return await send(**fields)
-        except CofferError as error:
-            if error.reason not in NOT_ACCEPTED:
-                raise
-            log.warning("billing without %s: %s", fields.popitem()[0], error)
-    return await send()
 
 
 def _check_cost(cost: int) -> None:

@@ -412,7 +412,7 @@ class Process:
         self.client.reservations.resolve = self.unreliable(coffer.reservations.resolve)
         self.client.ledger.explain_order = self.unreliable(coffer.ledger.explain_order)
         self.client.approvals.get_approval = self.unreliable(coffer.approvals.get_approval)
-        for method in "settle", "release_hold", "get_job", "charge", "refund":
+        for method in "settle", "release_hold", "get_job", "get_wallet", "charge", "reclaim", "refund":
             setattr(self.client.credits, method, self.unreliable(getattr(coffer.credits, method)))
 
         self.meter = Meter(self.client, path)

@@ -1,5 +1,6 @@
 """Tests the tokens and the delivered charges of meter.py. See test_meter.py for the server."""
 
+import asyncio
 import sqlite3
 import uuid
 from unittest import mock
@@ -150,7 +151,7 @@ class Delivered(UsageCase):
 
     async def test_an_older_server_bills_without_tokens(self):
         for calls, reason in enumerate(["UPGRADE_REQUIRED", "INVALID_ARGUMENT"], 1):
-            with self.older_server(reason), mock.patch("meter.log"):
+            with self.older_server(reason), self.assertLogs("meter"):
                 for count in 0, 5, 10:
                     await self.state(await self.use(count), 10, USAGE)
                 await self.assert_billed(30 * calls, {})
@@ -164,3 +165,70 @@ class Delivered(UsageCase):
 
         await self.state(charge, 10)
         await self.assert_spent(10)
+
+
+class ChangedWallets(UsageCase):
+    async def merge(self):
+        successor = f"w-{uuid.uuid4().hex}"
+        await self.coffer.credits.create_wallet(wallet=successor, currency="CREDIT")
+        await self.coffer.credits.merge_wallets(wallet=self.wallet, into=successor, idempotency_key=successor)
+        self.wallet = successor
+
+    async def erase(self):
+        await self.coffer.customers.erase_customer(erasure_id="e1", customer="ann", attribute="member", ignore_balances=True)
+        while (await self.coffer.customers.get_erasure(erasure_id="e1"))["erasure"]["state"] != "ERASURE_STATE_COMPLETED":
+            await asyncio.sleep(0.01)
+
+    async def call_of_ann(self, count):
+        async with self.meter.charge(self.wallet, 50, {"team": "acme", "member": "ann", "model": "small"}) as charge:
+            self.meter.add(charge, count)
+        await self.meter.flush()
+        return charge
+
+    async def assert_balance(self, balance):
+        self.assertEqual((await self.coffer.credits.get_wallet(wallet=self.wallet))["wallet"]["balance_minor"], balance)
+        self.assertEqual(self.meter.unsettled(), {})
+        self.assertEqual((await self.coffer.cases.list_cases(state="CASE_STATE_OPEN"))["cases"], [])
+
+    async def test_a_difference_follows_merges(self):
+        settled = await self.use(10)
+        async with self.meter.charge(self.wallet, 50) as held:
+            await self.merge()
+            await self.merge()
+            await self.grant(1000)
+
+        await self.state(held, 250)
+        await self.state(settled, 90)
+        await self.assert_balance(760)
+
+    async def test_calls_are_billed_after_an_erasure_and_keep_their_model(self):
+        await self.coffer.limits.create_limit(limit={"limit": "cap", "currency": "CREDIT", "max": 500, "by": ["team", "member"]})
+        await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": ["cap"]})
+        corrected, with_case = await self.call_of_ann(10), await self.call_of_ann(10)
+        with self.assertLogs("meter"):
+            await self.state(with_case, 200)
+
+        await self.erase()
+        await self.grant(1000)
+        await self.state(corrected, 90)
+        await self.state(with_case, 200)
+
+        await self.assert_balance(810)
+        self.assertEqual([(total["value"], total["spent_minor"]) for total in await self.totals()], [("small", 290)])
+        rows = (await self.coffer.credits.statement(wallet=self.wallet, by_job=True))["rows"]
+        self.assertEqual([row["attributes"].get("member") for row in rows if row["amount_minor"] < 0], [None, None, "unknown", None])
+
+    async def test_a_difference_with_a_case_follows_a_merge(self):
+        charge = await self.use(10)
+        with self.assertLogs("meter"):
+            await self.state(charge, 200)
+        await self.merge()
+        await self.grant(1000)
+
+        await self.state(charge, 200)
+        await self.assert_balance(900)
+
+    async def test_tokens_follow_a_count_that_has_stated_only_the_model(self):
+        for cost in 10, 20:
+            await self.state(await self.call_of_ann(10), cost, USAGE)
+        await self.assert_billed(30, {"small": (2400, 62)})

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { appendFileSync, readFileSync } from "node:fs";
 import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import type { WalletPolicyInput } from "@coffer-ledger/client";
+import { ErasureState, type WalletPolicyInput } from "@coffer-ledger/client";
 
 import { Dev } from "../test/dev.js";
 import { Journal } from "./journal.js";
@@ -24,11 +26,19 @@ async function teamWith(credits: number, policy?: WalletPolicyInput): Promise<Te
 }
 
 /** Starts a task that keeps its hold, and returns its ID. */
-function startTask({ meter, wallet }: Team, atMost: number): Promise<string> {
-  return meter.charge({ wallet, atMost, ttl: "7200s" }, (id) => {
+function startTask({ meter, wallet }: Team, atMost: number, attributes?: Record<string, string>): Promise<string> {
+  return meter.charge({ wallet, atMost, attributes, ttl: "7200s" }, (id) => {
     meter.keepHold(id);
     return id;
   });
+}
+
+async function erase(member: string): Promise<void> {
+  const erasureId = randomUUID();
+  await dev.coffer.customers.eraseCustomer({ erasureId, customer: member, attribute: "member", ignoreBalances: true });
+  while ((await dev.coffer.customers.getErasure({ erasureId })).erasure?.state !== ErasureState.COMPLETED) {
+    await sleep(10);
+  }
 }
 
 test("a gateway is killed during ten calls", async (t) => {
@@ -151,13 +161,56 @@ test("a cost beyond the debt cap has a case, and is billed once when there is ro
   await team.meter.flush();
 
   assert.deepEqual((await team.cases()).map((open) => open.amountMinor), [30n]);
-  assert.deepEqual([...team.meter.unsettled()], [[id, 130]]);
+  assert.deepEqual([...team.meter.unsettled()], [[id, 30]]);
 
   await team.buy();
   team.restart();
   await team.meter.flush();
   assert.deepEqual(await team.amounts(), [100, -100, 1000, -30]);
   assert.equal(team.meter.unsettled().size, 0);
+});
+
+for (const hasCase of [false, true]) {
+  test(`a cost beyond the hold follows a merge${hasCase ? " that comes after its case" : ""}`, async (t) => {
+    t.mock.method(console, "warn", () => {});
+    const [team, successor] = [await teamWith(100), await teamWith(1000)];
+    team.meter.setFinalCost(await startTask(team, 100), 250);
+    if (hasCase) {
+      await team.meter.flush();
+    }
+
+    await dev.coffer.credits.mergeWallets({ wallet: team.wallet, into: successor.wallet, idempotencyKey: team.wallet });
+    team.restart();
+    await team.meter.flush();
+
+    assert.deepEqual([await successor.balance(), team.meter.unsettled().size, await team.cases()], [850, 0, []]);
+  });
+}
+
+test("calls are billed after an erasure, and keep their model", async () => {
+  const team = await teamWith(1000);
+  const { meter, wallet } = team;
+  await dev.coffer.limits.createLimit({ limit: { limit: "cap", currency: "CREDIT", max: 500n, by: ["team", "member"] } });
+  await dev.coffer.credits.updateWallet({ wallet, idempotencyKey: wallet, limits: { names: ["cap"] } });
+
+  const attributes = { team: "acme", member: "bob", model: "small" };
+  await meter.charge({ wallet, atMost: 100, attributes }, (id) => meter.add(id, 10));
+  await meter.charge({ wallet, atMost: 100, attributes }, (id) => meter.setFinalCost(id, 20));
+  await meter.flush();
+
+  // The process dies after it has settled the hold of a split bill.
+  const [id, usage] = [await startTask(team, 100, attributes), { model: "small" }];
+  await team.operator.wallets.settle({ jobId: id, amountMinor: 100, usage });
+  appendFileSync(team.path, `\n${JSON.stringify([id, { cost: 130, usage, final: true, split: true }])}`);
+  await erase("bob");
+
+  team.restart();
+  await team.meter.flush();
+  const last = (await team.rows()).at(-1);
+  assert.deepEqual([last?.amountMinor, last?.attributes.member], [-30, "unknown"]);
+
+  const { totals } = await team.operator.wallets.statement({ wallet, totalBy: "model" });
+  assert.deepEqual(totals.map((total) => [total.value, total.spentMinor]), [["small", 160]]);
 });
 
 test("invalid usage does not stop a bill", async (t) => {

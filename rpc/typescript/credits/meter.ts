@@ -12,7 +12,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { type Coffer, CofferError, type Reservation, type UsageInput } from "@coffer-ledger/client";
+import { type ChargeInput, type Coffer, CofferError, type Reservation, type UsageInput } from "@coffer-ledger/client";
 
 import { Journal } from "./journal.js";
 
@@ -43,6 +43,8 @@ interface Bill {
   final?: boolean;
   /** Coffer has rejected the cost, so the hold pays what it can, and a second charge pays the rest. */
   split?: boolean;
+  /** What the hold of a split bill is known to have paid. */
+  paid?: number;
 }
 
 /** Holds and settles the charges of one process. Give each process its own file, on a disk that outlives it. */
@@ -92,7 +94,7 @@ export class Meter {
 
     const bill = this.runningBill(id);
     if (!bill.final) {
-      this.bills.set(id, { cost: bill.cost + cost });
+      this.bills.set(id, { cost: bill.cost + cost, usage: bill.usage });
     }
   }
 
@@ -105,7 +107,7 @@ export class Meter {
 
     const bill = this.bills.get(id);
     if (!bill?.split) {
-      this.bills.set(id, { cost, usage, final: true });
+      this.bills.set(id, { cost, usage: usage ?? bill?.usage, final: true });
     } else if (cost !== bill.cost) {
       console.warn(`charge ${id} is billed ${bill.cost}, and is not corrected to ${cost}`);
     }
@@ -142,10 +144,10 @@ export class Meter {
     return flush;
   }
 
-  /** Returns the costs of the calls that have ended and are not billed in full, by charge ID. */
+  /** Returns what the calls that have ended still owe, by charge ID. A cost is listed in full until the meter has read its call. */
   unsettled(): Map<string, number> {
     const owing = this.ended().filter(([, bill]) => bill.cost > 0);
-    return new Map(owing.map(([id, bill]) => [id, bill.cost]));
+    return new Map(owing.map(([id, bill]) => [id, bill.cost - (bill.paid ?? 0)]));
   }
 
   /** Stops billing an unsettled call. If it has a case, close that too. */
@@ -161,7 +163,9 @@ export class Meter {
   private async hold({ wallet, atMost, attributes, ttl = defaultTtl }: Call): Promise<string> {
     // The ID is never the caller's: repeating one would replay its hold, and the second call would be free.
     const id = randomUUID();
-    this.bills.set(id, { cost: 0 });
+
+    // An erasure removes a call's attributes, but not its usage.
+    this.bills.set(id, { cost: 0, usage: modelOf(attributes) });
     this.running.add(id);
 
     try {
@@ -274,23 +278,59 @@ export class Meter {
   }
 
   /** A cost of 130 does not fit, so the 100 that were held pay now. The other 30 are delivered work, which only the debt cap stops. */
-  private async payInTwo(id: string, { cost, usage }: Bill): Promise<void> {
+  private async payInTwo(id: string, bill: Bill): Promise<void> {
     const call = await this.read(id);
 
     // An earlier try, or the repair of a case, may have settled the call.
-    let paid = Number(call.committedMinor);
-    if (paid === 0) {
-      paid = Number(call.amountMinor);
-      await this.settle(id, paid, usage);
+    if (call.committedMinor === 0n) {
+      await this.settle(id, Number(call.amountMinor), bill.usage);
     }
-    if (paid >= cost) {
+
+    bill.paid = Number(call.committedMinor || call.amountMinor);
+    if (bill.paid < bill.cost) {
+      await this.payRest(call, bill.cost - bill.paid, modelOf(bill.usage));
+    }
+  }
+
+  /** Bills the rest of a cost once. A merge or an erasure changes the request, so an ID that Coffer has seen is not sent again. */
+  private async payRest(call: Reservation, amountMinor: number, model?: UsageInput, number = 1): Promise<void> {
+    const jobId = `${call.orderId}-final-${number}`;
+    const earlier = await this.read(jobId).catch((error) => (hasReason(error, "RESERVATION_NOT_FOUND") ? undefined : Promise.reject(error)));
+
+    if (!earlier) {
+      // With the call's attributes and model, the rest counts against the same limits and in the same total.
+      const rest = { jobId, wallet: await this.current(call.budget), amountMinor, currency, attributes: call.attributes, delivered: true };
+      return sendWithUsage(model, (usage) => this.chargeWithPlaceholders({ ...rest, usage }));
+    }
+    if (earlier.committedMinor > 0) {
       return;
     }
 
-    // With the call's attributes and model, the rest counts against the same limits and in the same total.
-    const rest = { jobId: `${id}-final-1`, wallet: call.budget, amountMinor: cost - paid, currency, attributes: call.attributes, delivered: true };
-    const model = usage?.model ? { model: usage.model } : undefined;
-    await sendWithUsage(model, (usage) => this.coffer.wallets.charge({ ...rest, usage }));
+    const hasCase = earlier.receipts.some(({ rejection }) => rejection === "DEBT_CAP");
+    if (hasCase) {
+      await this.coffer.wallets.reclaim({ jobId });
+    } else {
+      await this.payRest(call, amountMinor, model, number + 1);
+    }
+  }
+
+  /** Sends a charge, with a placeholder for each attribute that a limit needs and the call lacks, as after an erasure. */
+  private async chargeWithPlaceholders(charge: ChargeInput): Promise<void> {
+    try {
+      await this.coffer.wallets.charge(charge);
+    } catch (error) {
+      const name = isRejection(error) && /^attributes\.(.+)/.exec(error.detail.field)?.[1];
+      if (!name || charge.attributes?.[name]) {
+        throw error;
+      }
+      await this.chargeWithPlaceholders({ ...charge, attributes: { ...charge.attributes, [name]: "unknown" } });
+    }
+  }
+
+  /** Returns the wallet that has this wallet's credits after all merges. */
+  private async current(wallet: string): Promise<string> {
+    const { mergedInto } = (await this.coffer.wallets.getWallet({ wallet })).wallet;
+    return mergedInto ? this.current(mergedInto) : wallet;
   }
 
   private settle(jobId: string, amountMinor: number, usage?: UsageInput): Promise<void> {
@@ -308,7 +348,7 @@ export class Meter {
     }
   }
 
-  /** Returns a call's hold. Unlike `getJob`, this includes its attributes. */
+  /** Returns a hold or a charge. Unlike `getJob`, this includes its attributes. */
   private async read(id: string): Promise<Reservation> {
     const { attempts } = await this.coffer.reservations.getReservation({ orderId: id, benefitKey: "$job" }, { timeoutMs: 5_000 });
     return attempts.at(-1)!;
@@ -328,6 +368,10 @@ async function sendWithUsage(usage: UsageInput | undefined, send: (usage?: Usage
     console.warn(`billing without usage: ${error}`);
     await send();
   }
+}
+
+function modelOf(source?: { model?: string }): UsageInput | undefined {
+  return source?.model ? { model: source.model } : undefined;
 }
 
 function isRejection(error: unknown): error is CofferError {
