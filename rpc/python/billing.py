@@ -12,12 +12,12 @@ import logging
 import uuid
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Iterator, Protocol
+from typing import TYPE_CHECKING, Any, Iterator, NamedTuple, Protocol
 
 from coffer import Client, CofferError
 
 if TYPE_CHECKING:
-    from coffer.v1.messages import PreviewResponse
+    from coffer.v1.messages import PreviewResponse, WalletChange
 
 CURRENCY = "CREDIT"
 MAX_KEY_BYTES = 128  # of a grant's name
@@ -29,7 +29,7 @@ RENEWAL_GRACE = timedelta(days=4)
 # A renewal ends the credits that it replaces after this time, because a new expiry must be in the future when it arrives.
 RENEWAL_OVERLAP = timedelta(seconds=3)
 
-# The life of the free credits that pay for the spent part of a refund. They expire first, so they are spent first.
+# The longest life of the free credits that pay for the spent part of a refund. They expire first, so they are spent first.
 FORGIVEN_FOR = timedelta(minutes=2)
 
 DAILY_TOP_UPS = 3  # for each wallet, so that a runaway client cannot drain a card
@@ -79,6 +79,14 @@ class Provider(Protocol):
 
     def buy_top_up(self, wallet: str, idempotency_key: str) -> Payment:
         """Charges the customer's saved card for a pack. A repeated key must return the first payment."""
+
+
+class _Share(NamedTuple):
+    """What a void would take from one wallet."""
+
+    wallet: str
+    unspent: int
+    unforgiven: int  # the spent credits for which the wallet has no free ones yet
 
 
 class Billing:
@@ -183,12 +191,23 @@ class Billing:
 
         # The period's own webhook may be late, and must not start it afterwards.
         grant = _grant_name(payment)
-        wallet = self._current(self._grant(payment, payment.wallet, grant))
+        home = self._grant(payment, payment.wallet, grant)
 
-        # A repetition has another time, or finds that the grant has expired.
-        with _done_if("IDEMPOTENCY_CONFLICT", "GRANT_NOT_FOUND"):
+        # Transferred credits have an expiry of their own. They are in the wallets that a void would reach.
+        reached = _open_wallets(self._preview_void(home, grant, payment.credits, _new_key(), into_debt=True, up_to=True))
+
+        for wallet in sorted({self._current(home), *reached}):
             end = self._now(wallet) + RENEWAL_OVERLAP
-            self._credits.update_grant(wallet=wallet, grant=grant, expire_time=end, idempotency_key=f"renewal/{_key(payment.id)}")
+            update: Any = {"wallet": wallet, "grant": grant, "expire_time": end, "idempotency_key": f"renewal/{_key(payment.id, wallet)}"}
+
+            # An approval would come after the new expiry.
+            if self._coffer.reservations.preview(update_grant=update)["approvals_required"]:
+                log.warning("%s lasts through its grace period in wallet %s, because ending it needs approval", grant, wallet)
+                continue
+
+            # A repetition has another time, or finds that the grant has expired.
+            with _done_if("IDEMPOTENCY_CONFLICT", "GRANT_NOT_FOUND"):
+                self._credits.update_grant(**update)
 
     def _refund(self, payment: Payment, count: int, wallet: str, key: str) -> int:
         """Takes back the credits of a payment's reversal number count, which is a refund, and returns how many they are."""
@@ -201,33 +220,74 @@ class Billing:
         due = min(refunded, left - paid_for)
 
         if due > 0:
-            self._forgive(wallet, grant, due, key)
-            self._void(wallet, grant, due, key)
+            self._void_forgiving(wallet, grant, due, key)
+        self._end_forgiving(wallet, grant, payment.credits, key)
         return refunded
 
-    def _forgive(self, wallet: str, grant: str, due: int, key: str) -> None:
-        """Grants as many free credits as the void will find spent, so that it takes nothing from other packs.
+    def _void_forgiving(self, wallet: str, grant: str, due: int, key: str) -> None:
+        """Grants as many free credits as the void will find spent in each wallet, so that it takes nothing from other packs.
 
         A month of 1,000 is refunded after 600 were used. The void takes the other 400, and 600 free credits.
         """
-        current = self._current(wallet)
-        unspent = self._voidable(wallet, grant, due, into_debt=False)
-
-        # A void that is already done changes no wallet. One that needs approval would come after the free credits' end.
+        # A void that is already done changes no wallet.
         preview = self._preview_void(wallet, grant, due, key, into_debt=True, up_to=True)
-        change = next((change for change in preview["wallets"] if change["after"]["wallet"] == current), None)
-        if change is None or preview["approvals_required"]:
+        shares = [self._share(change, grant, key) for change in _open_wallets(preview).values()]
+        free_grants = [self._free_grant(share, key) for share in shares if share.unforgiven > 0]
+
+        # An approval would come after the free credits' end.
+        previews = [preview, *(self._coffer.reservations.preview(grant=free) for free in free_grants)]
+        if any(step["approvals_required"] for step in previews):
+            self._void_unspent(shares, grant, due, key)
             return
 
-        spent = change["before"]["balance_minor"] - change["after"]["balance_minor"] - unspent
-        is_granted = any(other["grant"].startswith(f"forgiven/{key}/") for other in change["before"]["grants"])
-        if spent <= 0 or is_granted:
-            return
+        for free in free_grants:
+            with _done_if("IDEMPOTENCY_CONFLICT"):
+                self._credits.grant(**free)
+        self._void(wallet, grant, due, key)
 
+    def _share(self, change: WalletChange, grant: str, key: str) -> _Share:
+        before, after = change["before"], change["after"]
+        taken = before["balance_minor"] - after["balance_minor"]
+        unspent = self._voidable(after["wallet"], grant, taken, into_debt=False) if taken > 0 else 0
+
+        is_forgiven = any(other["grant"].startswith(f"forgiven/{key}/") for other in before["grants"])
+        return _Share(after["wallet"], unspent, 0 if is_forgiven else taken - unspent)
+
+    def _free_grant(self, share: _Share, key: str) -> Any:
         # Concurrent webhooks share the key. After a crash before the void, the credits expire, and a retry needs a new key.
-        name = f"forgiven/{key}/{self._now(current):%Y%m%dT%H%M}"
-        with _done_if("IDEMPOTENCY_CONFLICT"):
-            self._credits.grant(wallet=current, amount_minor=spent, currency=CURRENCY, free=True, expires_in=FORGIVEN_FOR, idempotency_key=name)
+        minute = int(self._now(share.wallet).timestamp()) // 60
+        return {
+            "wallet": share.wallet, "amount_minor": share.unforgiven, "currency": CURRENCY, "free": True, "expires_in": FORGIVEN_FOR,
+            "idempotency_key": f"forgiven/{key}/{_key(share.wallet, minute)}",
+        }
+
+    def _end_forgiving(self, wallet: str, grant: str, credits: int, key: str) -> None:
+        """Ends a refund's free grants after its void. If they have paid for a hold of 620 that costs 40, the other 580 lapse."""
+        # Wallets do not list used grants. An undo would refill them, so its preview finds them, also after a crash.
+        undo: Any = {"wallet": wallet, "grant": grant, "amount_minor": credits, "up_to": True, "idempotency_key": _new_key()}
+
+        for reached, change in _open_wallets(self._coffer.reservations.preview(undo_void=undo)).items():
+            names = [other["grant"] for other in change["after"]["grants"] if other["grant"].startswith("forgiven/")]
+
+            # Concurrent refunds may use each other's free credits, which must then last until they expire.
+            if not all(name.startswith(f"forgiven/{key}/") for name in names):
+                continue
+
+            for name in names:
+                self._credits.void_grant(wallet=reached, grant=name, keep_spent=True, idempotency_key=f"{name}/end")
+
+    def _void_unspent(self, shares: list[_Share], grant: str, due: int, key: str) -> None:
+        """Takes back only unspent credits. However late such a void is approved, it cannot reach other packs."""
+        kept = due - sum(share.unspent for share in shares)
+        if kept > 0:
+            log.warning("%s is refunded, but %d credits stay booked as revenue, because forgiving them needs approval", grant, kept)
+
+        # The last void has the refund's own key, which tells a repetition that the refund is done.
+        holders = [share for share in shares if share.unspent > 0]
+        for share in holders:
+            own_key = key if share is holders[-1] else f"{key}/{_key(share.wallet)}"
+            with _done_if("IDEMPOTENCY_CONFLICT"):
+                self._credits.void_grant(wallet=share.wallet, grant=grant, amount_minor=share.unspent, idempotency_key=own_key)
 
     def _void(self, wallet: str, grant: str, due: int, key: str) -> int:
         """Takes back up to due credits of a grant, spent or not, and returns how many."""
@@ -238,12 +298,12 @@ class Billing:
 
     def _voidable(self, wallet: str, grant: str, most: int, into_debt: bool) -> int:
         """Returns how many credits a void could take, up to most. Without into_debt, those are the wallet's unspent ones."""
-        preview = self._preview_void(wallet, grant, most, str(uuid.uuid4()), into_debt)
+        preview = self._preview_void(wallet, grant, most, _new_key(), into_debt)
         error = preview.get("result", {}).get("error")
         if not error:
             return most
 
-        if error["detail"]["reason"] not in ("INSUFFICIENT_BUDGET", "GRANT_ILLEGAL_STATE"):  # too few are left, or it is void
+        if error["detail"]["reason"] not in ("INSUFFICIENT_BUDGET", "GRANT_ILLEGAL_STATE", "GRANT_NOT_FOUND"):  # too few are left, or none
             raise CofferError({"code": error["code"], **error["detail"]}, attempts=1, unknown=False)
         return error["detail"]["available_minor"]
 
@@ -293,6 +353,15 @@ def _done_if(*reasons: str) -> Iterator[None]:
     except CofferError as error:
         if error.reason not in reasons:
             raise
+
+
+def _open_wallets(preview: PreviewResponse) -> dict[str, WalletChange]:
+    """Returns the changes of a preview by wallet, without closed wallets, which accept no commands."""
+    return {change["after"]["wallet"]: change for change in preview["wallets"] if change["after"]["state"] != "BUDGET_STATE_CLOSED"}
+
+
+def _new_key() -> str:
+    return str(uuid.uuid4())
 
 
 def _grant_name(payment: Payment) -> str:

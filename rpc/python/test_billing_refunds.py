@@ -7,6 +7,7 @@ import dataclasses
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
+from typing import Any
 from unittest import mock
 
 from billing import FORGIVEN_FOR, RENEWAL_GRACE, RENEWAL_OVERLAP, Billing
@@ -31,6 +32,15 @@ class SubscriptionCase(BillingCase):
         self.coffer.credits.create_wallet(wallet=successor, currency="CREDIT")
         self.coffer.credits.merge_wallets(wallet=self.wallet, into=successor, idempotency_key=new_key())
         self.wallet = successor
+
+    def transfer(self, amount: int, pack: int = 0) -> str:
+        """Gives credits to a new wallet, which may have a pack of its own, and returns that wallet."""
+        other = f"w-{new_key()}"
+        self.coffer.credits.create_wallet(wallet=other, currency="CREDIT")
+        self.coffer.credits.transfer_credits(wallet=self.wallet, into=other, amount_minor=amount, currency="CREDIT", idempotency_key=new_key())
+        if pack:
+            self.coffer.credits.grant(wallet=other, amount_minor=pack, currency="CREDIT", idempotency_key=new_key())
+        return other
 
     def assert_webhooks_change_nothing(self) -> None:
         before = self.coffer.credits.statement(wallet=self.wallet, page_size=1000)["rows"]
@@ -100,6 +110,18 @@ class Renewals(SubscriptionCase):
         self.deliver()
         self.assertEqual(self.wait(RENEWAL_OVERLAP), 300)
 
+    def test_a_renewal_ends_transferred_credits(self) -> None:
+        first = self.buy(1000, MONTH)
+        other = self.transfer(400, pack=500)
+        self.coffer.credits.transfer_credits(wallet=self.wallet, into=other, amount_minor=100, currency="CREDIT", idempotency_key=new_key())
+        self.invoice(300, first)
+        self.deliver()
+        self.assertEqual(self.wait(RENEWAL_OVERLAP), 300)
+
+        self.wallet = other
+        self.assertEqual(self.balance(), 500)
+        self.assert_webhooks_change_nothing()
+
 
 class Refunds(SubscriptionCase):
     def month_and_pack(self, used: int) -> str:
@@ -153,11 +175,57 @@ class Refunds(SubscriptionCase):
         self.provider.refund(month, 2000)
         self.assert_balance_is_bought(1250)
 
+    def test_a_refund_forgives_in_each_wallet_that_it_reaches(self) -> None:
+        for valid_for, used, pack in (MONTH, 300, 500), (MONTH, 400, 0), (None, 300, 0):
+            with self.subTest(valid_for=valid_for, used=used, pack=pack):
+                self.open_wallet()
+                payment, payer = self.buy(1000, valid_for), self.wallet
+                self.spend(100)
+                self.wallet = self.transfer(400, pack)
+                self.spend(used)
+
+                self.provider.refund(payment, 2000)
+                self.assert_balance_is_bought(pack)
+                self.wallet = payer
+                self.assertEqual(self.balance(), 0)
+
+    def test_a_refund_passes_a_wallet_that_has_spent_its_share_and_is_closed(self) -> None:
+        month, payer = self.buy(1000, MONTH), self.wallet
+        self.wallet = self.transfer(400)
+        self.spend(400)
+        self.coffer.budgets.close_budget(budget=self.wallet, idempotency_key=new_key())
+
+        self.wallet = payer
+        self.provider.refund(month, 2000)
+        self.assert_balance_is_bought(0)
+
+    def test_held_credits_do_not_return_after_a_refund(self) -> None:
+        void = self.coffer.credits.void_grant
+
+        def void_and_die(**fields: Any) -> None:
+            void(**fields)
+            raise Crash
+
+        for crashes in False, True:
+            with self.subTest(crashes=crashes):
+                self.open_wallet()
+                month, job = self.buy(1000, MONTH), new_key()
+                self.coffer.credits.hold(job_id=job, wallet=self.wallet, amount_minor=620, currency="CREDIT", ttl="15m")
+
+                self.provider.refund(month, 2000)
+                if crashes:
+                    with mock.patch.object(self.coffer.credits, "void_grant", void_and_die), self.assertRaises(Crash):
+                        self.billing.sync(month)
+                self.billing.sync(month)
+                self.assertEqual(self.coffer.credits.get_wallet(wallet=self.wallet)["wallet"]["expiring_total_minor"], 0)
+
+                self.coffer.credits.settle(job_id=job, amount_minor=40)
+                self.assertEqual(self.balance(), 0)
+
     def test_a_failed_refund_returns_only_the_unspent_credits(self) -> None:
         month = self.month_and_pack(600)
         self.provider.refund(month, 2000)
         self.deliver()
-        self.wait(FORGIVEN_FOR)
 
         self.provider.refund(month, -2000)
         self.assert_balance_is_bought(1650)

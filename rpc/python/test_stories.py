@@ -53,18 +53,58 @@ class Stories(MeterCase):
         self.assertGreater(outcomes["billed"], 100)
         self.assertGreater(outcomes["case"], 5)
 
-    async def test_a_refund_that_awaits_approval_grants_no_free_credits(self):
-        await self.begin("approval")
-        await self.step_pack()
-        await self.step_webhook(0)
-        await self.step_call(600, 600)
-        await self.step_flush()
-        await self.coffer.approvals.set_approval_policy(policy={"rules": [{"operation": "APPROVAL_OPERATION_DEFUND"}]})
+    async def require_approval_of(self, operation, above=0):
+        rule = {"operation": f"APPROVAL_OPERATION_{operation}", "above_minor": above, "currency": "CREDIT"}
+        await self.coffer.approvals.set_approval_policy(policy={"rules": [rule]})
+        self.approver = self.connect("approver").approvals
 
+    async def refund_a_used_month(self):
+        """Buys a month and a pack, uses 600 credits, and refunds the month, whose webhook is still to come."""
+        await self.begin("approval")
+        for step in self.step_renew(), self.step_pack(), self.step_webhook(0), self.step_webhook(1), self.step_call(600, 600), self.step_flush():
+            await step
         await self.step_refund(0, PRICE)
-        with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"):
+
+    async def assert_amounts(self, *amounts):
+        self.assertEqual(tuple(row["amount_minor"] for row in await self.rows()), amounts)
+
+    async def test_a_refund_whose_free_credits_need_approval_takes_only_unspent_credits(self):
+        await self.refund_a_used_month()
+        await self.coffer.credits.create_wallet(wallet="other", currency="CREDIT")
+        await self.coffer.credits.transfer_credits(wallet=self.wallet, into="other", amount_minor=100, currency="CREDIT", idempotency_key="t")
+        await self.require_approval_of("FUND", above=500)
+
+        with self.assertLogs("billing") as logs:
             await self.step_webhook(0)
-        self.assertEqual([row["amount_minor"] for row in await self.rows()], [1000, -600])
+        await self.step_webhook(0)
+
+        self.assertRegex(logs.output[0], "600 credits stay booked as revenue")
+        self.assertEqual(await self.decide("approve"), 0)
+        await self.assert_amounts(1000, 1000, -600, -100, -300)
+        self.assertEqual((await self.coffer.credits.get_wallet(wallet="other"))["wallet"]["balance_minor"], 0)
+
+    async def test_a_refund_whose_void_needs_approval_takes_only_unspent_credits(self):
+        await self.refund_a_used_month()
+        await self.require_approval_of("DEFUND")
+
+        for _ in range(2):
+            with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"), mock.patch("billing.log"):
+                await self.step_webhook(0)
+        self.assertEqual(await self.decide("approve"), 1)
+
+        await self.step_webhook(0)
+        await self.assert_amounts(1000, 1000, -600, -400)
+
+    async def test_a_renewal_leaves_a_period_whose_end_needs_approval(self):
+        await self.begin("approval")
+        await self.require_approval_of("UPDATE_GRANT")
+        await self.step_renew()
+        await self.step_renew()
+
+        with self.assertLogs("billing"):
+            await self.step_webhook(1)
+        self.assertEqual(await self.decide("approve"), 0)
+        await self.assert_amounts(1000, 1000)
 
     async def begin(self, seed):
         self.wallet = f"story-{seed}"

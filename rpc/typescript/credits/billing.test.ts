@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
+import { ApprovalOperation, ApprovalState } from "@coffer-ledger/client";
+
 import { Dev } from "../test/dev.js";
 import { month, reverse, Team } from "./team.fixture.js";
 
@@ -36,6 +38,89 @@ for (const [name, isRefund, balance] of [["a refund leaves the pack alone", true
     assert.equal(await team.balance(), balance);
   });
 }
+
+test("a renewal ends transferred credits", async () => {
+  const [team, other] = [await Team.create(dev), await Team.create(dev)];
+  const first = await team.buy({ validForSeconds: month });
+  await team.transfer(other, 400n);
+
+  await team.buy({ validForSeconds: month, replaces: [first.id] });
+  await dev.advance(1n);
+  assert.deepEqual([await team.balance(), await other.balance()], [1000, 0]);
+});
+
+test("a refund forgives in each wallet that it reaches", async () => {
+  const [team, other] = [await Team.create(dev), await Team.create(dev)];
+  const period = await team.buy({ validForSeconds: month });
+  await other.buy({ credits: 500 });
+  await team.transfer(other, 400n);
+  await other.spend(300);
+
+  reverse(period, 2400, true);
+  await team.billing.sync(period.id);
+  assert.deepEqual([await team.balance(), await other.balance()], [0, 500]);
+});
+
+for (const crashes of [false, true]) {
+  test(`held credits do not return after a refund${crashes ? " that has crashed after its void" : ""}`, async (t) => {
+    const team = await Team.create(dev);
+    const { wallet, operator } = team;
+    const period = await team.buy({ validForSeconds: month });
+    await operator.wallets.hold({ jobId: wallet, wallet, amountMinor: 620, currency: "CREDIT", ttl: "900s" });
+
+    reverse(period, 2400, true);
+    if (crashes) {
+      const voidAndDie: typeof operator.wallets.voidGrant = (request) => operator.wallets.voidGrant(request).then(() => assert.fail("crash"));
+      t.mock.method(team.coffer.wallets, "voidGrant", voidAndDie, { times: 1 });
+      await assert.rejects(team.billing.sync(period.id), /crash/);
+    }
+    await team.billing.sync(period.id);
+    assert.equal((await operator.wallets.getWallet({ wallet })).wallet.expiringTotalMinor, 0);
+
+    await operator.wallets.settle({ jobId: wallet, amountMinor: 40 });
+    assert.equal(await team.balance(), 0);
+  });
+}
+
+test("no step that needs approval is requested, except a void of unspent credits", async (t) => {
+  const warn = t.mock.method(console, "warn", () => {});
+  const strict = await Dev.start({ faults: false }); // a policy applies to all wallets
+  t.after(() => strict.stop());
+
+  const [team, other] = [await Team.create(strict), await Team.create(strict)];
+  const [first, second] = [await team.buy({ validForSeconds: month }), await team.buy({ validForSeconds: month })];
+  await team.spend(600);
+  await team.transfer(other, 100n);
+
+  const rules = [
+    { operation: ApprovalOperation.FUND, aboveMinor: 400n, currency: "CREDIT" },
+    { operation: ApprovalOperation.UPDATE_GRANT },
+    { operation: ApprovalOperation.DEFUND, aboveMinor: 999n, currency: "CREDIT" },
+  ];
+  await strict.coffer.approvals.setApprovalPolicy({ policy: { rules } });
+  const requested = async () => (await strict.coffer.approvals.listApprovals({ state: ApprovalState.OPEN })).approvals.map((request) => request.amountMinor);
+
+  await t.test("a refund takes only unspent credits", async () => {
+    reverse(first, 2160, true);
+    await team.billing.sync(first.id);
+    await team.billing.sync(first.id);
+
+    assert.deepEqual([await team.balance(), await other.balance(), await requested()], [1000, 0, []]);
+    assert.match(warn.mock.calls[0]?.arguments[0], /500 credits stay booked as revenue/);
+  });
+
+  await t.test("a renewal leaves the last period", async () => {
+    await team.buy({ validForSeconds: month, credits: 300, replaces: [second.id] });
+    await strict.advance(1n);
+    assert.deepEqual([await team.balance(), await requested()], [1300, []]);
+  });
+
+  await t.test("a void waits", async () => {
+    reverse(second, 2400, true);
+    await assert.rejects(team.billing.sync(second.id), { reason: "APPROVAL_REQUIRED" });
+    assert.deepEqual([await team.balance(), await requested()], [1300, [1000n]]);
+  });
+});
 
 test("credits that support has voided by hand are taken once", async () => {
   const team = await Team.create(dev);

@@ -1,16 +1,17 @@
 /**
- * Turns a payment provider's webhooks into usage credits, and tops wallets up. Copy this file into your service.
+ * Turns a payment provider's webhooks into usage credits, and tops wallets up. Copy this file and voids.ts into your service.
  *
  * It keeps no state. A webhook only says which payment to look at, and each look repeats the payment's whole history under
  * the same idempotency keys. So webhooks may repeat, arrive in any order or run concurrently, and a crash loses nothing.
  *
  * To run the tests, use `npm run test:credits` in rpc/typescript.
  */
-import { createHash, randomUUID } from "node:crypto";
+import { randomUUID } from "node:crypto";
 
-import { type Coffer, CofferError, type PreviewResponse } from "@coffer-ledger/client";
+import type { Coffer } from "@coffer-ledger/client";
 
-const currency = "CREDIT"; // the unit of your wallets
+import { currency, doneIf, type GrantChange, hasReason, keyOf, now, openWallets, Voids } from "./voids.js";
+
 const maxKeyBytes = 128; // of a grant's name
 
 /**
@@ -21,9 +22,6 @@ export const renewalGraceSeconds = 4 * 86_400;
 
 /** A renewal ends the credits that it replaces after this time, because a new expiry must be in the future when it arrives. */
 const renewalOverlapMs = 3_000;
-
-/** The life of the free credits that pay for the spent part of a refund. They expire first, so they are spent first. */
-const forgivenFor = "120s";
 
 /** Money that has gone back to the payer, by a refund or a dispute. A dispute that you win adds a negative one. */
 export interface Reversal {
@@ -69,21 +67,18 @@ export interface Provider {
   buyTopUp(wallet: string, idempotencyKey: string): Promise<Payment>;
 }
 
-/** A payment's grant, and the key of one change to it. */
-interface GrantChange {
-  wallet: string;
-  grant: string;
-  idempotencyKey: string;
-}
-
 /** Keeps wallets in step with their payments. If a method throws, fail the webhook, so that it is sent again. */
 export class Billing {
+  private readonly voids: Voids;
+
   constructor(
     private readonly coffer: Coffer,
     private readonly provider: Provider,
     /** The ceiling for each wallet, so that a runaway client cannot drain a card. */
     private readonly dailyTopUps = 3,
-  ) {}
+  ) {
+    this.voids = new Voids(coffer);
+  }
 
   /**
    * Call this for every webhook about a payment, its refunds or its disputes.
@@ -170,7 +165,7 @@ export class Billing {
       if (reversal.refund && reversal.amount > 0) {
         taken += await this.refund(change, payment, soFar);
       } else if (due > 0) {
-        taken += await this.takeBack(change, due);
+        taken += await this.voids.takeBack(change, due);
       } else if (due < 0) {
         await this.coffer.wallets.undoVoid({ ...change, amountMinor: -due, upTo: true }).catch(doneIf("IDEMPOTENCY_CONFLICT"));
         taken += due;
@@ -210,13 +205,27 @@ export class Billing {
     }
 
     // The period's own webhook may be late, and must not start it afterwards.
-    const wallet = await this.current(await this.grant(payment));
-    const expireTime = new Date((await this.now(wallet)) + renewalOverlapMs).toISOString();
+    const [home, grant] = [await this.grant(payment), grantOf(payment)];
 
-    // A repetition has another time, or finds that the grant has expired.
-    await this.coffer.wallets
-      .updateGrant({ wallet, grant: grantOf(payment), expireTime, idempotencyKey: `renewal/${keyOf(payment.id)}` })
-      .catch(doneIf("IDEMPOTENCY_CONFLICT", "GRANT_NOT_FOUND"));
+    // Transferred credits have an expiry of their own. They are in the wallets that a void would reach.
+    const whole = await this.voids.preview({ wallet: home, grant, idempotencyKey: randomUUID() }, payment.credits, { intoDebt: true, upTo: true });
+    const reached = openWallets(whole).map(({ after }) => after.wallet);
+
+    for (const wallet of new Set([await this.current(home), ...reached])) {
+      const end = (await now(this.coffer, wallet)) + renewalOverlapMs;
+      const expireTime = { seconds: BigInt(Math.ceil(end / 1000)) };
+      const update = { wallet, grant, idempotencyKey: `renewal/${keyOf(payment.id, wallet)}` };
+
+      // An approval would come after the new expiry.
+      const preview = await this.coffer.reservations.preview({ of: { case: "updateGrant", value: { ...update, expireTime } } });
+      if (preview.approvalsRequired > 0) {
+        console.warn(`${grant} lasts through its grace period in wallet ${wallet}, because ending it needs approval`);
+        continue;
+      }
+
+      // A repetition has another time, or finds that the grant has expired.
+      await this.coffer.wallets.updateGrant({ ...update, expireTime: new Date(end).toISOString() }).catch(doneIf("IDEMPOTENCY_CONFLICT", "GRANT_NOT_FOUND"));
+    }
   }
 
   /** Takes back the credits of the last of these reversals, which is a refund, and returns how many they are. */
@@ -226,71 +235,14 @@ export class Billing {
     const paidFor = payment.credits - reversed;
 
     // Support has voided 200 of 1,000 by hand, and refunds their price. The 800 that are left are paid for, so none is due.
-    const left = await this.voidable(change, payment.credits, { intoDebt: true });
+    const left = await this.voids.voidable(change, payment.credits, { intoDebt: true });
     const due = Math.min(refunded, left - paidFor);
 
     if (due > 0) {
-      await this.forgive(change, due);
-      await this.takeBack(change, due);
+      await this.voids.voidForgiving(change, due);
     }
+    await this.voids.endForgiving(change, payment.credits);
     return refunded;
-  }
-
-  /**
-   * Grants as many free credits as the void will find spent, so that it takes nothing from other packs.
-   * A month of 1,000 is refunded after 600 were used. The void takes the other 400, and 600 free credits.
-   */
-  private async forgive(change: GrantChange, due: number): Promise<void> {
-    const wallet = await this.current(change.wallet);
-    const unspent = await this.voidable(change, due, { intoDebt: false });
-
-    // A void that is already done changes no wallet. One that needs approval would come after the free credits' end.
-    const preview = await this.previewVoid(change, due, { intoDebt: true, upTo: true });
-    const { before, after } = preview.wallets.find(({ after }) => after?.wallet === wallet) ?? {};
-    if (!before || !after || preview.approvalsRequired > 0) {
-      return;
-    }
-
-    const prefix = `forgiven/${change.idempotencyKey}/`;
-    const spent = Number(before.balanceMinor - after.balanceMinor) - unspent;
-    const isGranted = before.grants.some(({ grant }) => grant.startsWith(prefix));
-    if (spent <= 0 || isGranted) {
-      return;
-    }
-
-    // Concurrent webhooks share the key. After a crash before the void, the credits expire, and a retry needs a new key.
-    const minute = Math.floor((await this.now(wallet)) / 60_000);
-    await this.coffer.wallets
-      .grant({ wallet, amountMinor: spent, currency, free: true, expiresIn: forgivenFor, idempotencyKey: prefix + minute })
-      .catch(doneIf("IDEMPOTENCY_CONFLICT"));
-  }
-
-  /** Takes back up to `due` credits of a grant, spent or not, and returns how many. */
-  private async takeBack(change: GrantChange, due: number): Promise<number> {
-    const voided = await this.coffer.wallets
-      .voidGrant({ ...change, amountMinor: due, upTo: true, intoDebt: true })
-      .catch(doneIf("IDEMPOTENCY_CONFLICT")); // an earlier look has found another amount due
-    return voided ? voided.removedMinor + voided.expiredMinor : due;
-  }
-
-  /** Returns how many credits a void could take, up to `most`. Without `intoDebt`, those are the wallet's unspent ones. */
-  private async voidable(change: GrantChange, most: number, options: { intoDebt: boolean }): Promise<number> {
-    const preview = await this.previewVoid({ ...change, idempotencyKey: randomUUID() }, most, options);
-    const result = preview.result?.result;
-    if (result?.case !== "error") {
-      return most;
-    }
-
-    const { reason, message, availableMinor } = result.value.detail!;
-    const hasTooFew = reason === "INSUFFICIENT_BUDGET" || reason === "GRANT_ILLEGAL_STATE";
-    if (!hasTooFew) {
-      throw new Error(`${reason}: cannot void ${change.grant}: ${message}`);
-    }
-    return Number(availableMinor);
-  }
-
-  private previewVoid(change: GrantChange, amount: number, options: { intoDebt: boolean; upTo?: boolean }): Promise<PreviewResponse> {
-    return this.coffer.reservations.preview({ of: { case: "voidGrant", value: { ...change, ...options, amountMinor: BigInt(amount) } } });
   }
 
   /** Returns the wallet that has this wallet's credits after all merges. */
@@ -302,42 +254,11 @@ export class Billing {
   private async mergedInto(wallet: string): Promise<string> {
     return (await this.coffer.wallets.getWallet({ wallet })).wallet.mergedInto;
   }
-
-  /** Returns Coffer's time in milliseconds, which may differ from this machine's. */
-  private async now(wallet: string): Promise<number> {
-    const { cutoffTime } = await this.coffer.wallets.statement({ wallet, newestFirst: true, pageSize: 1 });
-    return Date.parse(cutoffTime!);
-  }
-}
-
-function hasReason(error: unknown, ...reasons: string[]): boolean {
-  return error instanceof CofferError && reasons.includes(error.reason);
-}
-
-/** Returns a handler that ignores the rejections which mean that a command has nothing left to do. */
-function doneIf(...reasons: string[]): (error: unknown) => undefined {
-  return (error) => {
-    if (!hasReason(error, ...reasons)) {
-      throw error;
-    }
-  };
 }
 
 function grantOf({ id }: Payment): string {
   const name = `payment/${id}`;
   return Buffer.byteLength(name) <= maxKeyBytes ? name : `payment/${keyOf(id)}`;
-}
-
-/** Returns a UUID that stands for the parts. It equals the key of billing.py, so that either sample can replay the other's payments. */
-function keyOf(...parts: (string | number)[]): string {
-  const json = `[${parts.map((part) => JSON.stringify(part)).join(", ")}]`;
-  const ascii = json.replace(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
-
-  // Version 5, in the namespace of OIDs.
-  const hash = createHash("sha1").update("6ba7b8129dad11d180b400c04fd430c8", "hex").update(ascii).digest();
-  hash[6] = (hash[6]! & 0x0f) | 0x50;
-  hash[8] = (hash[8]! & 0x3f) | 0x80;
-  return hash.toString("hex", 0, 16).replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
 /** Returns the credits that are not paid for after these reversals, rounded up. */

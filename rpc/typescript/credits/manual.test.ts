@@ -23,7 +23,7 @@ async function outputOf(source: string, folder: string): Promise<string> {
   symlinkSync(client, join(folder, "node_modules/@coffer-ledger/client"));
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
   writeFileSync(join(folder, "page.ts"), source);
-  for (const sample of ["billing.ts", "journal.ts", "meter.ts"]) {
+  for (const sample of ["billing.ts", "journal.ts", "meter.ts", "voids.ts"]) {
     copyFileSync(join(client, "credits", sample), join(folder, sample));
   }
 

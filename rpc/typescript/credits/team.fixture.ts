@@ -26,7 +26,8 @@ export class Team implements Provider {
   readonly billing: Billing;
   meter: Meter;
 
-  private readonly coffer: Coffer;
+  /** The client of the samples. */
+  readonly coffer: Coffer;
 
   private constructor(dev: Dev, baseUrl: string) {
     this.operator = new Coffer({ baseUrl: dev.baseUrl, token: dev.operatorToken, deadlineMs: 120_000 });
@@ -57,6 +58,10 @@ export class Team implements Provider {
 
   async spend(amountMinor: number): Promise<void> {
     await this.operator.wallets.charge({ jobId: randomUUID(), wallet: this.wallet, amountMinor, currency: "CREDIT" });
+  }
+
+  async transfer(into: Team, amountMinor: bigint): Promise<void> {
+    await this.operator.credits.transferCredits({ wallet: this.wallet, into: into.wallet, amountMinor, currency: "CREDIT", idempotencyKey: randomUUID() });
   }
 
   restart(): void {
