@@ -16,7 +16,7 @@ import (
 const (
 	returnPath = "return"
 
-	returnPart       = "What is entered below"
+	returnPart       = "Part of the order"
 	returnEverything = "Everything, with shipping"
 
 	wholeOrder = "The whole order"
@@ -107,7 +107,7 @@ func orderChanges(before, after *cofferv1.Order) (changes []change) {
 	text := func(amount int64) string { return money.Text(amount, after.GetCurrency()) }
 	changes = []change{
 		{"Owed to the customer", text(before.GetOwedMinor()), text(after.GetOwedMinor())},
-		{"Total", text(before.GetTotalMinor()), text(after.GetTotalMinor())},
+		{"The order's total", text(before.GetTotalMinor()), text(after.GetTotalMinor())},
 	}
 
 	if before.GetToCollectMinor() != after.GetToCollectMinor() {

@@ -164,7 +164,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	finance := s.as(t, "finance")
 	p := finance.open(finance.overdueCase()).unfolded()
 	p.has(t, "What an operator can do", "record the collection", "extend the date", "writes the amount off")
-	p.omits(t, `class="button`, "coffer order commit")
+	p.omits(t, `class="button`, "coffer order commit", "commit what")
 
 	b := s.as(t, "operator")
 	p = b.open(invoicePage)
@@ -215,7 +215,7 @@ func TestRefusedParcelOwesNothing(t *testing.T) {
 	p := b.fill(preview)
 	p.has(t, "Nothing more is owed.", ">returned<")
 	b.open("orders?customer=c-90").part("<tbody>", "</tbody>").has(t, ">returned<")
-	p.omits(t, "still owed", "went back on payment", "to pay out", "Do not ship", "Ship, and collect")
+	p.omits(t, "still owed", "went back on payment", "BRL in money", "Do not ship", "Ship, and collect")
 }
 
 func TestUnderpaidOrderGetsADate(t *testing.T) {

@@ -225,7 +225,7 @@ var stateClasses = map[string]string{
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", soldOut: "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",
-	"not paid": "held", toCollect: "held", writtenOff: "bad", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past", "replaced": "past",
+	"not paid": "held", refundDue: "held", toCollect: "held", writtenOff: "bad", "needs review": "bad", "undone": "past", "underpaid": "bad", "overpaid": "bad", "returned": "past", "replaced": "past",
 }
 
 // stateBadge renders a state as a badge that does not rely on color.

@@ -121,7 +121,7 @@ func describeReturn(r *cofferv1.OrderReturn, currency string) (parts []string) {
 		parts = append(parts, "less a fee of "+money.Text(r.GetFeeMinor(), currency))
 	}
 	if r.GetOwedMinor() > 0 {
-		parts = append(parts, money.Text(r.GetOwedMinor(), currency)+" to pay out")
+		parts = append(parts, money.Text(r.GetOwedMinor(), currency)+" in money")
 	}
 	return parts
 }

@@ -1,6 +1,10 @@
 package console
 
-import "slices"
+import (
+	"slices"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
 
 // receipt holds the sums of an order with a total. Goods, discounts and gift cards are net of returns:
 //
@@ -10,12 +14,16 @@ import "slices"
 //	to pay      32.00
 //	paid        40.00   so 8.00 are owed, until they are refunded
 type receipt struct {
+	// Returns lists the goods that have come back, which no sum includes.
+	Returns []*cofferv1.OrderReturn
 	// Benefits lists the discounts, and then the gift cards and store credit.
 	Benefits []*payer
 	// Adjustment is what the total has beside its lines and fees, such as a write-off.
 	Adjustment int64
-	// ToPay is the total less the benefits, of which FromWallets is the part of gift cards and store credit.
-	ToPay, FromWallets int64
+	// ToPay is the total less the benefits.
+	ToPay int64
+	// FromWallets is what gift cards and store credit have paid before refunds, and ToWallets what they have received.
+	FromWallets, ToWallets int64
 	// Paid is what the payments have brought in, and Refunded what has gone back on them.
 	Paid, Refunded int64
 	// PaidUnknown is set if a payment has no amount, or another currency.
@@ -36,19 +44,31 @@ func (s orderSummary) Receipt() receipt {
 
 	var wallets []*payer
 	for _, p := range s.Payers {
-		amount := p.Net()
+		amount, back := p.GetAmountMinor(), p.GetReversedMinor()
 		if p.GetCurrency() != o.GetCurrency() { // points do not lower a total in money
-			amount = 0
+			amount, back = 0, 0
 		}
-		r.ToPay -= amount
+		r.ToPay -= amount - back
 
 		if p.IsWallet {
-			wallets, r.FromWallets = append(wallets, p), r.FromWallets+amount
+			wallets = append(wallets, p)
+			r.FromWallets += amount
+			r.ToWallets += back
 		} else {
 			r.Benefits = append(r.Benefits, p)
 		}
 	}
 	r.Benefits = append(r.Benefits, wallets...)
+
+	for _, credit := range s.GetStoreCredits() {
+		r.ToWallets += credit.GetAmountMinor()
+	}
+
+	for _, refund := range s.GetRefunds() {
+		if isAppliedReturn(refund) && len(refund.GetReturned().GetLines()) > 0 {
+			r.Returns = append(r.Returns, refund.GetReturned())
+		}
+	}
 
 	for _, p := range slices.DeleteFunc(slices.Clone(s.GetPayments()), isCommitWithoutMoney) {
 		if p.AmountMinor == nil || p.GetCurrency() != o.GetCurrency() {
@@ -64,9 +84,16 @@ func (s orderSummary) Receipt() receipt {
 	return r
 }
 
+// AllRefunded returns what the customer has got back in any form.
+func (r receipt) AllRefunded() int64 { return r.Refunded + r.ToWallets }
+
+func isAppliedReturn(r *cofferv1.OrderRefund) bool {
+	return r.GetReturned() != nil && r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_APPLIED
+}
+
 // orderActions returns what the user can do with an order. The first is the likeliest next step.
 func (v *visit) orderActions(id string, s orderSummary) (links []link) {
-	owes := s.GetOrder().GetOwedMinor() > 0
+	owes := s.owesRefund()
 
 	for _, a := range []struct {
 		action, name, parameter string

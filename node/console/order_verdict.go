@@ -14,6 +14,7 @@ import (
 const (
 	doNotShip   = "Do not ship."
 	needsReview = "needs review"
+	refundDue   = "refund due"
 )
 
 // advice says whether to ship an order, and what to do next.
@@ -80,6 +81,9 @@ func (s orderSummary) Advice() advice {
 		return advice{Label: needsReview, Heading: doNotShip, Text: text}
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED:
+		if s.owesRefund() {
+			return advice{Label: refundDue}
+		}
 		if s.HasLines() && !slices.ContainsFunc(s.GetPayments(), hasMoney) { // as with a refused parcel
 			return advice{Label: "returned"}
 		}
@@ -92,6 +96,8 @@ func (s orderSummary) Advice() advice {
 		return advice{Label: enumLabel(s.GetStatus())}
 	}
 }
+
+func (s orderSummary) owesRefund() bool { return s.GetOrder().GetOwedMinor() > 0 }
 
 func hasGivenBack(p *cofferv1.OrderPayment) bool { return p.GetStandingMinor() < p.GetAmountMinor() }
 
@@ -122,6 +128,9 @@ func (s orderSummary) adviseShipping() advice {
 	if s.GetStatus() == cofferv1.OrderStatus_ORDER_STATUS_PARTLY_REFUNDED {
 		a.Label = enumLabel(s.GetStatus())
 	}
+	if s.owesRefund() {
+		a.Label = refundDue
+	}
 
 	paid := s.GetOrder().GetVerdictRevision()
 	switch {
@@ -135,6 +144,8 @@ func (s orderSummary) adviseShipping() advice {
 	case paid != 0 && paid < s.GetOrder().GetRevision():
 		a.Heading = fmt.Sprintf("Ship only revision %d.", paid)
 		a.Text = "The order was edited afterwards, and the edit is not paid."
+	case slices.ContainsFunc(s.GetRefunds(), isAppliedReturn): // a return or goodwill usually follows the delivery
+		a.Routine = true
 	case s.HasTotal():
 		a.Heading = "Ready to ship."
 		if paid < s.GetLastRevision() { // the shop knows a later cart too

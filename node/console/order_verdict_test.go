@@ -87,7 +87,7 @@ func TestPaymentThatWentBackSaysSo(t *testing.T) {
 
 	p := b.open(pricedPage)
 	p.has(t, ">underpaid<", "30.00 BRL too little", ">reversal<")
-	p.part(`id="receipt"`, "</section>").text().has(t, "Payment pi_1 returned 30.00 Refunded -30.00")
+	p.part(`id="receipt"`, "</section>").text().has(t, "Payment pi_1 returned 30.00 Refunded in money -30.00")
 }
 
 func TestOperatorAcceptsADifference(t *testing.T) {

@@ -200,9 +200,35 @@ func TestReceiptAddsUp(t *testing.T) {
 	// One sock of 20.00 returns 2.00 to the campaign and 10.00 to the card. Of the other 8.00, 3.00 are paid out.
 	b.perform("order?id=coded", "return", sockUnits, "1")
 	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "amount", "3", "refund", "re_1").unfolded()
-	p.text().has(t, "1 × socks 20.00 Subtotal with any tax 80.00 Code TEN from AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
-		"Total to pay 32.00 Payment pi_coded partly returned 40.00 Refunded -3.00 Owed to the customer 5.00")
+	p.text().has(t, "1 × socks 20.00 1 × socks returned, for 20.00 with any tax – Subtotal with any tax 80.00 Code TEN from AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
+		"Total to pay 32.00 Payment pi_coded partly returned 40.00 Refunded in money -3.00 Owed to the customer 5.00")
 	p.has(t, `class="button main" href="payout?id=coded"`)
+}
+
+func TestRefundIsDueUntilItIsPaidOut(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellWithCodes()
+	const path = "order?id=coded"
+
+	want := func(state, figures string) {
+		t.Helper()
+		p := b.open(path).unfolded()
+		p.part("<h1>", "</div>").has(t, ">"+state+"<")
+		p.text().has(t, "Paid 40.00 BRL and 50.00 by gift card or credit "+figures)
+		p.omits(t, "Ready to ship", "to pay out")
+		b.open("orders").part(path, "<tr>").has(t, ">"+state+"<")
+	}
+
+	b.perform(path, "return", sockUnits, "2")
+	want("refund due", "Refunded 20.00 BRL to gift card or credit Owed 16.00")
+	b.perform(path, "payout", "payment", "pi_coded", "refund", "re_1")
+	want("partly refunded", "Refunded 36.00 BRL of which 20.00 to gift card or credit Receipt")
+
+	b.perform(path, "return", "extent", "Everything, with shipping")
+	want("refund due", "Refunded 66.00 BRL of which 50.00 to gift card or credit Owed 24.00")
+	b.perform(path, "payout", "payment", "pi_coded", "refund", "re_2")
+	want("refunded", "Refunded 90.00 BRL of which 50.00 to gift card or credit Receipt")
 }
 
 func TestReceiptNamesWhatIsNoLine(t *testing.T) {
@@ -251,7 +277,7 @@ func TestOrdersListsThePaidOrders(t *testing.T) {
 	s.sellSofa()
 	b := s.as(t, "support")
 
-	b.open("orders").part(linedPage, "<tr>").has(t, "c-55", "80.00", `"Discounts">8.00`, `"Owed">8.00`, ">partly refunded<")
+	b.open("orders").part(linedPage, "<tr>").has(t, "c-55", "80.00", `"Discounts">8.00`, `"Owed">8.00`, ">refund due<")
 	for query, want := range map[string][2]string{
 		"customer=" + ana: {sofaPage, linedPage}, "to=" + first: {linedPage, sofaPage}, "budget=AUTUMN": {linedPage, sofaPage},
 	} {
@@ -261,6 +287,7 @@ func TestOrdersListsThePaidOrders(t *testing.T) {
 	}
 
 	s.as(t, "operator").open("orders?to="+first).has(t, "export?dataset=all-sales&to="+first)
+	b.open("orders?tab=benefits").has(t, "Only orders paid by AUTUMN")
 	b.open("payments?state=succeeded").unfolded().has(t, "only the payments that your shop has registered", `href="orders`)
 }
 

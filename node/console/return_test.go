@@ -52,7 +52,7 @@ func TestReturnShowsWhoGetsWhat(t *testing.T) {
 
 	preview := b.preview(b.open("return?id=lined"), sockUnits, "2", "fee", "1.00", "reason", "torn")
 	preview.has(t, changeRow("Refund of card", "0.00", "20.00"), changeRow("Refund of coupon", "0.00", "4.00"))
-	preview.has(t, changeRow("Owed to the customer", "0.00", "15.00"), changeRow("Total", "100.00", "61.00"))
+	preview.has(t, changeRow("Owed to the customer", "0.00", "15.00"), changeRow("The order's total", "100.00", "61.00"))
 	b.open("owing").has(t, "No order owes")
 
 	for range 2 {
