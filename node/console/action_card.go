@@ -66,13 +66,12 @@ func (v *visit) lastDayArg() (*timestamppb.Timestamp, error) {
 	return timestamppb.New(end), err
 }
 
-// creditFields returns the fields that newCredits reads, except the reason.
+// creditFields returns the fields that newCredits reads, except the notice and the reason.
 func creditFields(v *visit) []field {
 	return []field{
 		{Name: "amount", Label: "Amount", Hint: "Such as 25.00", Value: v.arg("amount")},
 		{Name: "currency", Label: "Currency", Hint: "Such as USD", Value: v.arg("currency"), Max: 12},
 		lastDayField(v),
-		noticeField(v),
 	}
 }
 
@@ -90,8 +89,9 @@ func (v *visit) newCredits() (*cofferv1.GrantRequest, error) {
 func (v *visit) confirmSellCard() (*confirmation, error) {
 	form := &confirmation{
 		Title: "Sell a gift card", Area: "Wallets", Button: "Create card", Back: v.To("wallets"),
-		Text:   "Anyone who knows the card's code can spend its balance.",
-		Fields: append(creditFields(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
+		Text: "Anyone who knows the card's code can spend its balance.",
+		Fields: append(creditFields(v),
+			noticeField(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
 	}
 	v.withTwoSteps(form, func() error {
 		_, err := v.newCredits()

@@ -82,6 +82,20 @@ func (v *visit) naming() (string, error) {
 	return cmp.Or(v.arg("naming"), namedAtRandom), v.storeError(err)
 }
 
+// usualCurrency returns the currency of most campaigns, or else that of the first wallet. It is only a form's default, so
+// a failure leaves it empty.
+func (v *visit) usualCurrency() string {
+	if f, _ := v.currencyField(); f.Value != "" {
+		return f.Value
+	}
+
+	res, _ := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: 1})
+	if len(res.GetWallets()) == 0 {
+		return ""
+	}
+	return res.GetWallets()[0].GetCurrency()
+}
+
 func (v *visit) confirmGoodwill() (*confirmation, error) {
 	w, err := v.customerWallet()
 	if err != nil {
@@ -93,6 +107,7 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 		Title: "Give goodwill credit to " + id, Area: "Customers", Button: "Give credit", Back: v.To("customer", "id", id),
 		Text: "The credit counts as free, and goes to ", Fields: creditFields(v),
 	}
+	rare := []field{noticeField(v)}
 
 	wallet := id
 	switch {
@@ -111,7 +126,7 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 
 		wallet = "WALLET"
 		form.Text += "a new wallet."
-		form.Fields = append(form.Fields, field{
+		rare = append(rare, field{
 			Name: "naming", Label: "Wallet name", Value: naming, Options: []string{namedAtRandom, namedByCustomer},
 			Hint: "The name can never be erased. Choose the ID only if your checkout charges wallets by customer ID",
 		})
@@ -119,8 +134,10 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 		form.Text += "the wallet " + id + ". That wallet will be created."
 	}
 	form.Fields = append(form.Fields, reasonField(v, "Shown in the wallet's statement"))
+	form.Fields = append(form.Fields, folded("More options", rare...)...)
 
 	if w == nil {
+		form.Fields[1].Value = cmp.Or(v.arg("currency"), v.usualCurrency())
 		if err := v.warnOfUnknownCustomer(form); err != nil {
 			return nil, err
 		}

@@ -50,6 +50,21 @@ func TestCardsPageAddsUp(t *testing.T) {
 	}
 }
 
+func TestCardsStatementKeepsItsPast(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellWithCodes()
+	s.Clock.Advance(48 * time.Hour)
+	b.perform("order?id=coded", "return", sockUnits, "2")
+
+	p := s.as(t, "operator").open("wallet?id=gift-1")
+	p.part(`class="statement"`, "</table>").text().has(t, "coded -50.00 0.00", "refund coded +20.00 20.00")
+	p.omits(t, "model", `class="button main"`, "net of")
+
+	b.open("wallet?id=card-1").has(t, "Each charge is net of its later refunds")
+	b.open("cards").omits(t, "<th>Customer")
+}
+
 func TestGiftCardHasOneName(t *testing.T) {
 	t.Parallel()
 	d, ctx := newDesk(t, schema.MaxFormat), t.Context()

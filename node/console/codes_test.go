@@ -34,7 +34,7 @@ func liveWithCodes(u *user) {
 	u.w.must(u.shop.CreateWallet(u.ctx, &cofferv1.CreateWalletRequest{Wallet: "found", Currency: "BRL"}))
 	u.w.must(u.w.client(u.at, "operator").CreateCode(u.ctx, &cofferv1.CreateCodeRequest{Budget: "found", Code: "4H7N-2W9R-K7PA"}))
 	u.search("k7pa")
-	u.sees("Gift card 4H7N-2W9R-K7PA", "Balance 0.00 BRL")
+	u.sees("Gift card …K7PA", "Full code 4H7N-2W9R-K7PA", "Balance 0.00 BRL")
 }
 
 func TestCodesStaySecret(t *testing.T) {

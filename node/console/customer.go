@@ -28,6 +28,8 @@ type customerData struct {
 	Carts   []string
 	Coupons []*cofferv1.Coupon
 	Wallets []*cofferv1.Wallet
+	// Goodwill is the random name of the customer's goodwill wallet, or "".
+	Goodwill string
 	// Limits lists the limits that the customer has used, has an exception to, or was refused by. Unused lists the
 	// other per-customer limits.
 	Limits, Unused []allowance
@@ -262,6 +264,7 @@ func (v *visit) loadWallets(d *customerData) error {
 	if err != nil {
 		return err
 	}
+	d.Goodwill = goodwill
 
 	ids := []string{d.ID}
 	add := func(id string) {

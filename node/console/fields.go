@@ -96,7 +96,7 @@ func folded(heading string, fields ...field) []field {
 // section is a run of fields that are folded under one heading, or not folded.
 type section struct {
 	Fold   string
-	Open   bool // a fold never hides a value
+	Open   bool // a fold hides no value but a default
 	Fields []field
 }
 
@@ -112,7 +112,7 @@ func (c *confirmation) Sections() (sections []section) {
 
 		last := &sections[len(sections)-1]
 		last.Fields = append(last.Fields, f)
-		last.Open = last.Open || f.Value != "" && f.Value != shippingLabels[false]
+		last.Open = last.Open || !slices.Contains([]string{"", shippingLabels[false], namedAtRandom}, f.Value)
 	}
 	return sections
 }

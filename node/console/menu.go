@@ -29,12 +29,12 @@ var audiences = []struct {
 		{"customer", "Customers", cofferv1connect.CouponServiceListCustomerCodesProcedure},
 		{"orders", "Orders", cofferv1connect.ReservationServiceListReservationsProcedure},
 		{"wallets", "Wallets", cofferv1connect.CreditServiceListWalletsProcedure},
-		{"cases", "Cases", cofferv1connect.CaseServiceListCasesProcedure},
 	}},
 	{"Finance", []area{
 		{"report", "Reports", cofferv1connect.ReportServiceGetReportProcedure},
 		{"export", "Export", cofferv1connect.ReportServiceExportProcedure},
 		{"payments", "Payments", cofferv1connect.PaymentServiceListPaymentsProcedure},
+		{"cases", "Cases", cofferv1connect.CaseServiceListCasesProcedure},
 		{"approvals", "Approvals", cofferv1connect.ApprovalServiceListApprovalsProcedure},
 	}},
 	{"Operations", []area{

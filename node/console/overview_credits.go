@@ -45,7 +45,22 @@ func (p *overviewPage) loadCredits() {
 		if len(c.Funded)+len(c.Used)+len(c.Outstanding)+len(c.Sold) > 0 {
 			c.Title = kind.Text
 			c.drawCharts(v, res, kind.Name)
+			showZero(c.Used, c.Outstanding, c.Funded, c.Sold)
+			showZero(c.Outstanding, c.Used)
+			showZero(c.Sold, c.Deferred, c.Earned, c.Used)
 			p.Credits = append(p.Credits, c)
+		}
+	}
+}
+
+// showZero gives an empty figure a 0 in the currencies of the first other figure that has any.
+func showZero(figure map[string]int64, others ...map[string]int64) {
+	for _, other := range others {
+		if len(figure) > 0 {
+			return
+		}
+		for currency := range other {
+			figure[currency] = 0
 		}
 	}
 }

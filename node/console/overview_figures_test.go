@@ -82,7 +82,7 @@ func TestCampaignThatRefusesOrdersIsSoldOut(t *testing.T) {
 			after("fits", 26, "open")
 			after("refused", 1000, "sold out")
 			o.browserOf(t, "marketing").open("budget?id=SALE").has(t, "Only 0.74 BRL are left")
-			o.browserOf(t, "marketing").open("").has(t, `sold out</span> <a href="budget?id=SALE">`)
+			o.browserOf(t, "marketing").open("").has(t, `<b>SALE</b></a> is <b class="bad">sold out</b>.`)
 			o.browserOf(t, "operator").open("fund?id=SALE&amount=50&reason=more").has(t, ">sold out<", "<b>open</b>")
 			after("small", 4, "open")
 		})
@@ -165,7 +165,8 @@ func TestOverviewOfASellerOfCredits(t *testing.T) {
 	b.open("?chart=sold").has(t, "10 Apr: 10.00 USD</title>")
 
 	o.do("operator", `CreditService/SellGiftCard {"wallet":"card","idempotency_key":"card","amount_minor":5000,"currency":"BRL"}`)
-	o.pass(t, time.Minute, "support").open("").has(t, "Gift cards</h2>", figure("Sold in 30 days", "50.00 <"), figure("Outstanding", "2,700 <"))
+	o.pass(t, time.Minute, "support").open("").has(t, "Gift cards</h2>", figure("Sold in 30 days", "50.00 <"), figure("Used in 30 days", "0.00 <"),
+		figure("Outstanding", "2,700 <"))
 
 	o.browserOf(t, "marketing").open("").lacks(t, "Outstanding", "unavailable")
 	o.refused(ledger.PermissionDenied, "marketing", `ReportService/GetSales {"credits":true}`)

@@ -15,11 +15,12 @@ func TestOverviewMakesNoClaimAboutHiddenCases(t *testing.T) {
 	finance := o.browserOf(t, "finance")
 	finance.open("cases?severity=critical").has(t, "Benefit held twice")
 	finance.open("").has(t, "Needs review", "Benefit held twice")
+	finance.open("").part(`aria-label="Finance"`, "</div>").has(t, ">Cases<")
 
 	for _, role := range []string{"support", "marketing"} {
 		p := o.browserOf(t, role).open("")
 		p.has(t, "SPRING")
-		p.lacks(t, "No open cases", "Needs review")
+		p.lacks(t, "No open cases", "Needs review", ">Cases<")
 	}
 }
 

@@ -151,7 +151,7 @@ func TestReasonsAreShownUntilErased(t *testing.T) {
 	voidByShownName("before")
 	d.b.fill(d.b.open("move-credits?id="+wallet), "into", "bob", "amount", "1", "reason", anasStreet).has(t, "The credits were transferred.")
 	d.expectReason(wallet, anasStreet)
-	d.b.open("customer?id="+ana).has(t, wallet)
+	d.b.open("customer?id="+ana).has(t, wallet+`">Goodwill credit<`)
 
 	d.eraseAna()
 	d.expectNoMarker()

@@ -51,7 +51,7 @@ func TestReportsCloseTheLastMonth(t *testing.T) {
 	d.Must(ledger.Command{Op: ledger.OpBreakage, Budget: storetest.Budget("team")})
 	d.Tamper(func(tx kv.Tx) { tx.ClearRange(d.Keys.Table(schema.TableExpiry).All()) }) // as the scanner does then
 	closed := d.b.open("report")
-	closed.has(t, `ended with the month<td class="num">15.00`, "<summary>Other exports")
+	closed.has(t, `ended with the month<td class="num">15.00`, "still count as owed in its closing balance", "<summary>Other exports")
 
 	var files string
 	for _, to := range closed.links(t) {

@@ -14,7 +14,7 @@ import (
 // statementRows is the number of rows on a page of a wallet's statement.
 const statementRows = 15
 
-// The values of the parameter "rows". Without it, each charge has one row.
+// The values of the parameter "rows". Without it, each charge has one row, except on a gift card.
 const (
 	allEntries    = "entries"
 	storedEntries = "stored" // oldest first, and without the archive
@@ -45,12 +45,11 @@ type statementRow struct {
 
 func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStatement, err error) {
 	s.View, s.TotalBy = v.arg("rows"), v.arg("total_by")
-	s.Views = []link{
-		{v.statementView(""), "charges and grants", s.View == "" && s.TotalBy == ""},
-		{v.statementView(allEntries), "every entry", s.View == allEntries && s.TotalBy == ""},
-	}
-	if !v.Restricted() {
-		s.Views = append(s.Views, link{v.statementURL("total_by", ledger.ModelAttribute), "by model", s.TotalBy == ledger.ModelAttribute})
+	if v.Card(period.GetWallet()) != nil {
+		// By charge, a purchase of 50.00 and a later refund of 30.00 would read as a purchase of 20.00.
+		s.View = cmp.Or(s.View, allEntries)
+	} else {
+		s.Views = v.statementTabs(s)
 	}
 
 	req := proto.CloneOf(period)
@@ -77,6 +76,17 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 		s.Next = v.WithParam("page", next) + "#statement"
 	}
 	return s, nil
+}
+
+func (v *visit) statementTabs(s walletStatement) []link {
+	tabs := []link{
+		{v.statementView(""), "charges and grants", s.View == "" && s.TotalBy == ""},
+		{v.statementView(allEntries), "every entry", s.View == allEntries && s.TotalBy == ""},
+	}
+	if v.Restricted() {
+		return tabs
+	}
+	return append(tabs, link{v.statementURL("total_by", ledger.ModelAttribute), "by model", s.TotalBy == ledger.ModelAttribute})
 }
 
 // statementView returns the URL of the first page of another view of the same period.

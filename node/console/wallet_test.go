@@ -62,6 +62,9 @@ func TestWalletPage(t *testing.T) {
 
 	b.open("wallet?id=team&rows=entries").has(t, "<td>hold", "<td>settle")
 	b.open("wallet?id=lab").has(t, "transfer from", "<dt>Granted</dt><dd>40")
+	b.open("wallets").lacks(t, "Granted") // the list has no expired credits, so it would say 4,990
+	b.open("customer?id=team").lacks(t, "Check its spelling")
+	b.open("goodwill?id=new").has(t, `name="currency" value="CREDIT"`, "<details><summary>More options")
 	b.open("wallet?id=lab").lacks(t, "Usage by day")
 
 	third := storetest.Start.AddDate(0, 0, 3).Format(time.DateOnly)
