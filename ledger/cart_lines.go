@@ -14,6 +14,8 @@ type PricedLine struct {
 	Shipping        bool
 	// GiftCard marks a gift card that is being bought. Orders remember it from store format 9 on.
 	GiftCard bool
+	// Tax is the part of Price that is tax, for receipts. Orders remember it from store format 9 on.
+	Tax int64
 }
 
 // LineScope lists priced lines by ID. CartBenefit holds it by pointer, and so stays comparable.
@@ -50,6 +52,11 @@ func (c *Cart) SellsGiftCard() bool {
 	return c != nil && slices.ContainsFunc(c.Lines, func(l PricedLine) bool { return l.GiftCard })
 }
 
+// StatesTax reports whether one of the cart's lines states its tax. c may be nil.
+func (c *Cart) StatesTax() bool {
+	return c != nil && slices.ContainsFunc(c.Lines, func(l PricedLine) bool { return l.Tax != 0 })
+}
+
 // checkLines checks the priced lines of a HoldOrder.
 func (c *Cart) checkLines() *Rejection {
 	if len(c.Lines) == 0 {
@@ -78,6 +85,9 @@ func (c *Cart) checkLines() *Rejection {
 func (l PricedLine) check(seen map[string]bool) *Rejection {
 	if l.Quantity < 1 || l.Quantity > MaxQuantity {
 		return Invalid("quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
+	}
+	if l.Tax < 0 || l.Tax > max(0, l.Price) {
+		return Invalid("tax_minor", itoa(l.Tax), "0 to "+itoa(l.Price), "is no part of the line's price")
 	}
 	return cmp.Or(checkUniqueID("line_id", l.ID, seen), checkPrice("price_minor", &l.Price))
 }
@@ -140,8 +150,8 @@ func (c *Cart) unitsOf(id string) int64 {
 	return 0
 }
 
-// appendLines appends the priced lines to the input of a digest. It leaves out GiftCard, so that a hold from before store
-// format 9 can be repeated with that mark.
+// appendLines appends the priced lines to the input of a digest. It leaves out GiftCard and Tax, so that a hold from before
+// store format 9 can be repeated with them.
 func (c *Cart) appendLines(b []byte) []byte {
 	for _, l := range c.Lines {
 		b = appendField(appendField(b, l.ID), flagValue(l.Shipping))

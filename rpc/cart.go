@@ -158,7 +158,7 @@ func (s *cartService) holdWhatFits(
 	for {
 		priced := cart.Price()
 		if !s.peersAreCurrent() {
-			dropGiftCardMarks(priced.Hold)
+			dropLineDetails(priced.Hold)
 		}
 
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
@@ -190,10 +190,10 @@ func (s *cartService) holdWhatFits(
 	}
 }
 
-// dropGiftCardMarks removes what an older node would refuse, when the hold is forwarded or resent to it.
-func dropGiftCardMarks(hold *cofferv1.HoldOrderRequest) {
+// dropLineDetails removes what an older node would refuse, when the hold is forwarded or resent to it.
+func dropLineDetails(hold *cofferv1.HoldOrderRequest) {
 	for _, l := range hold.GetLines() {
-		l.GiftCard = false
+		l.GiftCard, l.TaxMinor = false, 0
 	}
 }
 

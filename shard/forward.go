@@ -91,7 +91,7 @@ func formatToForward(c *ledger.Command) uint64 {
 	namesDate := c.Cart != nil && !c.Cart.CollectBy.IsZero()
 
 	switch {
-	case c.Usage != nil, c.Delivered, c.Cart.SellsGiftCard(), namesDate:
+	case c.Usage != nil, c.Delivered, c.Cart.SellsGiftCard(), c.Cart.StatesTax(), namesDate:
 		return schema.Format9
 	case c.Grant != nil:
 		return schema.Format6

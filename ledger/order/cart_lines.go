@@ -34,17 +34,17 @@ func (c cart) takeQuotedLines() {
 	}
 }
 
-// dropGiftCardMarks removes from the change what a store below format 9 cannot hold. It follows takeQuotedLines, which has
+// dropLineDetails removes from the change what a store below format 9 cannot hold. It follows takeQuotedLines, which has
 // copied the request.
-func (c cart) dropGiftCardMarks() {
+func (c cart) dropLineDetails() {
 	request := c.Command.Cart
-	if c.order.History.Format9 || !request.SellsGiftCard() {
+	if c.order.History.Format9 {
 		return
 	}
 
 	request.Lines = slices.Clone(request.Lines)
 	for i := range request.Lines {
-		request.Lines[i].GiftCard = false
+		request.Lines[i].GiftCard, request.Lines[i].Tax = false, 0
 	}
 }
 
@@ -143,7 +143,19 @@ func (c cart) basket(r *revision.Revision) *revision.Basket {
 		a := revision.Active(res)
 		return cost.Amount - cost.Refunded, c.kindOf(a.Leg.Currency, a.Charge != nil)
 	}))
-	return &revision.Basket{Table: *table}
+	return &revision.Basket{Table: *table, Taxes: c.taxes()}
+}
+
+// taxes returns the tax of each line, or nil if the cart states none.
+func (c cart) taxes() (all []int64) {
+	if !c.Command.Cart.StatesTax() {
+		return nil
+	}
+
+	for _, l := range c.Command.Cart.Lines {
+		all = append(all, l.Tax)
+	}
+	return all
 }
 
 func (c cart) kindOf(currency string, isWallet bool) basket.Kind {

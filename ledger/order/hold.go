@@ -29,7 +29,7 @@ func beginHold(c call) (_ *Change, err error) {
 	next.Targets = c.settlement().Pins()
 	if next.hasLines() {
 		next.takeQuotedLines()
-		next.dropGiftCardMarks()
+		next.dropLineDetails()
 	}
 	next.Moved, err = next.findMoved(c.tx)
 	if err != nil {

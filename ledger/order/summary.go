@@ -73,7 +73,7 @@ func (o *Order) Summarize() (*Summary, error) {
 	s.Successes = successesOf(h, standing.Funding, s.Order.Bill.Currency)
 
 	if lines := standing.Lines(); lines != nil {
-		s.Lines, s.Fees, s.Credits = sharesOf(lines.Table()), lines.Fees(), h.Owing.Credits
+		s.Lines, s.Fees, s.Credits = sharesOf(lines), lines.Fees(), h.Owing.Credits
 	}
 
 	s.Paid, _ = h.Payments.LastPurchase()
@@ -109,10 +109,12 @@ func (o *Order) Summarize() (*Summary, error) {
 	return s, nil
 }
 
-func sharesOf(t *basket.Table) (all []LineShares) {
+func sharesOf(lines *revision.Lines) (all []LineShares) {
+	t := lines.Table()
 	for _, l := range t.Lines {
 		s := LineShares{Shares: map[string]int64{}, Money: l.Shares[basket.MoneyColumn]}
 		s.PricedLine = ledger.PricedLine{ID: l.ID, Quantity: l.Quantity, Price: t.PriceOf(&l), Shipping: l.Shipping, GiftCard: l.GiftCard}
+		s.Tax = min(lines.TaxOf(&l), s.Price) // goodwill may have lowered the price
 
 		for column, p := range t.Payers {
 			if p.Kind != basket.Money {

@@ -110,12 +110,14 @@
                   {
                     "line_id": "shoes",
                     "quantity": "0",
-                    "price_minor": "6000"
+                    "price_minor": "6000",
+                    "tax_minor": "0"
                   },
                   {
                     "line_id": "socks",
                     "quantity": "0",
-                    "price_minor": "4000"
+                    "price_minor": "4000",
+                    "tax_minor": "0"
                   }
                 ],
                 "minimum_charge_minor": "0",
@@ -525,7 +527,8 @@
                   "line": {
                     "line_id": "shoes",
                     "quantity": "1",
-                    "price_minor": "6000"
+                    "price_minor": "6000",
+                    "tax_minor": "0"
                   },
                   "shares_minor": {
                     "card:card-1": "3000",

@@ -14,7 +14,7 @@ func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
 	for _, l := range m.GetLines() {
 		c.Lines = append(c.Lines, ledger.PricedLine{
 			ID: l.GetLineId(), Quantity: cmp.Or(l.GetQuantity(), 1), Price: l.GetPriceMinor(),
-			Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
+			Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(), Tax: l.GetTaxMinor(),
 		})
 		sum += l.GetPriceMinor() // validation rejects prices that can overflow
 	}
@@ -25,7 +25,7 @@ func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
 }
 
 func pricedLineMessage(l ledger.PricedLine) *cofferv1.PricedLine {
-	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping, GiftCard: l.GiftCard}
+	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping, GiftCard: l.GiftCard, TaxMinor: l.Tax}
 }
 
 // returnMessage converts a return, which may be nil.

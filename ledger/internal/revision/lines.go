@@ -11,6 +11,8 @@ import (
 // Basket holds the priced lines of a revision. It requires store format 7.
 type Basket struct {
 	basket.Table
+	// Taxes has the tax of each line, or is nil. It moves no money, and requires store format 9.
+	Taxes []int64
 
 	// The remaining fields say what the table allows for, because it had happened when the revision was held.
 
@@ -130,6 +132,18 @@ func (l Lines) Table() *basket.Table {
 
 	t.ScalePrice(max(0, a.Total-l.Fees()))
 	return t
+}
+
+// TaxOf returns the tax on the units of a line that the customer keeps. Of a tax of 9 on three units, two units have 6.
+func (l Lines) TaxOf(kept *basket.Line) int64 {
+	b := l.revision.Basket
+	i := slices.IndexFunc(b.Lines, func(stated basket.Line) bool { return stated.ID == kept.ID })
+	if b.Taxes == nil || i < 0 {
+		return 0
+	}
+
+	returned := max(0, b.Lines[i].Quantity-kept.Quantity)
+	return ledger.Apportion(b.Taxes[i], []int64{kept.Quantity, returned})[0]
 }
 
 func (l Lines) account() account.Account { return l.standing.accountOf(l.revision) }

@@ -111,6 +111,7 @@ func EncodeRevision(r *revision.Revision) []byte {
 	e.mark(revisionFromCart, r.FromCart)
 	e.deferral(&r.Deferral)
 	e.revisionGiftCards(r)
+	e.revisionTaxes(r.Basket)
 	return e
 }
 
@@ -136,6 +137,7 @@ func DecodeRevision(number uint64, v []byte) (revision.Revision, error) {
 	r.FromCart = r.Price != nil && d.mark(revisionFromCart)
 	d.deferral(&r.Deferral)
 	d.revisionGiftCards(&r)
+	d.revisionTaxes(r.Basket)
 	return r, d.end()
 }
 
@@ -233,6 +235,7 @@ const (
 	orderCollectBy
 	orderGiftCards
 	orderCorrelation
+	orderTaxes
 )
 
 // orderTags appends what formats 4 to 9 add to an order's row.
@@ -266,6 +269,7 @@ func (e *enc) orderTags(o *order.Row) {
 	e.changeDate(p)
 	e.changeGiftCards(p)
 	e.tagged(orderCorrelation, o.Correlation != "", func() { e.str(o.Correlation) })
+	e.changeTaxes(p)
 }
 
 func (d *dec) orderTags(o *order.Row) {
@@ -286,6 +290,7 @@ func (d *dec) orderTags(o *order.Row) {
 	d.changeDate(o.Pending)
 	d.changeGiftCards(o.Pending)
 	d.tagged(orderCorrelation, func() { o.Correlation = d.str() })
+	d.changeTaxes(o.Pending)
 }
 
 func (d *dec) recordedChange(p *order.Change) {

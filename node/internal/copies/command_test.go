@@ -191,7 +191,7 @@ var commandCopies = map[string]commandCopy{
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
 			{"Cart.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
-			{"Cart.Channel Cart.Lines.GiftCard", nil, "a retry may add them"},
+			{"Cart.Channel Cart.Lines.GiftCard Cart.Lines.Tax", nil, "a retry may add them"},
 			{"Delivered Usage", nil, "an older node may have answered the first request without them"},
 			{"Cart.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
 			{"Cart.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},

@@ -1695,6 +1695,11 @@ components:
         shipping:
           description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
           type: boolean
+        tax_minor:
+          description: The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       required:
         - line_id
       type: object

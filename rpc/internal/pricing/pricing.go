@@ -141,6 +141,7 @@ func (p *Priced) addLines() {
 		*p.Hold.TotalMinor += price
 		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{
 			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: price, Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
+			TaxMinor: tax,
 		})
 	}
 }

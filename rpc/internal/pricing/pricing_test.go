@@ -293,7 +293,7 @@ func TestHoldHasTheLinesAndBenefits(t *testing.T) {
 
 	// The discounts leave 45 of a, whose tax is 4.5.
 	expectMessage(t, "the lines", &cofferv1.HoldOrderRequest{Lines: hold.GetLines()}, &cofferv1.HoldOrderRequest{Lines: []*cofferv1.PricedLine{
-		{LineId: "a", Quantity: 3, PriceMinor: 65}, {LineId: "b", PriceMinor: 40}, {LineId: "post", PriceMinor: 5, Shipping: true},
+		{LineId: "a", Quantity: 3, PriceMinor: 65, TaxMinor: 5}, {LineId: "b", PriceMinor: 40}, {LineId: "post", PriceMinor: 5, Shipping: true},
 	}})
 
 	want := []*cofferv1.CartBenefit{

@@ -674,7 +674,9 @@ type PricedLine struct {
 	// Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
 	// Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
-	GiftCard      bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
+	GiftCard bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
+	// The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+	TaxMinor      int64 `protobuf:"varint,6,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -742,6 +744,13 @@ func (x *PricedLine) GetGiftCard() bool {
 		return x.GiftCard
 	}
 	return false
+}
+
+func (x *PricedLine) GetTaxMinor() int64 {
+	if x != nil {
+		return x.TaxMinor
+	}
+	return 0
 }
 
 // CartBenefit is one benefit that an order should hold.
@@ -6828,7 +6837,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
-	"\f_total_minor\"\xb9\x01\n" +
+	"\f_total_minor\"\xdf\x01\n" +
 	"\n" +
 	"PricedLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
@@ -6837,7 +6846,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
 	"priceMinor\x12\x1a\n" +
 	"\bshipping\x18\x04 \x01(\bR\bshipping\x12\x1b\n" +
-	"\tgift_card\x18\x05 \x01(\bR\bgiftCard\"\xa9\x03\n" +
+	"\tgift_card\x18\x05 \x01(\bR\bgiftCard\x12$\n" +
+	"\ttax_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinor\"\xa9\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +

@@ -1925,6 +1925,8 @@ class PricedLine(TypedDict, total=False):
     #: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it
     #: unpaid.
     gift_card: bool
+    #: The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+    tax_minor: int
 
 
 class HoldOrderRequest(TypedDict, total=False):
