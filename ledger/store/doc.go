@@ -65,6 +65,7 @@
 //   - A batch of carts that seem unchanged takes a fresh version instead, and has no commit unless one has changed.
 //   - Limit counters are read in the first round trip, under keys computed from the cached limit definitions. The
 //     current definitions are read at the same time, and decisions use only those.
+//   - A batch takes more if it is the budget's first with limits, or if its bucket must draw more of a global limit.
 //   - A batch that repeatedly conflicts with another node's batches forces that node to retry once, by committing a
 //     write conflict range without data, on every third attempt.
 //   - The version of the last commit is used for at most two seconds.
