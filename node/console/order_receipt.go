@@ -16,8 +16,11 @@ import (
 type receipt struct {
 	// Returns lists the goods that have come back, which no sum includes.
 	Returns []*cofferv1.OrderReturn
-	// Benefits lists the discounts, and then the gift cards and store credit.
-	Benefits []*payer
+	// Goods lists the lines, and Subtotal is the total, both without Tax. Tax is 0 if the prices include an unknown one.
+	Goods         []receiptLine
+	Subtotal, Tax int64
+	// Benefits has the discounts, which come before the tax, and then the gift cards and store credit.
+	Benefits [2][]*payer
 	// Adjustment is what the total has beside its lines and fees, such as a write-off.
 	Adjustment int64
 	// ToPay is the total less the benefits.
@@ -30,6 +33,12 @@ type receipt struct {
 	PaidUnknown bool
 }
 
+// receiptLine is a line with its price before tax.
+type receiptLine struct {
+	*cofferv1.PricedLine
+	BeforeTax int64
+}
+
 // Receipt adds up an order that has a total.
 func (s orderSummary) Receipt() receipt {
 	o := s.GetOrder()
@@ -37,12 +46,16 @@ func (s orderSummary) Receipt() receipt {
 
 	if s.HasLines() {
 		r.Adjustment = o.GetTotalMinor() - s.GetFeesMinor()
-		for _, l := range s.GetLines() {
-			r.Adjustment -= l.GetLine().GetPriceMinor()
-		}
 	}
+	for _, shares := range s.GetLines() {
+		l := shares.GetLine()
+		r.Goods = append(r.Goods, receiptLine{l, l.GetPriceMinor() - l.GetTaxMinor()})
+		r.Tax += l.GetTaxMinor()
+		r.Adjustment -= l.GetPriceMinor()
+	}
+	r.Subtotal = o.GetTotalMinor() - r.Tax
 
-	var wallets []*payer
+	var discounts, wallets []*payer
 	for _, p := range s.Payers {
 		amount, back := p.GetAmountMinor(), p.GetReversedMinor()
 		if p.GetCurrency() != o.GetCurrency() { // points do not lower a total in money
@@ -55,10 +68,10 @@ func (s orderSummary) Receipt() receipt {
 			r.FromWallets += amount
 			r.ToWallets += back
 		} else {
-			r.Benefits = append(r.Benefits, p)
+			discounts = append(discounts, p)
 		}
 	}
-	r.Benefits = append(r.Benefits, wallets...)
+	r.Benefits = [2][]*payer{discounts, wallets}
 
 	for _, credit := range s.GetStoreCredits() {
 		r.ToWallets += credit.GetAmountMinor()

@@ -24,6 +24,7 @@ import (
 // Fields of the refund form.
 var (
 	sockUnits      = fmt.Sprintf("units_%x", "socks")
+	shoeUnits      = fmt.Sprintf("units_%x", "shoes")
 	cardAmount     = fmt.Sprintf("amount_%x", "card")
 	shippingAmount = fmt.Sprintf("amount_%x", "shipping")
 )

@@ -205,6 +205,26 @@ func TestReceiptAddsUp(t *testing.T) {
 	p.has(t, `class="button main" href="payout?id=coded"`)
 }
 
+func TestReceiptShowsTax(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	card := s.sellWithCodes()
+	b.perform("order?id=coded", "return", sockUnits, "2") // the card has 20.00 again
+
+	s.must(s.api.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
+		OrderId: "taxed", Currency: "BRL", Codes: []string{"TEN", card},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", Quantity: 2, PriceMinor: 8000, TaxPercent: 10}},
+	}))
+	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{
+		OrderId: "taxed", Revision: 1, PaymentId: "pi_taxed", Paid: true, AmountMinor: new(int64(5920)),
+	}))
+
+	b.open("order?id=taxed").unfolded().text().has(t,
+		"2 × shoes 80.00 Subtotal before tax 80.00 Code TEN from AUTUMN -8.00 Tax 7.20 Gift card", "-20.00 Total to pay 59.20")
+	b.perform("order?id=taxed", "return", shoeUnits, "1").unfolded().text().has(t,
+		"1 × shoes 40.00", "Subtotal before tax 40.00", "-4.00 Tax 3.60", "Total to pay 29.60")
+}
+
 func TestRefundIsDueUntilItIsPaidOut(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
