@@ -50,7 +50,7 @@ func cardsAndCredits(t *testing.T, ctx context.Context) { //nolint:revive // t c
 	u := &user{T: t, ctx: ctx, w: w, at: serve(t, w.node(t))}
 	do(t, ctx, chromedp.EmulateViewport(1280, 900), chromedp.Navigate(u.at+"/login"))
 	u.login("operator")
-	shownCode := func() string { return u.eval(`document.querySelector('h1 span').firstChild.data`) }
+	shownCode := func() string { return u.eval(`document.querySelector('main > p > code').firstChild.data`) }
 
 	// The console omits the current year.
 	lastYear, extendedYear := fmt.Sprint(time.Now().Year()+2), fmt.Sprint(time.Now().Year()+4)

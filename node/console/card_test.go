@@ -59,7 +59,7 @@ func TestCardsStatementKeepsItsPast(t *testing.T) {
 
 	p := s.as(t, "operator").open("wallet?id=gift-1")
 	p.part(`class="statement"`, "</table>").text().has(t, "coded -50.00 0.00", "refund coded +20.00 20.00")
-	p.omits(t, "model", `class="button main"`, "net of")
+	p.omits(t, "model", "console-", `class="button main"`, "net of")
 
 	b.open("wallet?id=card-1").has(t, "Each charge is net of its later refunds")
 	b.open("cards").omits(t, "<th>Customer")
