@@ -34,7 +34,7 @@ func (p *planner) planCollection(f *Row) Verdict {
 	case OfCollection(f.Tenant, f.Order, h).ID != f.ID:
 		v.State, v.Reason, v.Stake = Applied, "the order has another date or amount to collect", Stake{}
 	default:
-		const format = "order %s has %s to collect by %s; commit what you collect (coffer order commit --paid), or name a later date"
+		const format = "order %s has %s to collect by %s; record what you collect (coffer order commit --paid), or name a later date"
 		amount, currency := h.Collecting.Amount, h.Funding().Accounted().Price.Currency
 		v.Reason = fmt.Sprintf(format, excerpt(f.Order), money.Text(amount, currency), f.Deadline.UTC().Format(time.RFC3339))
 		v.Stake = Stake{}

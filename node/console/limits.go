@@ -167,6 +167,10 @@ func (v *visit) limit() (*page, error) {
 		return nil, err
 	}
 	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit()), Alerts: percentsText(res.GetLimit().GetAlertPercents())}
+	if d.Alerts != "" && res.GetLimit().GetAlertOnSpend() {
+		d.Alerts += ", but not by a hold"
+	}
+
 	cli, attrs := "coffer limit get "+shellQuote(id), map[string]string{}
 	for _, name := range d.GetBy() {
 		value := v.arg("by." + name)

@@ -1,9 +1,6 @@
 package console
 
-import (
-	"regexp"
-	"strings"
-)
+import "regexp"
 
 var (
 	// commandHint matches the parenthesis in which a sentence of the API names a command.
@@ -18,7 +15,6 @@ var (
 func (v *visit) Plain(text string) string {
 	text = commandHint.ReplaceAllString(text, "")
 	text = paidRevision.ReplaceAllString(text, "the cart$1")
-	text = strings.ReplaceAll(text, "commit what you collect", "record what you collect")
 
 	return generatedCard.ReplaceAllStringFunc(text, func(match string) string {
 		if card := v.Card(generatedCard.FindStringSubmatch(match)[1]); card != nil {
