@@ -21,8 +21,11 @@ export class CofferError extends Error {
    * errors of the other copy, or a handler would mistake a rejection for a crash.
    */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    const isOwn = Function.prototype[Symbol.hasInstance].call(this, value);
-    return isOwn || (this === CofferError && value instanceof Error && value.name === "CofferError" && "detail" in value);
+    // biome-ignore lint/complexity/noThisInStatic: a subclass inherits this method, and has only its own instances
+    const [isOwn, isSubclass] = [Function.prototype[Symbol.hasInstance].call(this, value), this !== CofferError];
+    const isOfCopy = value instanceof Error && value.name === "CofferError" && "detail" in value;
+
+    return isOwn || (isOfCopy && !isSubclass);
   }
 
   override readonly name = "CofferError";
