@@ -56,6 +56,9 @@ func (o *order) refund(id string, units int64) *cofferv1.RefundOrderRequest {
 func (d *runner) fillCart(ctx context.Context, o *order) error {
 	d.tally.expectRow()
 	if o.rnd.IntN(3) == 0 {
+		// A delayed copy of the first call can shrink the hold again. Only this budget then lets the payment reclaim the rest.
+		o.budget = flashBudget
+
 		if err := d.holdCart(ctx, o, o.cart(1)); err != nil {
 			return err
 		}

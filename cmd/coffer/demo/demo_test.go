@@ -6,7 +6,9 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
@@ -63,6 +65,43 @@ func TestDuplicatesOfLostAnswer(t *testing.T) {
 	}
 	if once, err := d.reservedAndPaidOnce(t.Context(), []*order{o, twice}); err != nil || once != 1 {
 		t.Errorf("%d of 2 orders are in the ledger once, must be 1; %v", once, err)
+	}
+}
+
+// A node that wakes from its pause can run a cart's first call after the second. The shopper still gets the discount that
+// the second call offered, so the ledger must agree with the tally.
+func TestChangedCartOvertakenByItsFirstCall(t *testing.T) {
+	t.Parallel()
+	d := started(t)
+	if err := d.setUp(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	// Four units cost 28.00, with 2.80 off. Only some customers start with one unit.
+	const planned = 357
+	var o *order
+	for seed := uint64(1); d.tally.count("carts_changed") == 0; seed++ {
+		o = &order{id: fmt.Sprint("o-", seed), budget: couponBudget, amount: planned, rnd: rand.New(rand.NewPCG(seed, 1))}
+		if err := d.fillCart(t.Context(), o); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	first := &order{id: o.id, budget: o.budget, amount: planned}
+	if _, err := d.client.HoldCart(t.Context(), first.cart(1)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := d.client.CommitOrder(t.Context(), o.payment()); err != nil {
+		t.Fatal(err)
+	}
+
+	res, err := d.client.GetBudget(t.Context(), o.budget)
+	if spent := res.GetBudget().GetBalances().GetCommittedMinor(); err != nil || spent != 280 {
+		t.Errorf("%d were spent, want 280; %v", spent, err)
+	}
+	proof, err := d.audit(t.Context())
+	if err != nil || proof.GetCases() != 0 || int(proof.GetReservations()) != d.tally.expectedRows {
+		t.Errorf("%d cases and %d reservations, want 0 and %d; %v", proof.GetCases(), proof.GetReservations(), d.tally.expectedRows, err)
 	}
 }
 
