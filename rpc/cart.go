@@ -102,12 +102,12 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 
 	// The codes are checked in a transaction of their own, which concurrent checks share and which records wrong guesses;
 	// see store.Store.CheckCodes. The wallet is read meanwhile.
+	var reading sync.WaitGroup
 	if len(cart.Codes) > 0 && usesWallet(m) {
-		var reading sync.WaitGroup
 		reading.Go(func() { _, _ = wallet() }) // holdWhatFits takes the result
-		defer reading.Wait()
 	}
 	checks, err := s.identifyCodes(ctx, m.GetOrderId(), cart)
+	reading.Wait()
 	if err != nil {
 		return nil, err
 	}

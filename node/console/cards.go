@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -17,9 +16,22 @@ const maxCardCodes = 128
 // Card returns the current code of the gift card that a wallet is. It returns nil for any other wallet or campaign, and if
 // the codes cannot be read, so that the page falls back to the wallet's name.
 func (v *visit) Card(wallet string) *cofferv1.Coupon {
-	cached, _ := v.cards.LoadOrStore(wallet, sync.OnceValue(func() *cofferv1.Coupon { return v.readCard(wallet) }))
-	read, _ := cached.(func() *cofferv1.Coupon)
-	return read()
+	cached, isStarted := v.cards.LoadOrStore(wallet, &cardLookup{done: make(chan struct{})})
+	lookup, _ := cached.(*cardLookup)
+	if !isStarted {
+		lookup.card = v.readCard(wallet)
+		close(lookup.done)
+	}
+
+	<-lookup.done
+	return lookup.card
+}
+
+// cardLookup is the one read of a wallet's card that a page makes. Others wait for it on a channel, because the
+// simulation's clock stands still while a goroutine waits for a mutex, as in sync.Once.
+type cardLookup struct {
+	card *cofferv1.Coupon
+	done chan struct{}
 }
 
 func (v *visit) readCard(wallet string) *cofferv1.Coupon {
