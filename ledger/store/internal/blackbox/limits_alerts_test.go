@@ -205,6 +205,11 @@ func TestLimitAlertsThatWaitForSpending(t *testing.T) {
 	w.Must(memberJob(ledger.OpCharge, "j4", "ann", 1))
 	w.wantAlerts("ann 100%: 100 of 100 by j4")
 
+	// A hold does not warn, even if the other holds alone are above a threshold.
+	w.Must(memberJob(ledger.OpHold, "c1", "cy", 85))
+	w.Must(memberJob(ledger.OpHold, "c2", "cy", 5))
+	w.wantAlerts()
+
 	// A hold keeps the choice with which it was made.
 	w.Must(memberJob(ledger.OpHold, "j5", "bob", 90))
 	w.alertOnSpend(false)
