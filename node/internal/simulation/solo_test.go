@@ -85,6 +85,7 @@ var solos = map[string]func(*solo){
 	"won disputes":           winDisputes,
 	"yearly usage":           totalUsage,
 	"promotions sold out":    sellOutPromotions,
+	"unpaid gift cards":      unpaySoldCards,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The
