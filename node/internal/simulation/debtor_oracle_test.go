@@ -159,7 +159,7 @@ func resendCollections(a *agent) {
 		customer := *a
 		customer.topic, customer.role = fmt.Sprint("debtor-", i), roleShop
 
-		d := newDebtor(&customer)
+		d := newDebtor(newSolo(&customer))
 		d.play(i)
 		all, backedUp = append(all, d), append(backedUp, len(d.calls))
 	}

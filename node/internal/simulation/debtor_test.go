@@ -62,7 +62,7 @@ func startDebtors(a *agent) {
 			a.pause(0, arrivalPeriod/2)
 			a.awaitFormat(schema.Format9)
 
-			d := newDebtor(a)
+			d := newDebtor(newSolo(a))
 			all = append(all, d)
 			d.play(debtorTurns)
 			d.finish()
@@ -72,13 +72,27 @@ func startDebtors(a *agent) {
 }
 
 // newDebtor holds a cart.
-func newDebtor(a *agent) *debtor {
-	d := &debtor{solo: newSolo(a), revision: 1, awaited: 900, goods: []parcel{{"coat", 600, 60}, {"hat", 300, 30}, {"scarf", 100, 10}}}
+func newDebtor(s *solo) *debtor {
+	d := &debtor{solo: s, revision: 1, awaited: 900, goods: []parcel{{"coat", 600, 60}, {"hat", 300, 30}, {"scarf", 100, 10}}}
 
-	policy := &cofferv1.BudgetPolicy{LateCommit: latePolicy(a)}
-	d.campaign = d.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{Buckets: pick[uint32](a, 1, 3), Policy: policy})
+	policy := &cofferv1.BudgetPolicy{LateCommit: latePolicy(s.agent)}
+	d.campaign = d.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{Buckets: pick[uint32](s.agent, 1, 3), Policy: policy})
 	d.hold(benefit(d.benefit, d.campaign, 100))
 	return d
+}
+
+// writeOffRest has a part of an order collected, and the rest written off. Few of the random debtors end that way.
+func writeOffRest(s *solo) {
+	s.awaitFormat(schema.Format9)
+
+	d := newDebtor(s)
+	d.collectWithin(nearDate)
+	d.collectPart()
+	d.check()
+
+	d.writeOff()
+	d.check()
+	_, d.received[d.campaign] = d.price()
 }
 
 // sendKept sends a call, and keeps it for a restore.

@@ -86,6 +86,7 @@ var solos = map[string]func(*solo){
 	"yearly usage":           totalUsage,
 	"promotions sold out":    sellOutPromotions,
 	"unpaid gift cards":      unpaySoldCards,
+	"written-off rests":      writeOffRest,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The
