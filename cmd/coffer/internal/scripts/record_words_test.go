@@ -3,9 +3,11 @@ package scripts
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -79,6 +81,8 @@ func archiveBudget(n *node, args []string) error {
 		return err
 	}
 
+	n.script.reserveCompressors()
+
 	a := n.store.Archiver()
 	if err := a.Trim(n.ctx, cutoff, archiver.Followers{}); err != nil {
 		return err
@@ -96,6 +100,27 @@ func archiveBudget(n *node, args []string) error {
 		err = n.advanceFile(a, f)
 	}
 	return err
+}
+
+// compressors belongs to the script that uses Parquet's compressors. They are pooled for the whole process, and their
+// channels work only in the synctest bubble that made them.
+var compressors sync.Mutex
+
+// reserveCompressors keeps them for the rest of the script, and then empties their pool.
+func (s *script) reserveCompressors() {
+	if s.hasCompressors {
+		return
+	}
+
+	compressors.Lock()
+	s.hasCompressors = true
+
+	s.t.Cleanup(func() {
+		// An idle item of a sync.Pool survives one collection.
+		runtime.GC()
+		runtime.GC()
+		compressors.Unlock()
+	})
 }
 
 func (n *node) advanceFile(a *archiver.Archiver, f *schema.ArchiveFile) error {

@@ -94,6 +94,8 @@ type script struct {
 	files map[string]string
 	// sent holds the request for each command line of the current step.
 	sent map[string]exchange
+	// hasCompressors is set once the script has archived.
+	hasCompressors bool
 }
 
 func (s *script) runFile(file string) {
