@@ -54,6 +54,17 @@ func (d *restoreDrill) wantRefusals() {
 	}
 }
 
+// readOnEveryNode includes a node that has seen the lost order. With a synchronous standby, only such a node notices the
+// loss, at its next transaction.
+func (d *restoreDrill) readOnEveryNode() {
+	for _, n := range d.nodes {
+		until(d.T, n.id+" to read the restored database", func() bool {
+			_, err := n.client.Load().GetBudget(d.Context(), "B")
+			return err == nil
+		})
+	}
+}
+
 func noiseOrder(i int) *cofferv1.ReserveRequest {
 	return &cofferv1.ReserveRequest{
 		OrderId: fmt.Sprint("noise", i), BenefitKey: "b", Budget: "NOISE", AmountMinor: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
@@ -97,6 +108,8 @@ func TestRestoresUnderRunningNodes(t *testing.T) {
 		kinds[round%len(kinds)]()
 
 		d.order(later)
+		d.readOnEveryNode()
+
 		server := "--server=" + d.nodes[round%3].url
 		fails(t, exitFailed, "acknowledged commands may be missing", "audit", server)
 		if got := decode[struct{ Cases []any }](t, must(t, "case", "list", "--json", server)); len(got.Cases) != round+1 {
