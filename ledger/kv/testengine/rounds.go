@@ -19,6 +19,8 @@ const MaxRounds = 12
 // bounded marks an engine that Bounded has wrapped.
 type bounded struct{ *distant.Store }
 
+func (b bounded) Era() uint64 { return kv.EraOf(b.Store.Store) }
+
 // Bounded wraps an engine so that the test fails if a transaction exceeds [MaxRounds]. It adds FoundationDB's rules for
 // reads and conflicts, but no delays, timeouts or limit on open transactions. In a benchmark, it returns the engine
 // unwrapped.

@@ -18,7 +18,9 @@ import (
 type blockPage struct {
 	outbox.BlockPage
 	from event.Position
-	// indexed is not set if the page is empty, if its transaction failed, or if another process has advanced the cursor first.
+	// era is the engine's before the page was read; see [kv.EraOf].
+	era uint64
+	// indexed is not set if the page is empty or outdated, or if its transaction failed.
 	indexed bool
 }
 
@@ -72,6 +74,8 @@ func (x *Lists) followPages(ctx context.Context, cursors []event.Position, width
 // readPages returns the page after each cursor. One that cannot be read is empty.
 func (x *Lists) readPages(ctx context.Context, cursors []event.Position, limit int) ([]blockPage, error) {
 	var pages [schema.Partitions]blockPage
+	era := kv.EraOf(x.db.KV)
+
 	err := db.Together(ctx, cursors, func(cursors []event.Position) error {
 		read, err := x.outbox.ReadPages(ctx, cursors, limit, time.Time{})
 		if err != nil {
@@ -79,7 +83,7 @@ func (x *Lists) readPages(ctx context.Context, cursors []event.Position, limit i
 		}
 
 		for i, from := range cursors {
-			pages[from.Partition] = blockPage{BlockPage: read[i], from: from}
+			pages[from.Partition] = blockPage{BlockPage: read[i], from: from, era: era}
 		}
 		return nil
 	})
@@ -125,7 +129,9 @@ func (x *Lists) advance(ctx context.Context, pages []*blockPage) error {
 				return err
 			}
 
-			if stored != p.from {
+			// Another process has advanced the cursor, or a restore may have removed the page's entries.
+			isOutdated := stored != p.from || p.era != kv.EraOf(x.db.KV)
+			if isOutdated {
 				continue
 			}
 			if err := strips[i](); err != nil {
