@@ -119,8 +119,10 @@ func TestRefusalsNameFlags(t *testing.T) {
 	s.cli(t, "budget", "create", "B", "--currency", "BRL")
 	s.cli(t, "limit", "create", "once", "--by", "customer", "--uses", "1")
 	s.cli(t, "budget", "create", "L", "--currency", "BRL", "--limit", "once")
+	s.cli(t, "order", "cart", "cart", "--currency", "BRL", "--item", "shoes=100.00")
 	long := strings.Repeat("x", 129)
 	for args, words := range map[string]string{
+		"order commit cart --revision 1":                              "correct --payment-amount",
 		"order reserve o b --budget L --minor 5":                      "is missing: limit once counts by it (allowed: an identifier of 1 to 128 bytes); set --attribute customer=VALUE",
 		"budget fund B --minor 5 --currency BRL --key " + long:        "is too long (allowed: 128 bytes); correct --key",
 		"fact submit shop e refund-succeeded o":                       "correct --reference",

@@ -16,7 +16,7 @@ var FieldFlags = map[string][]string{
 	"page_size": {"rows"}, "limit": {"rows"}, "page_token": {"page"}, "cutoff_time": {"cutoff"}, "from_time": {"from"},
 	"idempotency_key": {"key"}, "correlation_id": {"correlation"}, "payment_id": {"payment", "id"}, "refund_id": {"refund", "id"},
 	"operation_id": {"operation", "id"}, "reference_id": {"reference"}, "max_jobs": {"max"}, "lease": {"for"}, "lease_token": {"token"},
-	"lines": {"item", "benefit"}, "amounts_minor": {"benefit"}, "types": {"type"}, "budgets": {"budget"}, "cursors": {"after"}, "amount_minor": {"amount"}, "line_id": {"item"},
+	"lines": {"item", "benefit"}, "amounts_minor": {"benefit"}, "types": {"type"}, "budgets": {"budget"}, "cursors": {"after"}, "amount_minor": {"amount", "payment-amount"}, "line_id": {"item"},
 	"in_statements_within": {"within"}, "channel_reference": {"reference"}, "questions_per_second": {"rate"},
 	"uses_per_customer": {"per-customer"}, "batch_id": {"batch", "id"}, "start_time": {"starts"}, "end_time": {"ends"},
 	"kinds": {"for"}, "charge_job_id": {"charge"}, "period_start": {"from"}, "period_end": {"to"}, "payment_amount_minor": {"payment-amount", "amount"},

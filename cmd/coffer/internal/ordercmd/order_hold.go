@@ -310,6 +310,9 @@ func (a orderOrBenefitArgs) checkScope(given map[string]bool, benefitFlags ...st
 
 // commitOrder executes "coffer order commit" without a benefit.
 func (o *orderCommit) commitOrder(c *cli.Context) error {
+	// --amount requires a benefit, so an error must not suggest it.
+	delete(c.Flags, "amount")
+
 	req := &cofferv1.CommitOrderRequest{
 		OrderId: o.Order, Revision: o.Revision, PaymentId: o.Payment, Paid: o.Paid, Channel: o.Channel, CorrelationId: o.Correlation,
 		Quotes: map[string]*cofferv1.Quote{},
