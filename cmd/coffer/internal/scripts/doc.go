@@ -41,7 +41,7 @@
 //	events ORDER                  prints the events of a whole order
 //	lines ORDER                   prints who has paid for its priced lines, in minor units
 //	resend ORDER                  resends the hold of the last cart for an order, as after a restore
-//	raise                         raises the store to the newest format
+//	raise [FORMAT]                raises the store to that format, or to the newest
 //
 // # Records
 //

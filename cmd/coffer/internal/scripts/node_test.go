@@ -86,10 +86,10 @@ func (n *node) resume() {
 	n.exec = exec
 }
 
-// raise hands the store to services that allow the newest format, as an upgrade does.
-func (n *node) raise() error {
+// raise hands the store to services that allow a later format, as an upgrade does.
+func (n *node) raise(to *services) error {
 	n.rows = n.engine.Save()
-	n.services, n.exec, n.raisedAt = n.script.newest, nil, n.script.position
+	n.services, n.exec, n.raisedAt = to, nil, n.script.position
 	n.resume()
 
 	_, err := n.store.Cluster.RaiseFormat(n.ctx)

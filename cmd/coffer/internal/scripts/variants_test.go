@@ -161,7 +161,7 @@ func (s *script) raiseCopies() error {
 
 		n := old.fork()
 		n.resume()
-		if err := n.raise(); err != nil {
+		if err := n.raise(s.newest); err != nil {
 			return n.blame(err)
 		}
 		s.nodes = append(s.nodes, n)
