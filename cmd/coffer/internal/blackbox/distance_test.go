@@ -119,6 +119,7 @@ func TestLargestListsAtADistance(t *testing.T) {
 		t.Fatal(err)
 	}
 	loadOwingOrders(t, s, rows) // before refunds need approval
+	loadOrdersToCollect(t, s, rows)
 	refunds := approval.Policy{Tenant: "default", Rules: []approval.Rule{{Op: ledger.OpReverse}}}
 	if _, err := st.Approvals.SetPolicy(t.Context(), refunds, ledger.Caller{Person: "admin"}); err != nil {
 		t.Fatal(err)
@@ -135,6 +136,9 @@ func TestLargestListsAtADistance(t *testing.T) {
 	})
 	until(t, "the orders that owe money", func() bool {
 		return strings.Count(s.cli(t, "order", "owing", "--rows", "1000"), "cart-") >= rows
+	})
+	until(t, "the orders with money to collect", func() bool {
+		return strings.Count(s.cli(t, "order", "to-collect", "--rows", "1000"), "parcel-") >= rows
 	})
 	roundTrip, _ := time.ParseDuration(os.Getenv(distanceEnv))
 	far.SetRoundTrip(roundTrip)
@@ -174,6 +178,20 @@ func loadOwingOrders(t *testing.T, s *served, rows int) {
 		{"ReservationService/HoldCart", `{"order_id":"cart-#","currency":"BRL","lines":[{"line_id":"socks","price_minor":9}]}`},
 		{"ReservationService/CommitOrder", `{"order_id":"cart-#","revision":1,"payment_id":"pay-#","amount_minor":9,"paid":true}`},
 		{"ReservationService/RefundOrder", `{"order_id":"cart-#","refund_id":"r","lines":[{"line_id":"socks","quantity":1}]}`},
+	}
+
+	for i := range rows {
+		loadRow(t, s, i, http.StatusOK, requests...)
+	}
+}
+
+// loadOrdersToCollect adds the given number of orders that are paid on delivery.
+func loadOrdersToCollect(t *testing.T, s *served, rows int) {
+	t.Helper()
+	date := time.Now().AddDate(0, 0, 14).Format(time.RFC3339)
+	requests := [][2]string{
+		{"ReservationService/HoldCart", `{"order_id":"parcel-#","currency":"BRL","lines":[{"line_id":"socks","price_minor":9}]}`},
+		{"ReservationService/CommitOrder", `{"order_id":"parcel-#","revision":1,"amount_minor":0,"collect_by_time":"` + date + `"}`},
 	}
 
 	for i := range rows {
