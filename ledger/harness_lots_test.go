@@ -9,7 +9,7 @@ import (
 const (
 	format3      = 3
 	format4      = 4 // the last without lots
-	newestFormat = 9
+	newestFormat = 10
 )
 
 // DefaultFormats returns the format in which each fixture decides.

@@ -86,8 +86,8 @@ func (u *upgrade) expect(r *running, format uint32, steps string) {
 	if err := reserve(u.Context(), c, fmt.Sprint("o", u.orders), time.Hour); err != nil {
 		u.Fatal(err)
 	}
-	err := u.store.Cluster.Require(u.Context(), schema.Format9, "a feature")
-	if refused := errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}); refused != (format < 9) || (!refused && err != nil) {
+	err := u.store.Cluster.Require(u.Context(), schema.Format10, "a feature")
+	if refused := errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}); refused != (format < 10) || (!refused && err != nil) {
 		u.Fatalf("a new feature at format %d: %v", format, err)
 	}
 }
@@ -111,7 +111,7 @@ func TestRollingUpgrade(t *testing.T) {
 		for _, n := range st.GetNodes() {
 			formats += fmt.Sprintf("%s:%d ", n.GetNodeId(), n.GetFormat())
 		}
-		return formats == "n1:9 n2:9 n3:2 "
+		return formats == "n1:10 n2:10 n3:2 "
 	})
 
 	u.stop(n2) // roll back
@@ -129,8 +129,8 @@ func TestRollingUpgrade(t *testing.T) {
 	u.expect(n1, 3, "remove cluster.max_format from these nodes: n3")
 
 	u.stop(n3)
-	u.expect(n1, 9, "")
-	u.expect(u.start("n2", 2), 9, "") // the setting never lowers the format
+	u.expect(n1, 10, "")
+	u.expect(u.start("n2", 2), 10, "") // the setting never lowers the format
 
 	// A node of 0.2.0 that wakes up loses its id, which makes it exit.
 	u.startLegacy("n3")
@@ -150,7 +150,7 @@ func TestEmbeddedFormatIsRaisedAtStart(t *testing.T) {
 		u.expect(held, uint32(format), "remove cluster.max_format from this node")
 		u.stop(held)
 	}
-	u.expect(start(t, u.node("n1", embeddedKind, 0), nil), 9, "")
+	u.expect(start(t, u.node("n1", embeddedKind, 0), nil), 10, "")
 }
 
 func TestHigherFormatIsRefused(t *testing.T) {
@@ -158,11 +158,11 @@ func TestHigherFormatIsRefused(t *testing.T) {
 	u := newUpgrade(t)
 	everything := kv.PrefixRange(u.store.Keys.Prefix)
 	u.store.Tamper(func(tx kv.Tx) {
-		tx.Set(u.store.Keys.Meta(schema.MetaFormat), schema.EncodeFormat(10))
-		tx.Set(u.store.Keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, 10))
+		tx.Set(u.store.Keys.Meta(schema.MetaFormat), schema.EncodeFormat(11))
+		tx.Set(u.store.Keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, 11))
 	})
 	before := fmt.Sprint(u.store.Rows(everything))
-	const want = "it has format 10, this version reads 9"
+	const want = "it has format 11, this version reads 10"
 	if err := u.node("n1", "shared", 0).Run(t.Context()); !errors.Is(err, schema.ErrFormat) || !strings.Contains(err.Error(), want) {
 		t.Errorf("start: %v, want %q", err, want)
 	}
@@ -178,10 +178,10 @@ func TestHigherFormatIsRefused(t *testing.T) {
 
 func TestMaxFormatSetting(t *testing.T) {
 	t.Parallel()
-	for _, format := range []int{-1, 1, 10} {
+	for _, format := range []int{-1, 1, 11} {
 		cfg := testConfig()
 		cfg.Cluster.MaxFormat = format
-		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 2 to 9, or 0 for the newest)") {
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 2 to 10, or 0 for the newest)") {
 			t.Errorf("cluster.max_format %d: %v", format, err)
 		}
 	}

@@ -30,7 +30,7 @@ import (
 var newRPCMethod = regexp.MustCompile(`/cofferv1connect: \w+Service(Client|Handler)\.\w+: added$`)
 
 // newFormat matches the report for the one constant that must change: the highest store format that this release reads.
-var newFormat = regexp.MustCompile(`/ledger/store/schema: MaxFormat: value changed from 8 to 9$`)
+var newFormat = regexp.MustCompile(`/ledger/store/schema: MaxFormat: value changed from 9 to 10$`)
 
 func main() {
 	write := flag.Bool("w", false, "write the snapshot")

@@ -24,8 +24,10 @@ const (
 	Format8 = 8
 	// Format9 is the format of release 0.9.0.
 	Format9 = 9
+	// Format10 is the format of release 0.10.0.
+	Format10 = 10
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format9
+	MaxFormat = Format10
 )
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.

@@ -32,17 +32,17 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	}
 
 	s = serve(t, restored)
-	contains(t, s.cli(t, "cluster", "status"), "format   9\n", "the store is a copy")
+	contains(t, s.cli(t, "cluster", "status"), "format   10\n", "the store is a copy")
 	s.end(t)
 	must(t, "store", "incarnation", "--next", "--store", restored)
-	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       9\n")
+	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       10\n")
 }
 
 func TestToolsRefuseAHigherFormat(t *testing.T) {
 	t.Parallel()
 	dir, restored := newLedger(t), filepath.Join(t.TempDir(), "restored")
 	keys := schema.Keys{Prefix: []byte("coffer")}
-	put(t, dir, map[string]string{string(keys.Meta(schema.MetaFormat)): string(schema.EncodeFormat(10))})
+	put(t, dir, map[string]string{string(keys.Meta(schema.MetaFormat)): string(schema.EncodeFormat(11))})
 	engine, err := storage.Location{Kind: "embedded", Path: dir}.Open(t.Context(), false)
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestToolsRefuseAHigherFormat(t *testing.T) {
 		{"store", "snapshot", "--store", dir, "--to", t.TempDir()},
 		{"store", "restore", snapshot, restored},
 	} {
-		fails(t, exitFailed, "it has format 10, this version reads 9", args...)
+		fails(t, exitFailed, "it has format 11, this version reads 10", args...)
 	}
 	if _, err := os.Stat(restored); !os.IsNotExist(err) {
 		t.Errorf("the refused restore made its directory: %v", err)

@@ -45,6 +45,7 @@ var (
 	release060 = oldRelease{"0.6.0", 6, 6}
 	release070 = oldRelease{"0.7.0", 7, 7}
 	release080 = oldRelease{"0.8.0", 8, 8}
+	release090 = oldRelease{"0.9.0", 9, 9}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -68,6 +69,7 @@ func TestUpgradeDrill(t *testing.T) {
 	t.Run(release060.name, func(t *testing.T) { runDrill(t, release060) })
 	t.Run(release070.name, func(t *testing.T) { runDrill(t, release070) })
 	t.Run(release080.name, func(t *testing.T) { runDrill(t, release080) })
+	t.Run(release090.name, func(t *testing.T) { runDrill(t, release090) })
 }
 
 // runDrill upgrades from a release. That release and the earlier ones must then refuse the store.

@@ -36,8 +36,8 @@ func wantMeta(t *testing.T, s *storetest.Store, name string, want ...byte) {
 func TestFormatOfNewStore(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)
-	wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 9)
-	if err := s.Cluster.Require(t.Context(), schema.Format9, "a feature"); err != nil {
+	wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 10)
+	if err := s.Cluster.Require(t.Context(), schema.Format10, "a feature"); err != nil {
 		t.Error(err)
 	}
 }
@@ -76,16 +76,16 @@ func TestFormatIsRaisedWhenAllNodesAllowIt(t *testing.T) {
 		t.Fatalf("a process that holds the format raised it: %+v, %v", st, err)
 	}
 	s.RaiseFormat()
-	wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 9)
-	wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 1, 9)
-	if raised, err := held.Cluster.AtLeast(t.Context(), schema.Format9); err != nil || !raised {
+	wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 10)
+	wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 1, 10)
+	if raised, err := held.Cluster.AtLeast(t.Context(), schema.Format10); err != nil || !raised {
 		t.Errorf("a running process does not see the raise: %v", err)
 	}
 	s.Must(reserve("spring", "a", 10))
 	if _, err := s.Cluster.SetIncarnation(t.Context(), 7); err != nil {
 		t.Fatal(err)
 	}
-	wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 7, 9)
+	wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 7, 10)
 	s.Audit()
 }
 
@@ -119,7 +119,7 @@ func TestFormatIsRaisedAsFarAsAllNodesAllow(t *testing.T) {
 	heartbeat(t, held, "a", 2)
 	raise(3, "remove cluster.max_format from these nodes: a")
 	heartbeat(t, s, "a", 3)
-	raise(9, "")
+	raise(10, "")
 	heartbeat(t, held, "a", 4)
-	raise(9, "")
+	raise(10, "")
 }
