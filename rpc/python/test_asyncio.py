@@ -4,6 +4,7 @@ import inspect
 import subprocess
 import sys
 import unittest
+from typing import Any
 
 import test_coffer
 from coffer import AsyncClient, Client
@@ -16,7 +17,7 @@ needs_aiohttp = unittest.skipUnless(importlib.util.find_spec("aiohttp"), "aiohtt
 class Blocking:
     """Makes an AsyncClient, or one of its services or streams, look like its blocking counterpart."""
 
-    def __init__(self, loop, target):
+    def __init__(self, loop: asyncio.AbstractEventLoop, target: Any) -> None:
         self._loop, self._target = loop, target
 
     def __getattr__(self, name):

@@ -10,7 +10,7 @@ try:
 except ModuleNotFoundError as missing:
     raise ModuleNotFoundError("AsyncClient requires aiohttp: install it, or this package with the extra [asyncio]", name=missing.name) from missing
 
-from . import _keepalive, _regions
+from . import _keepalive, _process, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._error import CofferError
 from ._options import Options
@@ -23,17 +23,24 @@ _MAX_IDLE: float = 4.0  # seconds for which an unused connection is kept
 _NETWORK_FAULTS = (OSError, EOFError, asyncio.TimeoutError, aiohttp.ClientError)
 
 
+class _Pool:
+    """One process's connections to a server, and the calls that wait for them."""
+
+    def __init__(self) -> None:
+        self.session: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
+
+        # A busy server keeps holds waiting. If they could take all connections, a commit would wait behind thousands.
+        self.new_work: NewWorkQueue = NewWorkQueue(_MAX_CONNECTIONS)
+        self.other_calls: Slots = Slots(_MAX_CONNECTIONS)
+
+
 class AsyncTransport:
-    """Sends calls to one server, over a pool of connections and one connection per stream."""
+    """Sends calls to one server, over one pool of connections per process, and one connection per stream."""
 
     def __init__(self, options: Options, sleep: Callable[[float], Awaitable[None]]) -> None:
         self._options, self._sleep = options, sleep
         self._regions: dict[str, AsyncTransport] = {name: AsyncTransport(other, sleep) for name, other in options.regions.items()}
-        self._pool: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
-
-        # A busy server keeps holds waiting. If they could take all connections, a commit would wait behind thousands.
-        self._new_work: NewWorkQueue = NewWorkQueue(_MAX_CONNECTIONS)
-        self._other_calls: Slots = Slots(_MAX_CONNECTIONS)
+        self._pools: _process.PerProcess[_Pool] = _process.PerProcess(_Pool)
 
     async def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
         """Sends a call, follows its redirects to known regions, and returns the response."""
@@ -85,14 +92,16 @@ class AsyncTransport:
                     if message is None:
                         return
                     yield message
+                    call.check_process()
         except _NETWORK_FAULTS + (ValueError,) as cause:
             raise call.error(call.unanswered(cause)) from cause
 
     async def close(self) -> None:
-        """Closes the pool's connections."""
-        pool, self._pool = self._pool, None
-        if pool is not None:
-            await pool.close()
+        """Closes the connections of this process's pool."""
+        pool = self._pools.get()
+        session, pool.session = pool.session, None
+        if session is not None:
+            await session.close()
         for there in self._regions.values():
             await there.close()
 
@@ -115,7 +124,8 @@ class AsyncTransport:
 
     async def _exchange(self, call: UnaryCall, timeout: float) -> Answer:
         is_new_work = call.new_work is not None
-        turn = self._new_work.turn(timeout, call.in_flood()) if is_new_work else self._other_calls.hold_async(timeout)
+        pool = self._pools.get()
+        turn = pool.new_work.turn(timeout, call.in_flood()) if is_new_work else pool.other_calls.hold_async(timeout)
 
         try:
             async with turn, self._post(self._open_pool(), call) as response:
@@ -128,9 +138,10 @@ class AsyncTransport:
             return call.unanswered(cause)
 
     def _open_pool(self) -> aiohttp.ClientSession:
-        if self._pool is None:
-            self._pool = _new_pool(self._options)
-        return self._pool
+        pool = self._pools.get()
+        if pool.session is None:
+            pool.session = _new_session(self._options)
+        return pool.session
 
     def _post(self, session: aiohttp.ClientSession, call: Call) -> AsyncContextManager[aiohttp.ClientResponse]:
         url = f"{self._options.url.scheme}://{self._options.url.netloc}{call.path}"
@@ -142,9 +153,21 @@ class _Connector(aiohttp.TCPConnector):
     """A pool that bounds its handshakes. It does not bound its connections, because the transport does."""
 
     def __init__(self, options: Options) -> None:
+        self._opened_in: _process.Process = _process.current()
+
         # A machine that dies closes no connection. Idle ones expire within an attempt, so that its retry gets none of them.
         super().__init__(limit=0, keepalive_timeout=min(options.attempt_timeout, _MAX_IDLE))
         self._handshakes: Slots = options.handshakes
+
+    # aiohttp closes connections when it finalizes a connector or a response, unless this flag is set. In a child, that
+    # would end the parent's TLS sessions, and remove the parent's sockets from the epoll instance that both share.
+    @property
+    def _closed(self) -> bool:
+        return self._was_closed or _process.current() != self._opened_in
+
+    @_closed.setter
+    def _closed(self, closed: bool) -> None:
+        self._was_closed = closed
 
     # aiohttp calls this only if no connection is free. Its public trace hooks leak an entry of the pool when cancelled.
     async def _create_connection(self, req: aiohttp.ClientRequest, *args: Any, **kwargs: Any) -> Any:
@@ -153,7 +176,7 @@ class _Connector(aiohttp.TCPConnector):
             return await super()._create_connection(req, *args, **kwargs)
 
 
-def _new_pool(options: Options) -> aiohttp.ClientSession:
+def _new_session(options: Options) -> aiohttp.ClientSession:
     trace = aiohttp.TraceConfig()
     trace.on_request_headers_sent.append(_mark_sent)
 

@@ -12,6 +12,7 @@ import struct
 from time import monotonic
 from typing import Any, Mapping, NamedTuple
 
+from . import _process
 from ._codec import encode
 from ._durations import with_seconds
 from ._error import REJECTIONS, CofferError
@@ -170,6 +171,13 @@ class StreamCall(Call):
     def __init__(self, options: Options, method: str, fields: Mapping[str, Any]) -> None:
         super().__init__(options, method, fields)
         self.body = ENVELOPE.pack(0, len(self.body)) + self.body
+        self._opened_in: _process.Process = _process.current()
+
+    def check_process(self) -> None:
+        """Raises CofferError in a child of the process that opened the stream, which would take its parent's messages."""
+        if _process.current() != self._opened_in:
+            message = "the stream was opened before the process forked; open it again in this process"
+            raise CofferError({"code": "unavailable", "message": message}, 1, False)
 
     def has_begun(self, status: int, content_type: str | None) -> bool:
         """Reports whether a response is the stream, and not an error."""

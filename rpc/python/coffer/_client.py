@@ -17,6 +17,8 @@ Json = Dict[str, Any]
 class Client:
     """A client for a Coffer server, with one attribute per service. It is safe for use by multiple threads.
 
+    A process that forks can keep using it: each child opens its own connections.
+
     Calls are retried unchanged, so a command takes effect once for its key. A retry returns the order as it is now.
     Always give hold_order a revision, or each attempt becomes a new revision.
     A call that fails raises CofferError.

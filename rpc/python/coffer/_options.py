@@ -8,6 +8,7 @@ import re
 from typing import Mapping, NamedTuple
 from urllib.parse import SplitResult, urlsplit
 
+from ._process import PerProcess
 from ._slots import Slots
 from ._throttle import Throttles
 
@@ -46,8 +47,10 @@ class Options:
             self.headers["Coffer-Resent"] = "true"
 
         self.resent: bool = resent
-        self.throttles: Throttles = Throttles()
-        self.handshakes: Slots = Slots(_MAX_HANDSHAKES if self.url.scheme == "https" else math.inf)
+
+        max_handshakes = _MAX_HANDSHAKES if self.url.scheme == "https" else math.inf
+        self._handshakes: PerProcess[Slots] = PerProcess(lambda: Slots(max_handshakes))
+        self._throttles: PerProcess[Throttles] = PerProcess(Throttles)
 
         self.max_attempts: int = max_attempts
         self.attempt_timeout: float = attempt_timeout
@@ -55,6 +58,16 @@ class Options:
         self.regions: dict[str, Options] = {
             name: Options(region.base_url, region.token, plain_token, tenant, max_attempts, attempt_timeout, deadline, resent=resent)
             for name, region in (regions or {}).items()}
+
+    @property
+    def handshakes(self) -> Slots:
+        """The bound on the connections that this process opens at once."""
+        return self._handshakes.get()
+
+    @property
+    def throttles(self) -> Throttles:
+        """The throttles of this process."""
+        return self._throttles.get()
 
     def for_orders(self) -> Options:
         """Returns the options of a checkout's calls, which always have a deadline. They share the throttles and the bound on handshakes."""

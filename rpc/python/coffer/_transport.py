@@ -12,15 +12,20 @@ from . import _deadline, _keepalive, _regions
 from ._call import ENVELOPE, Answer, Call, StreamCall, UnaryCall
 from ._error import CofferError
 from ._options import Options
+from ._process import PerProcess
 
 
 class Transport:
-    """Sends calls to one server, over one connection per thread and one per stream."""
+    """Sends calls to one server, over one connection per thread of each process, and one per stream."""
 
     def __init__(self, options: Options, sleep: Callable[[float], None]) -> None:
         self._options, self._sleep = options, sleep
         self._regions: dict[str, Transport] = {name: Transport(other, sleep) for name, other in options.regions.items()}
-        self._thread: threading.local = threading.local()
+        self._threads: PerProcess[threading.local] = PerProcess(threading.local)
+
+    @property
+    def _thread(self) -> threading.local:
+        return self._threads.get()
 
     def unary(self, method: str, fields: Mapping[str, Any]) -> dict[str, Any]:
         """Sends a call, follows its redirects to known regions, and returns the response."""
@@ -72,6 +77,7 @@ class Transport:
                     if message is None:
                         return
                     yield message
+                    call.check_process()
             except (OSError, http.client.HTTPException, struct.error, ValueError) as cause:
                 raise call.error(call.unanswered(cause)) from cause
 
