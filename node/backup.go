@@ -17,15 +17,15 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
-// Backup configures scheduled snapshots of an embedded store.
+// Backup configures the backup of an embedded store.
 type Backup struct {
-	// Files is where snapshots are uploaded: a directory or s3://BUCKET/PREFIX. If empty, none are scheduled.
+	// Files is the backup's location: a directory or s3://BUCKET/PREFIX. If empty, there is no backup.
 	Files string `yaml:"files"`
 	// Interval is the time between snapshots.
 	Interval time.Duration `yaml:"interval"`
 	// Keep is the number of snapshots to retain.
 	Keep int `yaml:"keep"`
-	// Continuous also uploads the commits between snapshots, about once a second.
+	// Continuous also uploads the commits between snapshots, about once a second. It has no effect without Files.
 	Continuous bool `yaml:"continuous"`
 	// External says that the store's disk is backed up by other means, which ends the warnings about a missing backup.
 	External bool `yaml:"external"`
@@ -38,9 +38,6 @@ type Restore struct {
 }
 
 func (b Backup) validate() error {
-	if b.Files == "" && b.Continuous {
-		return errors.New("continuous is true (allowed: false, unless backup.files is set)")
-	}
 	if b.Files == "" {
 		return nil
 	}
@@ -61,8 +58,9 @@ func (n *Node) lacksBackup() bool {
 
 // followCommits collects the commits of an engine that has just been opened. It returns nil without a continuous backup.
 func (n *Node) followCommits(engine kv.Store) *backup.Stream {
+	continuous := n.cfg.Backup.Files != "" && n.cfg.Backup.Continuous
 	source, ok := engine.(backup.Source)
-	if !ok || !n.cfg.Backup.Continuous {
+	if !ok || !continuous {
 		return nil
 	}
 	return backup.NewStream(source)

@@ -69,7 +69,7 @@ type Config struct {
 	Lists scan.ListsConfig `yaml:"lists"`
 	// Archive moves old entries and settled orders to files.
 	Archive scan.ArchiveConfig `yaml:"archive"`
-	// Backup uploads snapshots of an embedded store on a schedule.
+	// Backup uploads the snapshots and commits of an embedded store.
 	Backup Backup `yaml:"backup"`
 	// Restore sets how the node treats a restored store.
 	Restore Restore `yaml:"restore"`
@@ -175,7 +175,8 @@ func DefaultConfig() Config {
 		Reconcile: scan.DefaultReconcileConfig(),
 		Lists:     scan.DefaultListsConfig(),
 		Archive:   scan.DefaultArchiveConfig(),
-		Backup:    Backup{Interval: time.Hour, Keep: 24},
+		Backup:    Backup{Interval: time.Hour, Keep: 24, Continuous: true},
+		Restore:   Restore{Wait: true},
 		Spending:  scan.DefaultSpendingConfig(),
 		Scanners:  Scanners{FailAfter: 10 * time.Minute},
 		Regions:   defaultRegions(),

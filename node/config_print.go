@@ -53,13 +53,13 @@ var settingDocs = map[string]string{
 	"expiry.catch_up_rate":  "Expiry rate while a reservation is overdue by more than catch_up_after (reservations per second).",
 	"expiry.stall_after":    "Time without progress before the leader reports not ready, and without a leader before a node warns (duration).",
 
-	"backup.files":      "Location for scheduled snapshots of an embedded store: a directory on another disk, or s3://BUCKET/PREFIX. Each is a full copy, staged in the directory of the snapshots setting. Empty: none are scheduled.",
+	"backup.files":      "Location for the backup of an embedded store: a directory on another disk, or s3://BUCKET/PREFIX. Each snapshot is a full copy, staged in the directory of the snapshots setting. Empty: no backup.",
 	"backup.interval":   "Time between scheduled snapshots (duration).",
-	"backup.continuous": "Also upload the commits between snapshots, about once a second, so that a restore loses only seconds.",
+	"backup.continuous": "Upload the commits between snapshots to backup.files, about once a second. If false, a restore loses everything since the last snapshot.",
 	"backup.external":   "The embedded store's disk is backed up by other means, such as volume snapshots. Ends the warnings and the alert about a missing backup.",
 	"backup.keep":       "Scheduled snapshots to retain. A node deletes only those of its own store, and none from before a restore (snapshots).",
 
-	"restore.wait": "After a restore, refuse new spending until coffer cluster live, except in calls that are marked as resent. Set it on every node.",
+	"restore.wait": "After a restore, refuse new spending until coffer cluster live, except in calls that are marked as resent. If false, a gift card that was spent after the backup can pay again.",
 
 	"scanners.fail_after": "How long every pass of a scanner may fail before the leader reports not ready; 0: /readyz only warns (duration).",
 

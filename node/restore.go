@@ -12,8 +12,8 @@ import (
 )
 
 // errStandby warns operators that the store is a restored copy in standby.
-var errStandby = errors.New("the store is a restored copy in standby (quiet): it sends no events, payment queries or saga steps " +
-	"until an operator marks it as live (coffer cluster live)")
+var errStandby = errors.New("the store is a restored copy in standby (quiet): it sends no events, payment queries or saga steps, " +
+	"and refuses new spending unless restore.wait is false; resend the calls that it lacks, and then run coffer cluster live")
 
 // snapshot returns a function that takes an online snapshot in the configured directory, or nil if the engine does
 // not support snapshots.

@@ -10,7 +10,7 @@ import (
 
 // InStandby reports whether the store is a restored copy in standby: its incarnation was raised and it has not been
 // declared live. To keep two stores from doing the same pending work, a store in standby makes no outbound calls: it
-// delivers no events, queries no payment channels and runs no saga steps. Everything else works normally.
+// delivers no events, queries no payment channels and runs no saga steps. [DB.RequireLive] stops its spending.
 func (s *DB) InStandby(r kv.Reader) (bool, error) {
 	incarnationRead, liveRead := r.Get(s.Keys.Meta(schema.MetaIncarnation)), r.Get(s.Keys.Meta(schema.MetaLive))
 	raw, restored, err := liveRead.Wait() // the row exists only if the incarnation was ever raised
@@ -38,8 +38,8 @@ func (s *DB) RequireLive(r kv.Reader) error {
 
 	return &ledger.Rejection{
 		Code:    ledger.Unavailable,
-		Message: "the store was restored, and refuses new spending that is not marked as resent",
-		Instead: "send the request again once an operator has run coffer cluster live",
+		Message: "the store was restored or copied, and refuses new spending that is not marked as resent",
+		Instead: "have an operator resend the calls that the backup lacks and run coffer cluster live, then send the request again",
 	}
 }
 

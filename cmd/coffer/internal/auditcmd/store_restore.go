@@ -48,7 +48,8 @@ them with the same keys. Subscribers keep their cursors. New events have a new i
 so no ID is reused and no event is missed.
 
 Because the original store may still be running, the restored one stays in standby until
-"coffer cluster live": it sends no events, payment queries or saga steps.
+"coffer cluster live": it sends no events, payment queries or saga steps. It also refuses new
+spending, so that the resent calls find their funds.
 
 With --replace, the old store stays unchanged until the new store is complete, and is then
 renamed to DIR-replaced-TIME. Stop its node first. The disk needs room for both stores, and the
@@ -140,8 +141,8 @@ Orders and events after %s are not in this ledger. Find the lost
 orders with "coffer reconcile --orders" and your shop's order file, or have callers
 resend the commands from that period with the same keys, marked as resent.
 
-The store is in standby and sends nothing. Once it has replaced the original, run
-"coffer cluster live".
+The store is in standby: it sends nothing, and refuses new spending. Once it has replaced
+the original and has the lost calls, run "coffer cluster live".
 `, moment)
 	})
 }

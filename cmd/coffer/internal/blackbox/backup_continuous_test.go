@@ -60,7 +60,7 @@ func newDestination(t testing.TB) (d destination) {
 		d.setDown(false)
 	}
 
-	d.env = append(d.env, "COFFER_BACKUP_FILES="+d.location, "COFFER_BACKUP_CONTINUOUS=true")
+	d.env = append(d.env, "COFFER_BACKUP_FILES="+d.location)
 	return d
 }
 
@@ -80,7 +80,7 @@ type lostDisk struct {
 }
 
 func (d *lostDisk) start() {
-	d.node, d.url = child(d, d.dir, append(d.env, "COFFER_RESTORE_WAIT=true")...)
+	d.node, d.url = child(d, d.dir, d.env...)
 }
 
 func (d *lostDisk) stop(signal os.Signal) {
@@ -223,7 +223,7 @@ func TestRestoreToAMoment(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	dir, uploads := filepath.Join(t.TempDir(), "store"), t.TempDir()
-	env := []string{"COFFER_BACKUP_FILES=" + uploads, "COFFER_BACKUP_CONTINUOUS=true"}
+	env := []string{"COFFER_BACKUP_FILES=" + uploads}
 
 	// Each run uploads its commits as it stops.
 	var ends []string

@@ -83,12 +83,6 @@ func TestStoreServesWithoutItsBackupLocation(t *testing.T) {
 	contains(t, s.cli(t, "budget", "get", "B"), "99.00")
 }
 
-func TestNewNodeServesWithoutItsBackupLocation(t *testing.T) {
-	t.Parallel()
-	s := serveEnv(t, t.TempDir(), []string{"COFFER_BACKUP_FILES=" + os.DevNull})
-	contains(t, s.cli(t, "budget", "create", "FIRST", "--currency", "BRL"), "FIRST")
-}
-
 var ownerStories = map[string]func(original *siteNode){
 	"a rehearsal outlives the original": func(original *siteNode) {
 		original.start()
@@ -107,7 +101,7 @@ var ownerStories = map[string]func(original *siteNode){
 		fails(original.T, exitOK, "has uploaded after the owner", "store", "restore", original.location, original.dir)
 	},
 	"an idle original takes only snapshots": func(original *siteNode) {
-		original.continuous = false
+		original.snapshotsOnly = true
 		original.start()
 		original.rehearse().goLive()
 		time.Sleep(claimTime)

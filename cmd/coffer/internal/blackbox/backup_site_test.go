@@ -31,9 +31,9 @@ const claimTime = 30 * time.Second
 // backupSite is a backup location and its nodes, in fake time.
 type backupSite struct {
 	*testing.T
-	location   string
-	continuous bool
-	cards      int
+	location      string
+	snapshotsOnly bool
+	cards         int
 }
 
 // siteNode is a machine with a store. It reaches the location through a link, which an outage breaks.
@@ -63,7 +63,7 @@ type siteRestore struct {
 func onBackupSite(t *testing.T, test func(original *siteNode)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		site := &backupSite{T: t, location: t.TempDir(), continuous: true}
+		site := &backupSite{T: t, location: t.TempDir()}
 		test(site.newNode())
 	})
 }
@@ -96,7 +96,10 @@ type withoutRecords struct {
 func (n *siteNode) start() {
 	cfg := node.DefaultConfig()
 	cfg.NodeID, cfg.Store = "n1", n.dir
-	cfg.Backup.Files, cfg.Backup.Continuous = n.link, n.continuous
+	cfg.Backup.Files = n.link
+	if n.snapshotsOnly {
+		cfg.Backup.Continuous = false
+	}
 	backups, err := files.NewSnapshots(n.link, nil)
 	n.check(err)
 

@@ -107,7 +107,7 @@ func TestRestoresUnderRunningNodes(t *testing.T) {
 
 		kinds[round%len(kinds)]()
 
-		d.order(later)
+		d.resend(later)
 		d.readOnEveryNode()
 
 		server := "--server=" + d.nodes[round%3].url
@@ -116,7 +116,7 @@ func TestRestoresUnderRunningNodes(t *testing.T) {
 			t.Errorf("the cases after %d restores: %v", round+1, got.Cases)
 		}
 
-		d.order(lost) // its caller resends it
+		d.resend(lost)
 		must(t, "cluster", "live", server)
 	}
 

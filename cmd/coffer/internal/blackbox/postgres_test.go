@@ -71,7 +71,7 @@ func TestFailoverToAStaleStandby(t *testing.T) {
 	w.run(old)
 	pair.failOver()
 
-	w.order(2)
+	w.resend(2)
 	w.waitConnected()
 	server := "--server=" + w.nodes[0].url
 	fails(t, exitFailed, "lacked commits that a node had seen", "audit", server)
@@ -82,8 +82,8 @@ func TestFailoverToAStaleStandby(t *testing.T) {
 		t.Errorf("cases: %v, %v", cases, err)
 	}
 	w.paid = w.paid[1:]
-	w.order(1) // its caller resends it
-	w.order(8) // its expiry needs a leader
+	w.resend(1)
+	w.resend(8) // its expiry needs a leader
 	must(t, "cluster", "live", server)
 	pair.newStandby()
 	w.order(3)

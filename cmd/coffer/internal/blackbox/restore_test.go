@@ -106,6 +106,9 @@ func TestRestoredCopyGivesEventsNewIDs(t *testing.T) {
 		if told := strings.Contains(s.log.String(), "the store is a copy"); told != restored && runtime.GOOS == "linux" {
 			t.Errorf("for the %s orders: restored %t, and the node said so %t", orders, restored, told)
 		}
+		if restored {
+			s.cli(t, "cluster", "live")
+		}
 		c := client.New(s.url)
 		defer c.Close()
 		if orders == "kept" {

@@ -20,8 +20,8 @@ func TestRestoredStoreWaits(t *testing.T) {
 		tokens[id] = strings.TrimSpace(must(t, "token", "new", "--id", id, "--tenant", "*", "--role", roles, "--file", file))
 	}
 
-	dir, env := filepath.Join(t.TempDir(), "store"), []string{"COFFER_RESTORE_WAIT=true"}
-	s := serveEnv(t, dir, env, "--tokens", file)
+	dir := filepath.Join(t.TempDir(), "store")
+	s := serve(t, dir, "--tokens", file)
 	send := func(who, command string, succeeds bool, want ...string) string {
 		t.Helper()
 		code, out, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + tokens[who], "COFFER_SERVER=" + s.url}, words(command)...)
@@ -46,7 +46,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	send("shop", lost, true)
 	s.end(t)
 	must(t, "store", "restore", snapshot, dir+"-restored")
-	s = serveEnv(t, dir+"-restored", env, "--tokens", file)
+	s = serve(t, dir+"-restored", "--tokens", file)
 
 	for procedure, request := range map[string]string{
 		"ReservationService/HoldCart":   `"orderId":"new","currency":"USD"`,
@@ -85,6 +85,32 @@ func TestRestoredStoreWaits(t *testing.T) {
 	send("shop", "order hold second --benefit gift,wallet=card,amount=50", false, "INSUFFICIENT")
 	send("shop", "order hold new --benefit gift,wallet=other,amount=35", true)
 	checkAudit(t, send("ops", "audit", true)+"\n")
+}
+
+// A card of 80.00 is spent after the snapshot, and so is full in the restored store.
+func TestRestoredCardPaysAgainOnlyWithoutTheWait(t *testing.T) {
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "store")
+	s := serve(t, dir)
+	s.cli(t, words("card sell --amount 80.00 --currency BRL --key sale-1 --wallet card-1")...)
+	snapshot, _, _ := strings.Cut(s.cli(t, "store", "snapshot"), "\n")
+	s.cli(t, words("order hold o-1 --benefit gift,wallet=card-1,amount=80.00")...)
+	s.cli(t, words("order commit o-1 --paid --payment p-1")...)
+	s.end(t)
+	must(t, "store", "restore", snapshot, dir, "--replace")
+
+	holdAgain := func() string {
+		const hold = `{"orderId":"o-2","ttl":"60s","currency":"BRL","benefits":[{"benefitKey":"gift","wallet":"card-1","amountMinor":8000}]}`
+		return postOnce(t, s.url+"/coffer.v1.ReservationService/HoldOrder", "", hold)
+	}
+
+	s = serve(t, dir)
+	contains(t, holdAgain(), `"unavailable"`, "resend the calls that the backup lacks", "coffer cluster live")
+	contains(t, s.log.String(), "refuses new spending")
+	s.end(t)
+
+	s = serveEnv(t, dir, []string{"COFFER_RESTORE_WAIT=false"})
+	contains(t, holdAgain(), `"held_minor":"8000"`)
 }
 
 // postOnce makes one attempt of a call, and returns the response's body.

@@ -35,6 +35,7 @@ func TestCommandsOnCluster(t *testing.T) {
 	}[testengine.Name()]
 	contains(t, must(t, "store", "check", "--store", place), append(engine, "incarnation  1\n", "store: ok\n")...)
 	contains(t, must(t, "store", "incarnation", "--store", place, "--set", "5"), "raised from 1 to 5")
+	s.cli(t, "cluster", "live")
 	s.cli(t, "order", "reserve", "o2", "b", "--budget", "B", "--amount", "1.00")
 	contains(t, must(t, "store", "incarnation", "--store", place), "incarnation is 5\n")
 	contains(t, must(t, "expiry", "rebuild", "--store", place), "2 reservations scanned")

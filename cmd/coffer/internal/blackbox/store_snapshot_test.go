@@ -102,6 +102,7 @@ func (f *follower) resumeOn(t *testing.T, restored string, before []string) {
 	s := serve(t, restored)
 	contains(t, s.log.String(), "the store is a restored copy in standby (quiet)")
 	checkAudit(t, s.cli(t, "audit"))
+	s.cli(t, "cluster", "live")
 	c := client.New(s.url)
 	defer c.Close()
 	f.follow(t, c, reserve(t, c, "new", 50))

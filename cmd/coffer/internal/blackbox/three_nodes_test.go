@@ -190,13 +190,30 @@ func (w *threeNodes) load(callers int) {
 }
 
 func (w *threeNodes) order(i int) {
+	w.orderThrough(i, func(n *process) *client.Client { return n.client.Load() })
+}
+
+// resend sends an order that a restored store accepts before it is live.
+func (w *threeNodes) resend(i int) {
+	clients := map[*process]*client.Client{}
+	for _, n := range w.nodes {
+		clients[n] = client.New(n.url, client.WithResent(), client.WithMaxAttempts(1), client.WithAttemptTimeout(2*time.Second))
+	}
+
+	w.orderThrough(i, func(n *process) *client.Client { return clients[n] })
+	for _, c := range clients {
+		c.Close()
+	}
+}
+
+func (w *threeNodes) orderThrough(i int, clientOf func(*process) *client.Client) {
 	id := fmt.Sprint("o", i)
 	ttl, commit := time.Hour, true
 	if i%8 == 0 {
 		ttl, commit = time.Second, false
 	}
 	for try := i; ; try++ {
-		c := w.nodes[try%3].client.Load()
+		c := clientOf(w.nodes[try%3])
 		_, err := c.Reserve(context.Background(), &cofferv1.ReserveRequest{OrderId: id, BenefitKey: "b", Budget: "B", AmountMinor: 100, Currency: "BRL", Ttl: durationpb.New(ttl)})
 		if err == nil && commit {
 			_, err = c.Commit(context.Background(), &cofferv1.CommitRequest{OrderId: id, BenefitKey: "b", Budget: "B"})

@@ -191,7 +191,7 @@ The original may still be running, and every webhook, payment query and saga ste
 be sent twice. Run this command once the copy has replaced the original. All pending
 messages are then sent.
 
-With the setting restore.wait, the store also refuses new spending until this command. Resend
+The store also refuses new spending until this command, unless restore.wait is false. Resend
 the lost calls first.
 
 With the setting backup.files, the store also becomes the owner of that location within half
