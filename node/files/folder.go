@@ -13,6 +13,12 @@ import (
 // localDir stores files in a local directory.
 type localDir string
 
+// Archives and backups hold gift card codes, so other users get no access. Other tools read them through the group.
+const (
+	dirMode  = 0o750
+	fileMode = 0o640
+)
+
 // maxSegment is the longest directory name on common file systems, in bytes.
 const maxSegment = 255
 
@@ -28,7 +34,7 @@ func (d localDir) path(name string) string {
 
 // temp creates a file in d, so that put can hard-link it. The file has a name that list ignores.
 func (d localDir) temp() (*os.File, error) {
-	if err := os.MkdirAll(string(d), 0o750); err != nil {
+	if err := os.MkdirAll(string(d), dirMode); err != nil {
 		return nil, err
 	}
 	return os.CreateTemp(string(d), ".new-*")
@@ -37,10 +43,10 @@ func (d localDir) temp() (*os.File, error) {
 // put hard-links the file to its name. Unlike a rename, a link never overwrites a file.
 func (d localDir) put(_ context.Context, name string, f *os.File) error {
 	path := d.path(name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), dirMode); err != nil {
 		return err
 	}
-	if err := f.Chmod(0o640); err != nil { // other tools read the archive through group access
+	if err := f.Chmod(fileMode); err != nil {
 		return err
 	}
 	linkErr := os.Link(f.Name(), path)
@@ -60,7 +66,7 @@ func (d localDir) put(_ context.Context, name string, f *os.File) error {
 }
 
 func (d localDir) replace(_ context.Context, name string, f *os.File) error {
-	if err := f.Chmod(0o640); err != nil {
+	if err := f.Chmod(fileMode); err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), d.path(name)); err != nil {

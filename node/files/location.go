@@ -11,9 +11,14 @@ var _ backup.SharedFiles = (*Snapshots)(nil)
 // recordsDir is hidden, so that a script that picks the last name of a listing does not take it for a snapshot.
 const recordsDir = ".stores"
 
+// Prepare creates the location if it is a directory that no store has used. If it fails, an empty listing proves
+// nothing: the directory of a disk that is not mounted is missing or empty too, but a node may not write there.
+func (s *Snapshots) Prepare() error { return s.place.makeDir(recordsDir) }
+
 // Location returns a reader of the stores that back up here, which tells their owner.
 func (s *Snapshots) Location() *backup.Location {
 	return &backup.Location{
+		Prepare:   s.Prepare,
 		Records:   subdirectory{place: s.place, path: recordsDir},
 		Snapshots: s.completeByStore,
 		Commits:   s.commitsAfter,

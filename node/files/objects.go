@@ -23,6 +23,8 @@ type objects interface {
 	// names lists the files of a directory, which need not exist. It may omit the names up to after.
 	names(ctx context.Context, dir, after string) ([]string, error)
 	discard(ctx context.Context, name string) error
+	// makeDir creates a directory and its parents, unless they exist.
+	makeDir(dir string) error
 }
 
 func (b *bucket) upload(ctx context.Context, name string, content io.Reader, size int64) error {
@@ -78,7 +80,12 @@ func (b *bucket) discard(ctx context.Context, name string) error {
 	return b.wrapError("delete", key, b.client.RemoveObject(ctx, b.name, key, minio.RemoveObjectOptions{}))
 }
 
+// makeDir does nothing, because a bucket has no directories.
+func (*bucket) makeDir(string) error { return nil }
+
 func (d localDir) join(name string) string { return filepath.Join(string(d), filepath.FromSlash(name)) }
+
+func (d localDir) makeDir(dir string) error { return os.MkdirAll(d.join(dir), dirMode) }
 
 func (d localDir) upload(_ context.Context, name string, content io.Reader, _ int64) error {
 	return d.fill(name, func(w io.Writer) error {
@@ -89,10 +96,10 @@ func (d localDir) upload(_ context.Context, name string, content io.Reader, _ in
 
 // fill creates a file atomically and durably, with the content that write produces.
 func (d localDir) fill(name string, write func(io.Writer) error) error {
-	if err := os.MkdirAll(d.join(path.Dir(name)), 0o750); err != nil {
+	if err := d.makeDir(path.Dir(name)); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(d.join(name+".new"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
+	f, err := os.OpenFile(d.join(name+".new"), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, fileMode)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,8 @@ type SharedFiles interface {
 
 // Location reads what the stores have uploaded to one directory or bucket. It is not safe for concurrent use.
 type Location struct {
+	// Prepare creates the location. It fails where the location only seems to be empty, as on a disk that is not mounted.
+	Prepare func() error
 	// Records has a file for each store, named by its ID.
 	Records Directory
 	// Snapshots lists the complete snapshots by store, newest first.

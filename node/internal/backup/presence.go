@@ -116,6 +116,11 @@ func (p *Presence) survey(ctx context.Context, claimed bool) error {
 	if err != nil {
 		return err
 	}
+
+	// In a location that only seems to be empty, the store would become an owner, and forget whom it has replaced.
+	if err := p.Location.Prepare(); err != nil {
+		return err
+	}
 	all, err := p.Location.Stores(ctx)
 	if err != nil {
 		return err

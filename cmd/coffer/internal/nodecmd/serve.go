@@ -145,7 +145,7 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 			return cli.Usage(fmt.Errorf("backup.files: %w", err))
 		}
 		if loc.Kind == "embedded" {
-			if err := refuseLostStore(c.Ctx, loc.Path, cfg.Backup.Files, backups, log); err != nil {
+			if err := refuseLostStore(c.Ctx, loc.Path, cfg.Backup.Files, backups); err != nil {
 				return err
 			}
 		}
