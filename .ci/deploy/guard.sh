@@ -45,9 +45,13 @@ refused "the variable COFFER_STORE" upgrade --reuse-values --set 'container.env[
 guards "the variable COFFER_BACKUP_FILES" embedded 'env[0].name=COFFER_BACKUP_FILES,env[0].value=/mnt'
 upgrade --set config.backup.files=/mnt
 
-guards "config.cluster.max_format, config.restore.wait" fdb config.cluster.max_format=7,config.restore.wait=true
-upgrade --set engine=fdb,config.cluster.max_format=0,config.restore.wait=false
+guards config.cluster.max_format fdb config.cluster.max_format=7,config.restore.wait=true
+upgrade --set engine=fdb,config.cluster.max_format=0
 upgrade --set engine=fdb
+
+# Settings that only repeat a default may be dropped.
+install_with "$tmp/old" config.backup.files=/mnt,config.backup.continuous=true,config.restore.wait=true
+upgrade --set config.backup.files=/mnt
 
 # Rates and intervals may be dropped, from the file and from the environment, but the settings beside them may not.
 kept=config.archive.files=/mnt,config.archive.retention=20000h,config.backup.files=/mnt,config.backup.keep=99
@@ -57,17 +61,9 @@ upgrade --set $kept
 [[ $(settings) != *rate:* ]] || fail "the upgrade has kept archive.rate: $(settings)"
 
 # Neither stopped nodes nor a missing StatefulSet end the guard, and a consent counts once.
-guards "config.backup.continuous, config.backup.files" embedded config.backup.files=/mnt,config.backup.continuous=true
+guards "config.backup.files, config.backup.keep" embedded config.backup.files=/mnt,config.backup.keep=99
 refused "would drop config.backup" upgrade --set maintenance.enabled=true
 kubectl delete statefulset $release -n guard >/dev/null
 refused allowDropAtRevision=3 upgrade --set config.backup.files=/mnt
 upgrade --set config.backup.files=/mnt,allowDropAtRevision=3
 refused "would drop config.backup.files." upgrade --set allowDropAtRevision=3
-
-# A release without restore.wait does not get it.
-for engine in embedded postgres; do
-  install_with "$tmp/old" engine=$engine
-  before=$(settings)
-  upgrade --set engine=$engine
-  [ "$(settings)" = "$before" ] || fail "the new chart has changed the settings: $(settings)"
-done

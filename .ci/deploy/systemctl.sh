@@ -1,5 +1,5 @@
-# A stand-in for systemctl. It runs an installed unit's command as the unit's user, with its environment, and with only
-# its own directories writable.
+# A stand-in for systemctl. It runs an installed unit's command as the unit's user, with its environment and umask, and
+# with only its own directories writable.
 # shellcheck shell=bash disable=SC2154
 
 # setting_of UNIT NAME prints a setting without the "-" that makes its path optional.
@@ -7,10 +7,16 @@ setting_of() { sed -n "s/^$2=-\?//p" "/etc/systemd/system/$1.service"; }
 
 # exec_unit UNIT replaces the shell with the unit's process.
 exec_unit() {
-  local user state file writable variables=()
+  local user state file dir writable variables=()
   user=$(setting_of "$1" User)
   state=$(setting_of "$1" StateDirectory)
-  writable="${state:+/var/lib/$state} $(setting_of "$1" ReadWritePaths)"
+  writable=${state:+/var/lib/$state}
+  for dir in $(setting_of "$1" ReadWritePaths); do
+    [ ! -e "$dir" ] || writable+=" $dir"
+  done
+
+  [ -z "$state" ] || chmod "$(setting_of "$1" StateDirectoryMode)" "/var/lib/$state"
+  umask "$(setting_of "$1" UMask)"
 
   file=$(setting_of "$1" EnvironmentFile)
   [ ! -e "$file" ] || mapfile -t variables <"$file"
@@ -18,7 +24,7 @@ exec_unit() {
   # shellcheck disable=SC2046
   exec unshare --mount bash -ec '
     for dir in $0; do mount --bind "$dir" "$dir"; done
-    for dir in / /etc /var/lib /mnt/backup; do mount -o remount,bind,ro "$dir"; done
+    for dir in / /etc /var/lib /mnt /mnt/backup; do ! mountpoint -q "$dir" || mount -o remount,bind,ro "$dir"; done
     cd / && exec "$@"' "$writable" \
     setpriv --reuid "$user" --regid "$user" --clear-groups env -i "${variables[@]}" $(setting_of "$1" ExecStart)
 }

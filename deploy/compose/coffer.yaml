@@ -15,9 +15,6 @@ cluster:
   raft_listen: 0.0.0.0:7421
   data_dir: /var/lib/coffer/raft
   # The nodes also share buckets; compose.yaml sets advertise for each.
-# After a restore, refuse new spending until "coffer cluster live".
-restore:
-  wait: true
 log:
   level: info
   format: json

@@ -86,8 +86,7 @@ storage:
   size: ""
   class: ""
 
-# Settings to merge into coffer.yaml, such as {backup: {files: "s3://ledger/snapshots", continuous: true}}.
-# Always include {restore: {wait: true}}, which refuses new spending after a restore until you go live.
+# Settings to merge into coffer.yaml, such as {backup: {files: "s3://ledger/snapshots"}}.
 config: {}
 
 # For the nodes' service account, such as the cloud role that grants access to S3.

@@ -7,9 +7,8 @@ operator_listen: 10.0.0.21:7419
 tls:
   cert_file: /etc/coffer/tls/cert.pem
   key_file: /etc/coffer/tls/key.pem
-# The token file; see docs/operate/access.md. Without it,
-# anyone who can reach the address has full access.
-# tokens: /etc/coffer/tokens.yaml
+# See docs/operate/access.md.
+tokens: /etc/coffer/tokens.yaml
 store: fdb:/var/lib/coffer/fdb.cluster
 # node_id defaults to the host name; peers lists the nodes by node_id.
 cluster:
@@ -18,9 +17,6 @@ cluster:
   ca_file: /etc/coffer/tls/nodes-ca.pem
   # The URL at which other nodes reach this one. Its host must be in the certificate.
   advertise: https://10.0.0.21:7420
-# After a restore, refuse new spending until "coffer cluster live".
-restore:
-  wait: true
 log:
   format: json
 shutdown:

@@ -8,9 +8,6 @@ tls:
   cert_file: /etc/coffer/tls/tls.crt
   key_file: /etc/coffer/tls/tls.key
 tokens: /etc/coffer/tokens/tokens.yaml
-# After a restore, refuse new spending until "coffer cluster live".
-restore:
-  wait: true
 log:
   format: json
 shutdown:

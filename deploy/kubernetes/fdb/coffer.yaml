@@ -15,9 +15,6 @@ cluster:
   raft_listen: 0.0.0.0:7421
   data_dir: /var/lib/coffer/raft
   ca_file: /etc/coffer/tls/ca.crt
-# After a restore, refuse new spending until "coffer cluster live".
-restore:
-  wait: true
 log:
   format: json
 shutdown:

@@ -6,8 +6,8 @@
   its variable, so it may move between the values config and env.
 */}}
 {{- define "coffer.guarded" }}
-{{- $guarded := "^(COFFER_(STORE$|BACKUP_|RESTORE_|ARCHIVE_|PRIVACY_KEY_FILE|CLUSTER_MAX_FORMAT)|PG|AWS_)" }}
-{{- $pacing := "^COFFER_.*_(RATE|INTERVAL)$" }}{{/* These only say how fast or how often. */}}
+{{- $guarded := "^(COFFER_(STORE$|BACKUP_|ARCHIVE_|PRIVACY_KEY_FILE|CLUSTER_MAX_FORMAT)|PG|AWS_)" }}
+{{- $pacing := "^COFFER_.*_(RATE|INTERVAL|CONTINUOUS)$" }}{{/* These only say how fast or how often. */}}
 {{- $found := dict }}
 
 {{- /* The file. */}}
@@ -18,7 +18,7 @@
 {{- if not (has (.config.store | default "") $defaultStores) }}
   {{- $_ := set $found "COFFER_STORE" "config.store" }}
 {{- end }}
-{{- range $section, $settings := pick .config "backup" "restore" "archive" "privacy" "cluster" }}
+{{- range $section, $settings := pick .config "backup" "archive" "privacy" "cluster" }}
   {{- range $key, $value := $settings }}
     {{- $variable := printf "COFFER_%s_%s" $section $key | upper }}
     {{- if and (regexMatch $guarded $variable) (not (regexMatch $pacing $variable)) }}

@@ -40,9 +40,6 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
   {{- if eq .Values.engine "postgres" }}
     {{- $_ := unset $config "store" }}
   {{- end }}
-
-  {{- /* Only the value config sets restore.wait, so that a newer chart does not change it for an existing release. */}}
-  {{- $_ := unset $config "restore" }}
   {{- mergeOverwrite $config .Values.config | toYaml }}
 {{- end }}
 

@@ -16,7 +16,7 @@
 
 {{- $dropped := list }}
 {{- range $key, $description := $old }}
-  {{- $anyEngine := regexMatch "^COFFER_(RESTORE|ARCHIVE|PRIVACY|CLUSTER)_" $key }}
+  {{- $anyEngine := regexMatch "^COFFER_(ARCHIVE|PRIVACY|CLUSTER)_" $key }}
   {{- $needed := and $description (or $anyEngine (not $moves)) }}
   {{- if and $needed (not (hasKey $new $key)) }}
     {{- $dropped = append $dropped $description }}

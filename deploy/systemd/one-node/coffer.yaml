@@ -13,11 +13,5 @@ backup:
   # A directory on another disk, which coffer.service must list in
   # ReadWritePaths, or s3://BUCKET/PREFIX.
   files: /mnt/backup/coffer
-  continuous: true
-  interval: 1h
-  keep: 24
-# After a restore, refuse new spending until "coffer cluster live".
-restore:
-  wait: true
 log:
   format: json

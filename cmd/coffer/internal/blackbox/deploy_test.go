@@ -84,7 +84,7 @@ func TestDeployWaitsAfterARestore(t *testing.T) {
 		}
 
 		if !cfg.Restore.Wait {
-			t.Errorf("%s/coffer.yaml does not set restore.wait", dir)
+			t.Errorf("%s/coffer.yaml turns restore.wait off", dir)
 		}
 	}
 }
@@ -191,6 +191,12 @@ func TestDeployUnits(t *testing.T) {
 		}
 		if starts != 1 {
 			t.Errorf("%s has %d lines ExecStart, want 1", u, starts)
+		}
+
+		// Other users get no access. The group reads the archive, which may be in the state directory.
+		contains(t, string(raw), "\nUMask=0027\n")
+		if strings.Contains(string(raw), "\nStateDirectory=") {
+			contains(t, string(raw), "\nStateDirectoryMode=0750\n")
 		}
 	}
 }
