@@ -33,7 +33,7 @@ Check the store's path, and that its disk is mounted. If the store is lost, rest
 To start a new, empty ledger instead, set backup.files to an unused location`, dir, location)
 	}
 
-	if err := cmp.Or(listErr, prepareErr); err != nil {
+	if err := cmp.Or(prepareErr, listErr); err != nil {
 		return fmt.Errorf(`%s has no store, and backup.files is unreadable: %w
 The node creates no ledger until it has seen that %s holds no backup.
 Check that the backup's disk is mounted or its bucket exists, and that the node may write there`, dir, err, location)
