@@ -1,9 +1,8 @@
 # Configuration of a node in a container; omitted settings have their defaults (coffer serve
 # --print-config). Mount your own over it, or set COFFER_… variables.
 #
-# The node listens on a non-loopback address, so it starts only with tls.cert_file and
-# tls.key_file, or with COFFER_INSECURE=true if the port is published only on the host's
-# loopback address.
+# The node listens on a non-loopback address, so it starts only with TLS and tokens, or
+# with COFFER_INSECURE=true if the port is published only on the host's loopback address.
 listen: 0.0.0.0:7420
 # For the health check, which must work even when clients use all connections.
 operator_listen: 127.0.0.1:7419

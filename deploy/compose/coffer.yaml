@@ -5,7 +5,7 @@ listen: 0.0.0.0:7420
 # use all connections.
 operator_listen: 127.0.0.1:7419
 # The port is published only on the host's loopback address. If you publish it
-# elsewhere, set tls.cert_file and tls.key_file instead.
+# elsewhere, set tls.cert_file, tls.key_file and tokens instead.
 insecure: true
 store: fdb:/var/lib/coffer/fdb.cluster
 # The nodes elect a leader, which runs the scanners. Their traffic is unencrypted

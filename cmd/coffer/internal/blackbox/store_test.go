@@ -293,6 +293,7 @@ func TestStoreIncarnation(t *testing.T) {
 		t.Errorf("incarnation --next --json: %v, want %.0f or more", got, clock)
 	}
 	s := serve(t, dir)
+	s.cli(t, "cluster", "live")
 	s.cli(t, "order", "reserve", "o2", "b", "--budget", "B", "--amount", "1.00")
 	checkAudit(t, s.cli(t, "audit"))
 	s.end(t)
