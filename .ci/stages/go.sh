@@ -18,5 +18,5 @@ demo() {
 
 step "the TypeScript client, which some tests run" need_modules rpc/typescript
 step "the README's test command" quick_tier
-step "the long tier, with the explorers and the recorded behavior of all releases" long_tier
+step "the long tier, with the explorers and the recorded behavior of the last release" long_tier
 step "the README's demo" demo

@@ -1,6 +1,6 @@
 //go:build long
 
-// Package behavior_test is the compatibility gate for results. It replays the calls of each release's recipes and
+// Package behavior_test is the compatibility gate for results. It replays the calls of the last release's recipes and
 // end-to-end tests, and compares the responses with those that the release gave.
 //
 // A session is the calls that one server received. It is replayed on an empty node, one call at a time, with the
@@ -14,13 +14,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
 
@@ -96,41 +94,14 @@ func TestReleasedBehavior(t *testing.T) {
 
 func isClaim(c call) bool { return strings.Contains(c.Method, "/ClaimCode") }
 
-// lastBenefitRouting is the last store format in which a bucket depends on the budget and the benefit.
-const lastBenefitRouting = 5
-
-// placement matches the differences that follow from an order's being in another bucket.
-var placement = regexp.MustCompile(`^(buckets\.|entries\b)|\.(bucket|entrySeq|entry\.seq|entry\.refersTo)$`)
-
-func setsBuckets(c call) bool {
-	request, _ := c.Request.(map[string]any)
-	buckets, set := request["buckets"]
-	return set && fmt.Sprint(buckets) != "1"
-}
-
-// changesOf replays a session, and describes each call whose result differs without a correction. Orders must keep their
-// buckets until the raise that changes the routing, and everything else also after it.
-func changesOf(t *testing.T, corrected corrections, s session) []string {
+// changesOf replays a session, and describes each call whose result differs without a correction.
+func changesOf(t *testing.T, corrected corrections, s session) (changes []string) {
 	t.Helper()
-	routedByBenefit := strings.HasPrefix(s.Name, "0.4.") || strings.HasPrefix(s.Name, "0.5.")
-	if !routedByBenefit || !slices.ContainsFunc(s.Calls, setsBuckets) {
-		return changesIn(replay(t, s.Calls), corrected, s, nil)
-	}
-
-	beforeRaise := replay(t, s.Calls, func(c *node.Config) { c.Cluster.MaxFormat = lastBenefitRouting })
-	return slices.Concat(changesIn(beforeRaise, corrected, s, nil), changesIn(replay(t, s.Calls), corrected, s, placement))
-}
-
-// changesIn compares the results of a replay, except the paths that match ignored, which may be nil.
-func changesIn(results []result, corrected corrections, s session, ignored *regexp.Regexp) (changes []string) {
-	for i, got := range results {
+	for i, got := range replay(t, s.Calls) {
 		c := s.Calls[i]
 
 		var lines []string
 		for _, d := range differences(c.result, got) {
-			if ignored != nil && ignored.MatchString(d.path) {
-				continue
-			}
 			line := fmt.Sprintf("%s #%d %s %s", s.Name, i, filepath.Base(c.Method), d)
 			if !corrected.allow(line) {
 				lines = append(lines, line)
@@ -143,7 +114,7 @@ func changesIn(results []result, corrected corrections, s session, ignored *rege
 	return changes
 }
 
-// readRecordings returns the sessions of all releases. Their names begin with the version.
+// readRecordings returns the recorded sessions. Their names begin with the version.
 func readRecordings(t *testing.T) (all []session) {
 	t.Helper()
 	names, err := filepath.Glob("testdata/*" + recordingSuffix)

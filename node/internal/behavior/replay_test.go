@@ -7,18 +7,16 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/coffer-ledger/coffer/node"
 )
 
 // pauseForScanners is the shortest pause between two calls in which the scanners catch up.
 const pauseForScanners = 100 * time.Millisecond
 
 // replay makes calls on a new node, and returns their results.
-func replay(t *testing.T, calls []call, configure ...func(*node.Config)) (results []result) {
+func replay(t *testing.T, calls []call) (results []result) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		s := startServer(t, calls, configure)
+		s := startServer(t, calls)
 		issued := map[string]string{} // from the recorded value to this server's
 
 		for _, c := range calls {

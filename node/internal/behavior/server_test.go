@@ -42,16 +42,13 @@ type server struct {
 var timekeeper = caller{Person: "timekeeper", Roles: access.Operator}
 
 // startServer returns an empty node that knows the callers of calls, at the time of the first call.
-func startServer(t *testing.T, calls []call, configure []func(*node.Config)) *server {
+func startServer(t *testing.T, calls []call) *server {
 	t.Helper()
 	pipes := &pipeListener{accepted: make(chan net.Conn), closed: make(chan struct{})}
 	s := &server{t: t, http: &http.Client{Transport: &http.Transport{DialContext: pipes.dial, DisableCompression: true}, Timeout: time.Minute}}
 	s.moveClock(calls[0].Time)
 
 	cfg := quietConfig()
-	for _, change := range configure {
-		change(&cfg)
-	}
 	if calls[0].Roles != 0 {
 		cfg.Tokens = s.writeTokens(calls)
 	}

@@ -55,6 +55,10 @@ func TestReleasedStoresContinue(t *testing.T) {
 					w.finishCheckouts()
 					w.finishPacks()
 				}
+				if version.Name() >= "0.9.0" {
+					w.finishPromotions()
+					w.finishModelCalls()
+				}
 				if version.Name() >= "0.7.0" {
 					w.finishLines()
 					w.finishPrices()

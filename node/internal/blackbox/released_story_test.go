@@ -51,7 +51,7 @@ const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q
 // The story is a fixed workload that leaves every kind of row, and work in flight. COFFER_TEST_SNAPSHOT=VERSION saves
 // the result as that release's store. The 0.1.0 store has only that release's features: orders, facts, work, events
 // and nodes. The 0.2.0 store lacks codes, plans and carts. Totals and voids begin with 0.6.0, priced lines and
-// credits with 0.7.0, and checkouts and packs with 0.8.0.
+// credits with 0.7.0, checkouts and packs with 0.8.0, and promotions and model calls with 0.9.0.
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -72,6 +72,8 @@ func TestReleasedStory(t *testing.T) {
 	w.storyOfTotals()
 	w.storyOfLines()
 	w.storyOfCheckouts()
+	w.storyOfPromotions()
+	w.storyOfModelCalls()
 	w.storyOfCarts()
 	w.storyOfFacts()
 	w.storyOfApprovals()

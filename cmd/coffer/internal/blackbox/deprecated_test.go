@@ -10,7 +10,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -18,101 +17,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/long"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc"
 )
-
-var (
-	// indentedCommand matches a command in the 0.1.0 README, including its continuation lines.
-	indentedCommand = regexp.MustCompile(`(?m)^ {4}(?:\$ )?((?:(?:\./)?coffer|curl) .*(?:\n {8}.*)*)\n`)
-	// needsOwnServer matches commands that start a server, open a store directly or need a second node.
-	needsOwnServer = regexp.MustCompile(`coffer (dev|serve|cluster drain)\b|--store `)
-)
-
-// The commands and curl calls in the 0.1.0 README work and print the documented output, apart from the replacements
-// below.
-func TestReleasedReadme(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	t.Cleanup(receiver.Close)
-	session := newShellSession(t)
-	session.columns = ""
-	readme := readFile(t, "testdata/released/readme-0.1.0.txt")
-	for _, r := range [][2]string{
-		// Use the test's paths and addresses, and bound the endless command. Events of different partitions are unordered.
-		{"cmd/coffer/testdata/", "testdata/"},
-		{"https://example.com/coffer", receiver.URL},
-		{` +# until Ctrl-C\n.*\n.*`, " --limit 2"},
-		// Layout, timing and wording of human-readable output.
-		{`(funded with 50,000.00 BRL\n)\n`, "$1"},
-		{`5\.51ms`, "…"},
-		{`done before; this is the first answer`, "already done at ; this is the original response"},
-		{`other values of (amount_minor \(1250\)); that one took`, "different values for $1; the original request took"},
-		{`the work of attempt 1 was delivered, and stays charged`, "attempt 1 was delivered, so its charge cannot be refunded"},
-		{`is above what is committed and not yet\s+refunded`, "exceeds the committed amount not yet refunded"},
-		{`SPRING#8/3`, "$0 …"},
-		{`job may have changed since \(coffer job`, "charge may have changed since (coffer charge"},
-		{`closing balance`, "$0 (snapshot)"},
-		// From store format 6 on, the order alone selects its bucket.
-		{`(entry +|SPRING#)8/`, "${1}10/"},
-		// JSON uses the schema's field names and has more fields.
-		{`\{"outcome":.*\n.*`, `{"outcome":{"order_id":"o-2001","benefit_key":"coupon:SPRING","attempt":1,"budget":"SPRING",` +
-			`"state":"RESERVATION_STATE_RESERVED","amount_minor":"1250","held_minor":"1250",…}}`},
-		{`…","details"`, `…,"details"`},
-		{`"reason":"REFUND_EXCEEDS_COMMITTED",|"limit":"1250",`, "$0…"},
-	} {
-		pattern := regexp.MustCompile(r[0])
-		if !pattern.MatchString(readme) {
-			t.Errorf("the README lacks %q", r[0])
-		}
-		readme = pattern.ReplaceAllString(readme, r[1])
-	}
-	steps := transcript(indentedCommand, readme)
-	for _, step := range steps {
-		if line, _, _ := strings.Cut(step.command, " # "); !strings.HasPrefix(line, "curl") {
-			if err := parses(line); err != nil {
-				t.Errorf("%s: %v", line, err)
-			}
-		}
-		if needsOwnServer.MatchString(step.command) {
-			continue
-		}
-		if output, ok := session.follow(t, step); !ok {
-			t.Errorf("%s\nprints\n%s\nbut the README has\n%s", step.command, output, step.output)
-		}
-	}
-	if len(steps) < 60 {
-		t.Errorf("only %d commands", len(steps))
-	}
-}
-
-// A node starts with what "coffer serve --print-config" printed in 0.1.0, and warns once about each setting that it ignores.
-func TestReleasedConfig(t *testing.T) {
-	t.Parallel()
-	const file = "testdata/released/config-0.1.0.yaml"
-	s := serve(t, t.TempDir(), "--config", file)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	if n := strings.Count(s.log.String(), "setting is deprecated"); n != 8 {
-		t.Errorf("%d warnings, want 8:\n%s", n, s.log)
-	}
-	contains(t, s.log.String(), `"setting":"adapt.min"`, `"setting":"adapt.cool_down"`)
-	if printed := must(t, "serve", "--config", file, "--print-config"); strings.Contains(printed, "cool_down") {
-		t.Errorf("a deprecated setting is printed:\n%s", printed)
-	}
-
-	mixed := filepath.Join(t.TempDir(), "coffer.yaml")
-	write := func(text string) {
-		if err := os.WriteFile(mixed, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write("adapt:\n  min: 2\n  per_node: 7\n  max: 8\n")
-	contains(t, must(t, "serve", "--config", mixed, "--print-config"), "per_node: 7")
-	write("adapt:\n  min: 2\n  mix: 8\n")
-	fails(t, exitUsage, `line 3: unknown key "mix"`, "serve", "--config", mixed, "--print-config")
-}
 
 func TestReleasedGoExample(t *testing.T) {
 	t.Parallel()

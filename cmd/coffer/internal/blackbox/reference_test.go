@@ -30,7 +30,7 @@ func TestReference(t *testing.T) {
 		}
 	}
 	// The released surface was recorded independently of the generator.
-	released := regexp.MustCompile(`(?m)^(error|metric) (\w+):`).FindAllStringSubmatch(readFile(t, "testdata/released/surface-0.2.0.txt"), -1)
+	released := regexp.MustCompile(`(?m)^(error|metric) (\w+):`).FindAllStringSubmatch(readFile(t, "testdata/released/surface-0.9.0.txt"), -1)
 	for _, m := range released {
 		page, family := pages[m[1]+"s.md"], histogramSeries.ReplaceAllString(m[2], "")
 		if !strings.Contains(page, "| `"+m[2]+"` |") && !strings.Contains(page, "| `"+family+"` | histogram |") {
