@@ -32,12 +32,12 @@ type Config struct {
 	// NodeID is recorded in every ledger block this node writes. It must be unique per store: a second process with
 	// the same id fails to start. It defaults to the host name.
 	NodeID string `yaml:"node_id"`
-	// Listen is host:port. A non-loopback address requires TLS or Insecure.
+	// Listen is host:port. A non-loopback address requires TLS and Tokens, or Insecure.
 	Listen string `yaml:"listen"`
 	// OperatorListen is an optional second host:port for health checks, metrics and operators. It serves the same
 	// endpoints as Listen but has a separate connection limit, so it stays reachable under overload.
 	OperatorListen string `yaml:"operator_listen"`
-	// Insecure allows a non-loopback address without TLS, for networks that are already encrypted.
+	// Insecure allows a non-loopback address without TLS or without tokens, for a network that only trusted callers reach.
 	Insecure bool `yaml:"insecure"`
 	// Store is the data location: embedded:DIR (or DIR), a PostgreSQL URL, or fdb:FILE.
 	Store string `yaml:"store"`

@@ -16,12 +16,12 @@ import (
 // settingDocs describes each setting, with its unit. A test checks the keys against Config.
 var settingDocs = map[string]string{
 	"node_id":         "Id of this node, unique per store and recorded in every ledger block it writes. Default: the host name.",
-	"listen":          "Address to serve on, host:port. A non-loopback address requires tls or insecure.",
+	"listen":          "Address to serve on, host:port. A non-loopback address requires tls and tokens, or insecure.",
 	"operator_listen": "Second address for health checks, metrics and operators, host:port. It has a separate connection limit, so it stays reachable when listen is saturated. Empty: none.",
-	"insecure":        "Allow a non-loopback address without TLS. Use only if the network is already encrypted.",
+	"insecure":        "Allow a non-loopback address without TLS or without tokens. Without TLS, the network must be encrypted. Without tokens, everyone who can reach the address may do anything.",
 	"store":           "Data location: embedded:DIR, DIR, postgres://USER@HOST/DATABASE, or fdb:FILE. PostgreSQL takes the options and variables of libpq, such as PGPASSWORD, and also prefix=NAME, for a ledger in the schema coffer_NAME, and connections=N (default 20). FoundationDB takes options: fdb:FILE?prefix=NAME&datacenter=ID&threads=N, where N is the number of client threads (default 1). A node waits for a database that is not up yet, but exits if PostgreSQL rejects its password or lacks the database. For PostgreSQL, keepalives_idle, keepalives_interval and keepalives_count default to 2, 1 and 3, which drops a silent connection after 5 seconds; keepalives=0 turns that off.",
 	"snapshots":       "Directory for snapshots of an embedded store (coffer store snapshot). Empty: the store's directory with the suffix -snapshots.",
-	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication; anyone can act for any tenant. An invalid file is logged and ignored. Replace the file atomically; in a container, mount its directory.",
+	"tokens":          "Tokens file (coffer token new), reloaded when it changes. Empty: no authentication, which a non-loopback address allows only with insecure. An invalid file is logged and ignored. Replace the file atomically; in a container, mount its directory.",
 
 	"tls.cert_file": "Certificate file (PEM). Set both files or neither.",
 	"tls.key_file":  "Key file of the certificate (PEM).",

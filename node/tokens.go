@@ -126,17 +126,37 @@ func (p *components) tokenSource() rpc.Tokens {
 	return p.tokens.set.Load
 }
 
-// validateTokens requires mutual TLS in a cluster that uses tokens, because forwarded commands carry no token.
+// validateTokens requires tokens on an address that other machines can reach. A cluster with tokens also needs mutual TLS,
+// because forwarded commands carry no token.
 func (c Config) validateTokens(problems *configErrors) {
+	if setting := c.openAddress(); setting != "" && !c.Insecure {
+		problems.add("tokens", "", "a token file from coffer token new, because other machines can reach "+setting+
+			"; or insecure: true if everyone who can reach it may do anything")
+	}
+
 	if c.Tokens != "" && c.Cluster.CAFile == "" && (c.Cluster.Advertise != "" || c.Cluster.On()) {
 		problems.errs = append(problems.errs, errors.New(`cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set: `+
 			`forwarded commands carry no token, so nodes must authenticate by certificate)`))
 	}
 }
 
-// warnIfUnauthenticated logs a warning if a non-loopback address requires no token.
+// openAddress returns the name of a setting with a non-loopback address that requires no token, or "".
+func (c Config) openAddress() string {
+	switch {
+	case c.Tokens != "":
+		return ""
+	case isExternal(c.Listen):
+		return "listen"
+	case isExternal(c.OperatorListen):
+		return "operator_listen"
+	default:
+		return ""
+	}
+}
+
+// warnIfUnauthenticated logs a warning if the setting insecure has left an address open.
 func (n *Node) warnIfUnauthenticated() {
-	if n.cfg.Tokens == "" && (isExternal(n.cfg.Listen) || isExternal(n.cfg.OperatorListen)) {
+	if n.cfg.openAddress() != "" {
 		n.log.Warn().Str("listen", n.cfg.Listen).
 			Msg("no tokens are set: anyone who can reach this address has full access to every tenant; create tokens with coffer token new, and set tokens")
 	}

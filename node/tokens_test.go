@@ -214,7 +214,39 @@ func TestNodeWithTokens(t *testing.T) {
 	}
 }
 
-// A node on a non-loopback address warns if it has no tokens.
+// TLS encrypts a call, but does not say who may make it.
+func TestExternalAddressRequiresTokens(t *testing.T) {
+	t.Parallel()
+	addresses := map[string]func(*Config){
+		"listen":          func(c *Config) { c.Listen = "0.0.0.0:7420" },
+		"operator_listen": func(c *Config) { c.OperatorListen = "[::]:7419" },
+	}
+
+	for setting, publish := range addresses {
+		open := DefaultConfig()
+		open.TLS = TLS{CertFile: "cert.pem", KeyFile: "key.pem"}
+		publish(&open)
+
+		want := `tokens is "" (allowed: a token file from coffer token new, because other machines can reach ` + setting
+		if err := open.Validate(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s without tokens: %v, want %q", setting, err, want)
+		}
+
+		withTokens := open
+		withTokens.Tokens = "tokens.yaml"
+		if err := withTokens.Validate(); err != nil {
+			t.Errorf("%s with tokens: %v", setting, err)
+		}
+
+		insecure := open
+		insecure.Insecure = true
+		if err := insecure.Validate(); err != nil {
+			t.Errorf("%s with insecure: %v", setting, err)
+		}
+	}
+}
+
+// With insecure, a node on a non-loopback address warns if it has no tokens.
 func TestOpenNodeWarns(t *testing.T) {
 	for _, open := range []bool{true, false} {
 		cfg, deps := testConfig(), testDeps(t, nil)

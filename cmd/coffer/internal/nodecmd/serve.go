@@ -35,7 +35,7 @@ type Serve struct {
 	TLSCert     string `help:"Certificate file." name:"tls-cert" placeholder:"FILE"`
 	TLSKey      string `help:"Key file of the certificate." name:"tls-key" placeholder:"FILE"`
 	Tokens      string `help:"Access token file. Without it, authentication is disabled." placeholder:"FILE"`
-	Insecure    bool   `help:"Allow a non-loopback address without TLS."`
+	Insecure    bool   `help:"Allow a non-loopback address without TLS or without tokens."`
 	LogLevel    string `help:"debug, info, warn or error (default: info)." placeholder:"LEVEL"`
 	LogFormat   string `help:"auto, json or console (default: auto)." placeholder:"FORMAT"`
 	PrintConfig bool   `help:"Print a configuration file that documents every setting, its default and its environment variable, then exit."`
