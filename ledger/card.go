@@ -22,6 +22,25 @@ func (v *View) withCard(c *Command) *View {
 	return &viewCopy
 }
 
+// unlessCardRevoked returns d, the decision on a commit or a reclaim of a, unless it would spend from a revoked gift card.
+//
+// A thief's cart holds 50 of a stolen card, and support revokes the card. Those 50 are the owner's, so the thief's payment
+// leaves the order underpaid by 50. A revoked coupon still pays, because the shop has promised its own money.
+func unlessCardRevoked(v *View, a *Attempt, d Decision) Decision {
+	spends := d.Entry != nil && d.Entry.Delta.Committed > 0
+	if !spends || v.Budget.Kind != KindWallet {
+		return d
+	}
+
+	if v.needsCode(a) {
+		return Decision{Need: NeedCode}
+	}
+	if r := v.codeRefusal(); r != nil && r.CodeReason == CodeRevoked {
+		return reject(r)
+	}
+	return d
+}
+
 // End returns when the last of the wallet's credits expire or have expired, or zero if some never do.
 func (b *Bucket) End() (end time.Time) {
 	permanent := func(g Grant) bool { return g.Expires.IsZero() }

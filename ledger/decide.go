@@ -92,6 +92,7 @@ func decideOnAttempt(v *View, c *Command) Decision {
 	switch c.Op {
 	case OpCommit, OpSettle:
 		d := commit(v, c, a)
+		d = unlessCardRevoked(v, a, d)
 		d = recordUnpaid(v, c, a, d)
 		d = requote(v, c, a, d)
 		return applyEditQuote(c, d)
@@ -105,6 +106,7 @@ func decideOnAttempt(v *View, c *Command) Decision {
 		return expire(v, c, a)
 	case OpReclaim:
 		d := reclaim(v, c, a)
+		d = unlessCardRevoked(v, a, d)
 		return applyEditQuote(c, d)
 	case OpReverse:
 		return reverse(v, c, a)

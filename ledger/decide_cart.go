@@ -81,13 +81,13 @@ func (a *Attempt) heldAfterExpiry() bool {
 }
 
 // amendsCart reports whether c, with the decision d, changes what a benefit costs from outside its order's commands.
-// A fact's release does not: the customer can still pay for the benefit.
+// A hold that lapses does not: the price that the customer pays still counts on the benefit.
 func (c *Command) amendsCart(d *Decision) bool {
 	switch {
 	case c.Step != nil:
 		return false
 	case c.Op == OpRelease:
-		return !ownid.OfFact(c.ID)
+		return !ownid.Lapses(c.ID)
 	}
 	return d.Entry != nil && (c.Op == OpReserve || c.Op == OpCommit || c.Op == OpReclaim)
 }

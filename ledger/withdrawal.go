@@ -14,9 +14,8 @@ const withdrawalID = "$withdrawn"
 // IsWithdrawal reports whether the receipt records a late release; see [Attempt.Withdrawal].
 func (r *Receipt) IsWithdrawal() bool { return r.Void && r.Op == OpRelease && r.ID == withdrawalID }
 
-// Withdrawal returns the receipt of a late release, or nil. A release is late if the hold had already expired or been
-// released by a fact. A late release is rejected and moves no money, but it still removes the benefit from the order's
-// cart.
+// Withdrawal returns the receipt of a late release, or nil. A release is late if the hold had already lapsed. A
+// late release is rejected and moves no money, but it still removes the benefit from the order's cart.
 func (a *Attempt) Withdrawal() *Receipt {
 	if rc := a.receipt(OpRelease, withdrawalID); rc != nil && rc.Void {
 		return rc
@@ -24,17 +23,17 @@ func (a *Attempt) Withdrawal() *Receipt {
 	return nil
 }
 
-// Lapsed reports whether the hold expired or was released by a fact, as opposed to being released by the caller.
+// Lapsed reports whether the hold has ended without its caller: it has expired, or a fact or the revocation of its gift
+// card has released it.
 func (a *Attempt) Lapsed() bool {
-	releasedByFact := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && ownid.OfFact(r.ID) }
-	return a.State == StateExpired || a.State == StateReleased && slices.ContainsFunc(a.Receipts, releasedByFact)
+	lapses := func(r Receipt) bool { return r.Op == OpRelease && !r.Void && ownid.Lapses(r.ID) }
+	return a.State == StateExpired || a.State == StateReleased && slices.ContainsFunc(a.Receipts, lapses)
 }
 
-// recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already expired or been released
-// by a fact.
+// recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already lapsed.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
 	// A charge is in no cart, and after a fact's release the customer can still pay.
-	leavesCart := a.Lapsed() && !c.Key.IsJob() && !ownid.OfFact(c.ID)
+	leavesCart := a.Lapsed() && !c.Key.IsJob() && !ownid.Lapses(c.ID)
 	if !leavesCart {
 		return rejection
 	}

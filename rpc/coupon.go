@@ -16,6 +16,7 @@ import (
 
 type couponService struct {
 	checks  codeChecks
+	store   *store.Store
 	codes   *coupons.Store
 	metrics *metrics
 	rules   rules
@@ -112,7 +113,7 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 	if err != nil {
 		return nil, err
 	}
-	v, replayed, err := s.codes.Revoke(ctx, tenantOf(ctx), id, masker.Replace(m.GetReason()))
+	v, replayed, err := s.store.RevokeCode(ctx, tenantOf(ctx), id, masker.Replace(m.GetReason()))
 	if err != nil {
 		return nil, err
 	}

@@ -94,6 +94,7 @@ func (s *Server) registerCampaignServices(deps *Deps, m *metrics, rules rules) {
 	if deps.Coupons != nil {
 		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
 			checks:  newCodeChecks(deps.CodeChecker),
+			store:   deps.Imports,
 			codes:   deps.Coupons,
 			metrics: m,
 			rules:   rules,

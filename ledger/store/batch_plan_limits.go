@@ -94,7 +94,7 @@ func (b *batch) prefetchLimits(cmds []*ledger.Command) error {
 
 	b.prefetchRetakes(cmds)
 	b.prefetchSettlements(cmds)
-	b.prefetchSpendingAlerts(cmds)
+	b.prefetchSpending(cmds)
 	b.prefetchRefundedCards(cmds)
 
 	if lastLimited == nil {
@@ -186,25 +186,33 @@ func (b *batch) prefetchSettlements(cmds []*ledger.Command) {
 	}
 }
 
-// prefetchSpendingAlerts issues the reads of the alerts that wait for the settlements and commits among cmds.
-func (b *batch) prefetchSpendingAlerts(cmds []*ledger.Command) {
+// prefetchSpending issues the reads that the settlements and commits among cmds need: the codes of their gift cards, and
+// the alerts that wait for them.
+func (b *batch) prefetchSpending(cmds []*ledger.Command) {
 	for _, c := range cmds {
 		switch c.Op {
 		case ledger.OpSettle, ledger.OpCommit:
-			b.prefetchAlertsOf(b.rows.Reservation(c.Key))
+			b.prefetchSpendingOf(b.rows.Reservation(c.Key))
 		case ledger.OpCommitOrder:
 			for _, res := range b.rows.Order(c.Key).Benefits {
-				b.prefetchAlertsOf(res)
+				b.prefetchSpendingOf(res)
 			}
 		}
 	}
 }
 
-func (b *batch) prefetchAlertsOf(res *ledger.Reservation) {
+func (b *batch) prefetchSpendingOf(res *ledger.Reservation) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
+		if a.Leg.Held == 0 {
+			continue
+		}
+
+		if paidByWallet := a.Charge != nil; paidByWallet {
+			b.codes.PrefetchHeld(res.Key.Tenant, a)
+		}
 		for _, use := range a.Uses {
-			if use.AlertOnSpend && a.Leg.Held > 0 {
+			if use.AlertOnSpend {
 				b.prefetchUse(a, use)
 			}
 		}

@@ -116,7 +116,8 @@ func (b *batch) soldOtherwise(fund *ledger.Command) bool {
 	return err == nil && wallet.Value.Grants != nil && !b.rows.Receipt(fund.Budget.Tenant, fund.ID).Exists
 }
 
-// ReplaceCard revokes the codes of a gift card, and creates one with the holder and the terms of the latest.
+// ReplaceCard revokes the codes of a gift card, ends their holds, and creates a code with the holder and the terms of the
+// latest.
 func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string) (Card, error) {
 	if r := coupon.CheckReason(reason); r != nil {
 		return Card{}, r
@@ -147,10 +148,12 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 		}
 		return nil
 	})
-	if err == nil {
-		s.Coupons.Totals.Revoked.Add(revoked)
+	if err != nil {
+		return Card{}, err
 	}
-	return card, err
+
+	s.Coupons.Totals.Revoked.Add(revoked)
+	return card, s.endRevokedHolds(ctx, req.Wallet)
 }
 
 // CheckCardEnd rejects a wallet that is not a gift card, or whose code would stop paying before end. Only codes from

@@ -129,12 +129,26 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 	})
 	switch {
 	case errors.Is(err, errImportDryRun):
+		return results, nil
 	case err != nil:
 		return nil, db.Rejection(err)
-	default:
-		s.Coupons.Totals.Created.Add(m.newCodes)
+	}
+	s.Coupons.Totals.Created.Add(m.newCodes)
+
+	for _, res := range results {
+		if !res.revokesCard() {
+			continue
+		}
+		if err := s.endRevokedHolds(ctx, res.Code.Budget); err != nil {
+			return nil, db.Rejection(err)
+		}
 	}
 	return results, nil
+}
+
+// revokesCard reports whether the record has left a gift card revoked that may have been in use.
+func (out *Imported) revokesCard() bool {
+	return out.Replaced && out.Code != nil && out.Code.Kind == coupon.GiftCard && out.Code.State == coupon.Revoked
 }
 
 // importer is the batch of an import.

@@ -271,9 +271,14 @@ func (v *visit) confirmRevokeCode() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	effect := "Orders that hold it or have used it are not affected."
+	if res.GetCoupon().GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
+		effect = "The card will pay nothing more, not even for a cart that holds it now. Paid orders are not affected."
+	}
 	return &confirmation{
 		Title: "Revoke code " + maskedCode(res.GetCoupon()), Area: "Campaigns", Button: "Revoke", Danger: true, Back: v.To("code", "id", v.arg("id")),
-		Text:   "The code will be refused from now on, and this cannot be undone. Orders that have used it are not affected.",
+		Text:   "The code will be refused from now on, and this cannot be undone. " + effect,
 		Fields: []field{reasonField(v, "Saved with the code")},
 	}, nil
 }

@@ -37,8 +37,8 @@ func (c *Client) GetCodeStock(ctx context.Context, req *cofferv1.GetCodeStockReq
 	return call(ctx, c, kindRead, c.coupons.GetCodeStock, req)
 }
 
-// RevokeCode revokes a code, so that it can no longer be redeemed. Orders that have used it are not
-// affected.
+// RevokeCode revokes a code, so that it can no longer be redeemed. An order that holds a coupon can still commit it,
+// but the holds of a gift card end.
 func (c *Client) RevokeCode(ctx context.Context, req *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.RevokeCode, req)
 }

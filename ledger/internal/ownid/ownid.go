@@ -15,6 +15,13 @@ var (
 	repair   = regexp.MustCompile(`^case:[A-Z_]+/.`)
 )
 
+// Revocation is the ID of the release that ends a hold of a revoked gift card.
+const Revocation = "$revoked"
+
+// Lapses reports whether a release with this ID ends a hold as its expiry would. The caller has not asked for it, so the
+// benefit stays in its cart.
+func Lapses(id string) bool { return id == Revocation || OfFact(id) }
+
 // OfFact reports whether id is that of a command that a fact has sent.
 func OfFact(id string) bool { return fact.MatchString(id) }
 

@@ -121,8 +121,7 @@ func (s *Store) Create(ctx context.Context, req coupon.Request) (v *View, replay
 	return v, replayed, err
 }
 
-// Revoke invalidates a code. Orders keep what they hold or have spent. replayed reports that the code was already
-// revoked.
+// Revoke invalidates a code, and changes no order. replayed reports that the code was already revoked.
 func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View, replayed bool, err error) {
 	if rej := coupon.CheckReason(reason); rej != nil {
 		return nil, false, rej

@@ -61,7 +61,7 @@ func (p *product) send(at *position, m message) response {
 		report := payment.Report{Refund: m.name("r"), Result: payment.ResultSucceeded, Source: payment.ByCaller}
 		return paymentResponse(p.payments.Report(ctx, key, report))
 	case model.Revoke:
-		_, _, err := p.store.Coupons.Revoke(ctx, tenant, p.codeIDs[m.Source], "stolen")
+		_, _, err := p.store.RevokeCode(ctx, tenant, p.codeIDs[m.Source], "stolen")
 		return response{err: err}
 	case model.Take, model.Return:
 		return response{err: p.rival(at, m)}

@@ -99,9 +99,16 @@ func loseAndMergeCard(s *solo) {
 	s.awaitFunds(card, 0, 0)
 	s.pause(0, 5*time.Second)
 	must(s.agent, (*api).ExtendGiftCard, &cofferv1.ExtendGiftCardRequest{Wallet: card, IdempotencyKey: s.key("extend"), NeverExpires: true})
-	found := must(s.operator, (*api).ReplaceGiftCard, &cofferv1.ReplaceGiftCardRequest{Wallet: card, IdempotencyKey: s.key("lost")})
 
-	theft, purchase := s.another("finder").reserveRequest("", 1), s.reserveRequest("", 400)
+	// The finder's cart holds most of the card when its owner reports the loss.
+	finder := s.another("finder")
+	cart := finder.reserveRequest("", 900)
+	cart.Code = lost
+	must(s.agent, (*api).Reserve, cart)
+	found := must(s.operator, (*api).ReplaceGiftCard, &cofferv1.ReplaceGiftCardRequest{Wallet: card, IdempotencyKey: s.key("lost")})
+	mustFail(s.agent, (*api).Commit, finder.commitRequest("", 0), ledger.IllegalState)
+
+	theft, purchase := s.another("thief").reserveRequest("", 1), s.reserveRequest("", 400)
 	theft.Code, purchase.Code = lost, found.GetCode()
 	mustFail(s.agent, (*api).Reserve, theft, ledger.CodeRefused)
 	must(s.agent, (*api).Reserve, purchase)

@@ -151,8 +151,8 @@ type cardReplace struct {
 }
 
 func (cardReplace) Help() string {
-	return `The old code stops working at once. The balance, the end and open holds stay, and refunds of
-earlier orders reach the new card.
+	return `The old code stops working at once, and its holds end. The balance and the end stay, and refunds
+of earlier orders reach the new card.
 
 Example:
   coffer card replace card-1 --reason lost --key ticket-77`

@@ -202,10 +202,12 @@ type codeRevoke struct {
 }
 
 func (codeRevoke) Help() string {
-	return `An order that holds or has spent the code keeps its amount and can commit it. The code stays
-revoked if that order is released or refunded. A shared code of a shared budget is revoked in
-all regions, and the output names those that have not confirmed. To revoke all codes of a
-batch, cancel the batch.
+	return `An order that holds a coupon keeps its amount and can commit it. A gift card pays nothing more,
+and its holds end; an order whose rest was charged already is then underpaid. The code stays
+revoked if its order is released or refunded.
+
+A shared code of a shared budget is revoked in all regions, and the output names those that have
+not confirmed. To revoke all codes of a batch, cancel the batch.
 
 If the budget has more than 1,000 shared codes, a region may never confirm; revoke the code
 there too.

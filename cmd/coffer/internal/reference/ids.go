@@ -9,6 +9,7 @@ func writeOwnIDs(p *page) {
 	p.row("Payment or operation ID", "`revision 2`, also followed by `quote`, `#3`, `refund 1` or `undo 1`", "A commit without a payment ID")
 	p.row("", "`fact:SOURCE/EVENT`, or `fact:` and 64 hex digits", "A commit or refund that a [fact](../recipes/facts.md) has caused")
 	p.row("", "`case:` and a case's ID", "A repair")
+	p.row("", "`$revoked`", "The release of a hold whose gift card was revoked")
 	p.row("", "`$withdrawn`", "A release after the hold had ended")
 	p.row("Benefit key", "Another key of the order, `~` and a number", "A benefit that came back when you undid a refund, and whose key was in use by then")
 	p.row("`correlation_id`", "A case's ID", "A repair that runs only while the case needs it")

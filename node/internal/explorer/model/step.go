@@ -34,7 +34,7 @@ func (s State) Step(e Event) (State, Response) {
 	case ExpireGrant:
 		s.grantExpired = true
 	case Revoke:
-		s.revoked[e.Source] = true
+		s.revoke(e.Source)
 	case Take:
 		r.Refused = s.rivalTakes(e.Source, e.Amount)
 	case Return:
@@ -195,6 +195,16 @@ func (s *State) rivalTakes(source Source, amount int8) Reasons {
 		s.rival[source] = 0
 	}
 	return refused
+}
+
+// revoke ends a code. The holds of a gift card end with it, even those that a payment pins.
+func (s *State) revoke(source Source) {
+	s.revoked[source] = true
+	for k := range s.benefits {
+		if b := &s.benefits[k]; source == Card && b.source == Card {
+			b.held = 0
+		}
+	}
 }
 
 // expire lets the holds' time to live pass. A pinned hold stays until max_lifetime has passed too.
