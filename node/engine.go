@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // What only some engines can do. engine_test.go checks which.
@@ -21,6 +23,18 @@ type copyDetector interface {
 
 type riskReporter interface {
 	Warnings() []string
+}
+
+type exposureReporter interface {
+	// Exposure returns the reason why other users may have access to the store's files, or nil.
+	Exposure() error
+}
+
+// warnAboutAccess logs if the engine could not make its files private.
+func (n *Node) warnAboutAccess(engine kv.Store) {
+	if e, ok := engine.(exposureReporter); ok && e.Exposure() != nil {
+		n.log.Warn().Err(e.Exposure()).Msg("other users may have access to the store; give the directory the mode 700")
+	}
 }
 
 type blockReporter interface {

@@ -14,6 +14,7 @@ var (
 	_ readFaultReporter = (*embedded.Store)(nil)
 	_ snapshotter       = (*embedded.Store)(nil)
 	_ copyDetector      = (*embedded.Store)(nil)
+	_ exposureReporter  = (*embedded.Store)(nil)
 	_ blockReporter     = (*pgkv.Store)(nil)
 	_ riskReporter      = (*pgkv.Store)(nil)
 )

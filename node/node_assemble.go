@@ -182,6 +182,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 	}
 
 	n.warnAboutEngine(p.engine)
+	n.warnAboutAccess(p.engine)
 	return n.detectRestore(ctx, p.engine, p.ledger)
 }
 

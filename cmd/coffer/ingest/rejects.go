@@ -15,6 +15,9 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
+// privateMode is the mode of the rejects file, whose rows can have codes and personal data.
+const privateMode = 0o600
+
 // rejectColumns are appended to the original columns in the rejects file.
 var rejectColumns = []string{"line", "code", "reason"}
 
@@ -52,12 +55,25 @@ func NewRejects(path string, header []string) (*Rejects, error) {
 	if path == "" {
 		return l, nil
 	}
-	f, err := os.Create(path)
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, privateMode)
 	if err != nil {
 		return nil, fmt.Errorf("--rejects: %w", err)
 	}
 	l.file = f
 	return l, nil
+}
+
+// Restrict takes other users' access away from a rejects file that existed before. After an error, the file still works.
+func (l *Rejects) Restrict() error {
+	if l.file == nil {
+		return nil
+	}
+
+	info, err := l.file.Stat()
+	if err != nil || !info.Mode().IsRegular() { // such as a terminal
+		return err
+	}
+	return l.file.Chmod(privateMode)
 }
 
 // inputColumns returns the number of headings before any trailing rejectColumns.

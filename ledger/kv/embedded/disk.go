@@ -62,6 +62,11 @@ func (fs engineFS) GetDiskUsage(path string) (vfs.DiskUsage, error) {
 	return u, nil
 }
 
+// MkdirAll creates the data directory of a store or a snapshot. Pebble would open it to all users.
+func (fs engineFS) MkdirAll(dir string, _ os.FileMode) error {
+	return fs.FS.MkdirAll(dir, folder.PrivateMode)
+}
+
 func (fs engineFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := fs.FS.Create(name, c)
 	return fs.wrapFile(name, f, err)

@@ -61,6 +61,7 @@ type Store struct {
 	follower atomic.Pointer[func(previous, version kv.Version, writes []byte)]
 
 	readFaults chan error
+	exposure   error
 
 	failed      chan struct{}
 	failure     atomic.Pointer[error]
@@ -82,6 +83,10 @@ func Open(opt Options) (*Store, error) {
 	if s.folder, err = folder.Open(s.opt.FS, opt.Dir, opt.ReadOnly); err != nil {
 		return nil, openError(opt.Dir, err)
 	}
+	if !opt.ReadOnly {
+		s.exposure = s.folder.Restrict()
+	}
+
 	var last kv.Version
 	err = s.callEngine(func() (err error) { last, err = s.openEngine(); return err })
 	if err == nil {
@@ -299,6 +304,10 @@ func (s *Store) closeEngine() (err error) {
 // Settle detects whether the store is a copy, such as a restored backup, and if so calls onCopy. Once onCopy returns
 // nil, the store is no longer considered a copy. See [folder.Folder.Settle].
 func (s *Store) Settle(onCopy func() error) error { return s.folder.Settle(onCopy) }
+
+// Exposure returns the reason why Open could not take other users' access to the store away, or nil. A read-only Open
+// does not try.
+func (s *Store) Exposure() error { return s.exposure }
 
 func (s *Store) hash(key []byte) uint64 { return maphash.Bytes(s.seed, key) }
 

@@ -14,7 +14,7 @@ import (
 // every acknowledged commit is durable.
 type Options struct {
 	// Dir is the store's directory. It is created when absent, unless
-	// ReadOnly is set. Required.
+	// ReadOnly is set. Opening it for writing leaves access only to its owner. Required.
 	Dir string
 	// FS is the file system that contains Dir. The default is the OS file system.
 	FS vfs.FS

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"runtime"
-	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -31,7 +30,7 @@ func (s *Store) Snapshot(ctx context.Context, dir string, progress func(done, to
 	}
 	defer s.snapshotMu.Unlock()
 	if dir == "" {
-		dir = strings.TrimRight(s.opt.Dir, `/\`) + "-snapshots"
+		dir = folder.DefaultSnapshots(s.opt.Dir)
 	}
 	erased, err := s.hasErased(ctx)
 	if err != nil {

@@ -137,3 +137,29 @@ func TestImportCountsReasons(t *testing.T) {
 		t.Errorf("reasons %q, want %q; %d of %d rejected, %d shown", got, want, rows, sum.Rejected, len(sum.Rejects))
 	}
 }
+
+// Rejected rows and exports can have codes and e-mail addresses.
+func TestWrittenFilesArePrivate(t *testing.T) {
+	t.Parallel()
+	s := importServer(t)
+	rows := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,500,BRL\n")
+
+	for _, command := range [][]string{{"import", rows, "--budget", "B", "--rejects"}, {"export", "entries", "--output"}} {
+		absent, existing := filepath.Join(t.TempDir(), "new.csv"), csvFile(t, "old")
+		if err := os.Chmod(existing, 0o644); err != nil {
+			t.Fatal(err)
+		}
+
+		for _, path := range []string{absent, existing} {
+			s.cli(t, append(command, path)...)
+
+			info, err := os.Stat(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if mode := info.Mode().Perm(); mode != 0o600 {
+				t.Errorf("%s gives %s the mode %o, want 600", command[0], path, mode)
+			}
+		}
+	}
+}

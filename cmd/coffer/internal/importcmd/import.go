@@ -108,6 +108,9 @@ func (m *Import) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := rejects.Restrict(); err != nil {
+		c.Notef("warning: other users may have access to the rejected rows: %v\n", err)
+	}
 	s, err := c.Dial()
 	if err != nil {
 		return errors.Join(err, rejects.Close())

@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -121,7 +122,7 @@ func (f *Folder) create() error {
 	return Sync(f.fs, f.dir)
 }
 
-// makeDir creates dir and any missing parents, and syncs the parent of each new directory.
+// makeDir creates a private dir and any missing parents, and syncs the parent of each new directory.
 func makeDir(fs vfs.FS, dir string) error {
 	var parents []string
 	for path := dir; ; {
@@ -135,7 +136,12 @@ func makeDir(fs vfs.FS, dir string) error {
 		parents = append(parents, parent)
 		path = parent
 	}
-	if err := fs.MkdirAll(dir, 0o755); err != nil {
+	if len(parents) > 1 {
+		if err := fs.MkdirAll(fs.PathDir(filepath.Clean(dir)), parentMode); err != nil {
+			return err
+		}
+	}
+	if err := fs.MkdirAll(dir, PrivateMode); err != nil {
 		return err
 	}
 	for _, d := range parents {

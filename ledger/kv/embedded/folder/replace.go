@@ -81,21 +81,14 @@ func holdsStore(dir string) (bool, error) {
 	return false, fmt.Errorf("replace %s: %w: it contains %q and no %s file", dir, ErrNotAStore, names[0], markerName)
 }
 
-// stage creates an empty directory beside dir, with the same permissions. Its name is fixed, so that a repeat frees the
-// space of an attempt that was killed.
+// stage creates an empty directory beside dir. Its name is fixed, so that a repeat frees the space of an attempt that was
+// killed.
 func stage(dir string) (staging string, err error) {
 	staging = filepath.Join(filepath.Dir(dir), ".coffer-restore-"+filepath.Base(dir))
 	if err := os.RemoveAll(staging); err != nil {
 		return "", err
 	}
-	if err := makeDir(vfs.Default, staging); err != nil {
-		return "", err
-	}
-
-	if info, err := os.Stat(dir); err == nil {
-		return staging, os.Chmod(staging, info.Mode())
-	}
-	return staging, nil
+	return staging, makeDir(vfs.Default, staging)
 }
 
 // moveAside renames a store, and marks it as a copy: it will lack what its successor spends, so it must start in standby.
@@ -104,5 +97,7 @@ func moveAside(dir string) (old string, err error) {
 	if err := os.Rename(dir, old); err != nil {
 		return "", err
 	}
+	_ = restrict(vfs.Default, old) // the successor must take its place even so
+
 	return old, errors.Join(markAsCopy(vfs.Default, old, "replaced by a restore"), Sync(vfs.Default, old))
 }

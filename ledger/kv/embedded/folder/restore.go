@@ -37,9 +37,10 @@ func (s *Snapshot) RestoreWith(ctx context.Context, dir string, progress func(do
 		}
 	}()
 	data := s.fs.PathJoin(dir, dataName)
-	if err := makeDir(s.fs, data); err != nil {
+	if err := errors.Join(makeDir(s.fs, dir), makeDir(s.fs, data)); err != nil {
 		return err
 	}
+	_ = restrict(s.fs, dir) // data is private anyway, and a node that opens the store warns
 	for _, f := range s.files {
 		if err := ctx.Err(); err != nil {
 			return err
