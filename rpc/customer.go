@@ -109,7 +109,7 @@ func (s *customerService) GetErasure(
 func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 	m := &cofferv1.Erasure{
 		ErasureId: task.ID, State: cofferv1.ErasureState_ERASURE_STATE_RUNNING, WaitingFor: task.Waiting,
-		ChangedRecords: task.Changed, NotReached: task.Remaining,
+		ChangedRecords: task.Changed, NotReached: task.Remaining, NobodyFound: privacy.FoundNobody(task),
 		CreateTime: convert.Timestamp(task.Created), EndTime: convert.Timestamp(task.Ended),
 	}
 	if !task.Ended.IsZero() {

@@ -1,32 +1,73 @@
 package console
 
 import (
+	"fmt"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// ignoreBalances is the option that erases a customer who still has money.
-const ignoreBalances = "Erase anyway"
+// The options for a customer who still has money.
+const (
+	awaitBalances  = "Wait"
+	ignoreBalances = "Erase anyway"
+)
 
 func (v *visit) confirmErase() (*confirmation, error) {
 	id := v.arg("id")
 	if id == "" {
 		return nil, formError("Look up a customer first.")
 	}
+
+	subjects, err := v.findSubjects(id)
+	if err != nil {
+		return nil, err
+	}
+	subject := subjects[0]
+
+	// A member spends the team's wallet, which may never be empty.
+	balances := awaitBalances
+	if subject.Name == memberAttribute {
+		balances = ignoreBalances
+	}
+
 	return &confirmation{
-		Title: "Erase customer " + id, Area: "Customers", Button: "Erase for good", Danger: true,
+		Title: "Erase " + id, Area: "Customers", Button: "Erase for good", Danger: true,
 		Back: v.To("customer", "id", id),
-		Text: "This cannot be undone. Orders lose their personal details, the customer's coupons stop working, and " +
-			"limits start from zero. Balances stay the same, and orders can still be refunded.",
+		Text: "This cannot be undone. All orders and charges with this attribute and value lose their personal details, " +
+			"in every team. The customer's coupons stop working, and limits start from zero. Balances stay the same, " +
+			"and orders can still be refunded.",
+		Notes: otherSubjectNotes(subject, subjects[1:]),
 		Fields: []field{
+			{
+				Name: "by", Label: "Attribute", Hint: "Such as customer, email for a guest, or member for a team's member",
+				Value: v.argOr("by", subject.Name), Suggestions: personAttributes, Max: 64,
+			},
+			{Name: "value", Label: "Value", Value: v.argOr("value", subject.Value), Max: maxIDBytes},
 			{Name: "reference", Label: "Reference", Hint: "Such as a ticket number; no names", Value: v.arg("reference"), Max: 64},
-			{Name: "balances", Label: "If a wallet has money", Value: v.arg("balances"), Options: []string{"Wait", ignoreBalances}},
+			{
+				Name: "balances", Label: "If a wallet has money",
+				Value: v.argOr("balances", balances), Options: []string{awaitBalances, ignoreBalances},
+			},
 		},
 	}, nil
 }
 
+// otherSubjectNotes names the subjects that the erasure of the chosen one does not cover.
+func otherSubjectNotes(chosen ledger.Attribute, others []ledger.Attribute) (notes []string) {
+	for _, other := range others {
+		if !privacy.NamesSame(chosen, other) {
+			notes = append(notes, fmt.Sprintf("Other records have %s=%s. If that is the same person, erase them too.", other.Name, other.Value))
+		}
+	}
+	return notes
+}
+
 func (v *visit) erase() (string, error) {
 	res, err := v.customers.EraseCustomer(v.ctx, &cofferv1.EraseCustomerRequest{
-		ErasureId: v.arg("reference"), Customer: v.arg("id"), IgnoreBalances: v.arg("balances") == ignoreBalances,
+		ErasureId: v.arg("reference"), Attribute: v.arg("by"), Customer: v.arg("value"),
+		IgnoreBalances: v.arg("balances") == ignoreBalances,
 	})
 	return v.successURL(err, "erasure", "id", res.GetErasure().GetErasureId())
 }

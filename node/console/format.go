@@ -221,7 +221,7 @@ var stateClasses = map[string]string{
 	"processing": "held", "refunding": "held", "created": "held", "unknown": "bad", "refund unknown": "bad", "failed": "past", "revoked": "past",
 	"compensating": "held", "stopped": "held", "waiting": "held", "trying": "held", "confirming": "held", "cancelling": "held", "uncertain": "bad", "stuck": "bad",
 	"compensated": "past", "skipped": "past", "refused": "past",
-	"critical": "bad", "warning": "held", "notice": "past",
+	"critical": "bad", "nobody found": "bad", "warning": "held", "notice": "past",
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", soldOut: "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",
 	"discarded": "past", "none": "past", "idle": "past",

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -137,6 +138,12 @@ func (s *Store) Erasure(ctx context.Context, tenant, id string) (task *schema.Er
 		}
 	}
 	return task, err
+}
+
+// FoundNobody reports whether an erasure has ended without finding a record of its subject.
+func FoundNobody(task *schema.Erasure) bool {
+	foundWallet := slices.Contains(task.Remaining, walletNameRemains)
+	return !task.Ended.IsZero() && task.Changed == 0 && !foundWallet
 }
 
 // Advance continues the most overdue erasure for one step, and reports whether there was one. A store in standby

@@ -77,7 +77,7 @@ func (r *run) anonymizeAttempts(res *ledger.Reservation, selected []*ledger.Atte
 		switch a := &res.Attempts[i]; {
 		case slices.Contains(selected, a):
 			changed = a.Anonymize(r.task.ID, r.keep) || changed
-		case r.erases() && slices.Contains(a.FormerAttributes(), r.subject()): // the cart passed to somebody else
+		case r.erases() && r.hasSubject(a.FormerAttributes()): // the cart passed to somebody else
 			a.ForgetFormerAttributes()
 			changed = true
 		}
@@ -148,7 +148,7 @@ func (r *run) anonymizeCart(row kv.KeyValue) (*change, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p := o.Pending; p != nil && r.erases() && slices.Contains(p.Command.Attributes, r.subject()) {
+	if p := o.Pending; p != nil && r.erases() && r.hasSubject(p.Command.Attributes) {
 		r.wait("order %s has an open hold", o.ID)
 	}
 	var found string

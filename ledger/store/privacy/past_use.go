@@ -45,7 +45,8 @@ func (r *run) surveyPastUse(ctx context.Context) error {
 }
 
 func (r *run) isSubject(a ledger.Attribute) bool {
-	return a.Name == r.subject().Name && (a.Value == r.subject().Value || a.Value == schema.Folded(r.subject().Value))
+	folded := ledger.Attribute{Name: r.subject().Name, Value: schema.Folded(r.subject().Value)}
+	return a == folded || NamesSame(a, r.subject())
 }
 
 // eachPastUse visits at least those imported uses that have one of the own values.

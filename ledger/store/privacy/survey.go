@@ -105,17 +105,21 @@ func (r *run) learnFrom(a *ledger.Attempt) {
 // names reports whether any attempt has the subject's attribute, or was opened with it.
 func (r *run) names(res *ledger.Reservation) bool {
 	return slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
-		return slices.Contains(a.Attributes, r.subjectIn(&a)) || slices.Contains(a.FormerAttributes(), r.subject())
+		return slices.Contains(a.Attributes, r.subjectIn(&a)) || r.hasSubject(a.FormerAttributes())
 	})
 }
 
-// subjectIn returns the subject's attribute as an attempt spells it. Another spelling is the subject's only if a limit has
-// counted it as the same person, since the counter could not be erased otherwise.
+// subjectIn returns the subject's attribute as an attempt spells it. Beyond [NamesSame], another spelling is the subject's
+// only if a limit has counted it as the same person, since the counter could not be erased otherwise.
 func (r *run) subjectIn(a *ledger.Attempt) ledger.Attribute {
 	subject := r.subject()
 	index := slices.IndexFunc(a.Attributes, func(at ledger.Attribute) bool { return at.Name == subject.Name })
 	if index < 0 {
 		return subject
+	}
+
+	if NamesSame(a.Attributes[index], subject) {
+		return a.Attributes[index]
 	}
 
 	isFolded := slices.ContainsFunc(a.Uses, func(u ledger.Use) bool { return u.Fold && u.Of&(1<<index) != 0 })
@@ -127,5 +131,5 @@ func (r *run) subjectIn(a *ledger.Attempt) ledger.Attribute {
 
 func namesAnother(attributes []ledger.Attribute, subject ledger.Attribute) bool {
 	value := ledger.AttributeValue(attributes, subject.Name)
-	return value != "" && value != subject.Value
+	return value != "" && !NamesSame(ledger.Attribute{Name: subject.Name, Value: value}, subject)
 }

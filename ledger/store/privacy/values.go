@@ -22,13 +22,29 @@ const (
 
 func (r *run) subject() ledger.Attribute { return r.task.Values[0].Attribute }
 
+// NamesSame reports whether two attributes name the same person. People type an e-mail address in any case, but a
+// customer's ID is exact even if it is an address, because each spelling has its own wallets and coupons.
+func NamesSame(a, b ledger.Attribute) bool {
+	ignoresCase := a.Name != ledger.CustomerAttribute && strings.Contains(a.Value, "@")
+	if ignoresCase {
+		return a.Name == b.Name && strings.EqualFold(a.Value, b.Value)
+	}
+	return a == b
+}
+
+// hasSubject reports whether one of the attributes names the subject.
+func (r *run) hasSubject(attributes []ledger.Attribute) bool {
+	return slices.ContainsFunc(attributes, func(a ledger.Attribute) bool { return NamesSame(a, r.subject()) })
+}
+
 func (r *run) hasRoom(items int) bool {
 	return items < schema.MaxErasureItems && len(schema.EncodeErasure(r.task)) < maxTaskBytes
 }
 
 // learn adds an attribute of one of the subject's orders.
 func (r *run) learn(a ledger.Attribute) {
-	if !a.Personal(r.keep) || a.Name == r.subject().Name {
+	isSomebodyElse := a.Name == r.subject().Name && !NamesSame(a, r.subject())
+	if !a.Personal(r.keep) || isSomebodyElse {
 		return
 	}
 	sameName := 0
@@ -67,8 +83,9 @@ func (r *run) markShared(attributes []ledger.Attribute) {
 // own returns the values that identify only the subject, and optionally their folded forms.
 func (r *run) own(folded bool) iter.Seq[ledger.Attribute] {
 	return func(yield func(ledger.Attribute) bool) {
-		for i, v := range r.task.Values {
-			if (i == 0 || !v.Shared) && !yield(v.Attribute) {
+		for _, v := range r.task.Values {
+			isOwn := !v.Shared || NamesSame(v.Attribute, r.subject())
+			if isOwn && !yield(v.Attribute) {
 				return
 			}
 			if !folded || v.Shared {

@@ -16,6 +16,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
+// walletNameRemains is what an erasure lists if a wallet is named after the customer. It is stored.
+const walletNameRemains = "the name of a wallet, which is the customer's ID"
+
 // AssignWallet returns the random name of a customer's goodwill wallet, which it chooses on the first call. It does not
 // create the wallet.
 func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (name string, err error) {
@@ -103,7 +106,7 @@ func (r *run) checkWallets(ctx context.Context) error {
 			r.wait("wallet %s has %s", w.ID, money.Text(balance, w.Currency))
 		}
 		if r.erases() && r.isCustomer(name) {
-			note(&r.task.Remaining, "the name of a wallet, which is the customer's ID")
+			note(&r.task.Remaining, walletNameRemains)
 		}
 		if err := r.show(Record{Kind: KindWallet, ID: w.ID.String()}); err != nil {
 			return err

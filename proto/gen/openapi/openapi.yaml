@@ -2816,6 +2816,9 @@ components:
           type: string
         erasure_id:
           type: string
+        nobody_found:
+          description: True if the erasure has ended without finding a record of the customer, and so has erased nothing. Check the spelling and the attribute, and start another erasure with a new ID.
+          type: boolean
         not_reached:
           description: Where personal data may remain.
           items:
@@ -13219,7 +13222,7 @@ paths:
       description: |-
         EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an unfinished erasure, it returns that one, which then checks again what it waits for.
 
-        The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there, every spelling that the limit treats as the same is erased.
+        An e-mail address matches in any case, unless it is the customer's ID. Any other value must match exactly. In orders that a limit with --fold has counted by that attribute, every spelling that the limit treats as the same is erased. If nothing matches, the erasure ends with nobody_found.
 
         An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could not reach, and publishes coffer.customer.erased.v1. Balances do not change, and refunds still work.
 

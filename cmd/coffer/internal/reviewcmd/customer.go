@@ -134,11 +134,14 @@ func (e *customerErasure) Run(c *cli.Context) error {
 
 func showErasure(c *cli.Context, task *cofferv1.Erasure) error {
 	return c.Show(task, func() {
-		state := strings.TrimPrefix(task.GetState().String(), "ERASURE_STATE_")
-		c.Printf("erasure %s is %s; records changed: %d\n", task.GetErasureId(), state, task.GetChangedRecords())
-		if state == "COMPLETED" && task.GetChangedRecords() == 0 {
-			c.Printf("  nobody matched; for a guest, repeat it with --by ATTRIBUTE and a new --id\n")
+		if task.GetNobodyFound() {
+			c.Printf("erasure %s found nobody, and erased nothing\n", task.GetErasureId())
+			c.Printf("  check the spelling; for a guest or a team's member, pass --by ATTRIBUTE and a new --id\n")
+		} else {
+			state := strings.TrimPrefix(task.GetState().String(), "ERASURE_STATE_")
+			c.Printf("erasure %s is %s; records changed: %d\n", task.GetErasureId(), state, task.GetChangedRecords())
 		}
+
 		for _, reason := range task.GetWaitingFor() {
 			c.Printf("  waiting: %s\n", reason)
 		}

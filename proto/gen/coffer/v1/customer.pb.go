@@ -29,7 +29,8 @@ const (
 	ErasureState_ERASURE_STATE_UNSPECIFIED ErasureState = 0
 	ErasureState_ERASURE_STATE_RUNNING     ErasureState = 1
 	// It continues by itself once the reasons in waiting_for are gone.
-	ErasureState_ERASURE_STATE_WAITING   ErasureState = 2
+	ErasureState_ERASURE_STATE_WAITING ErasureState = 2
+	// It has ended. If it has found nobody to erase, nobody_found is set.
 	ErasureState_ERASURE_STATE_COMPLETED ErasureState = 3
 )
 
@@ -439,9 +440,12 @@ type Erasure struct {
 	// The number of records that were rewritten or deleted.
 	ChangedRecords uint64 `protobuf:"varint,4,opt,name=changed_records,json=changedRecords,proto3" json:"changed_records,omitempty"`
 	// Where personal data may remain.
-	NotReached    []string               `protobuf:"bytes,5,rep,name=not_reached,json=notReached,proto3" json:"not_reached,omitempty"`
-	CreateTime    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
-	EndTime       *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	NotReached []string               `protobuf:"bytes,5,rep,name=not_reached,json=notReached,proto3" json:"not_reached,omitempty"`
+	CreateTime *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=create_time,json=createTime,proto3" json:"create_time,omitempty"`
+	EndTime    *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	// True if the erasure has ended without finding a record of the customer, and so has erased nothing. Check the
+	// spelling and the attribute, and start another erasure with a new ID.
+	NobodyFound   bool `protobuf:"varint,8,opt,name=nobody_found,json=nobodyFound,proto3" json:"nobody_found,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -525,6 +529,13 @@ func (x *Erasure) GetEndTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Erasure) GetNobodyFound() bool {
+	if x != nil {
+		return x.NobodyFound
+	}
+	return false
+}
+
 var File_coffer_v1_customer_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_customer_proto_rawDesc = "" +
@@ -553,7 +564,7 @@ const file_coffer_v1_customer_proto_rawDesc = "" +
 	"\n" +
 	"erasure_id\x18\x01 \x01(\tB\a\xbaH\x04r\x02(@R\terasureId\"B\n" +
 	"\x12GetErasureResponse\x12,\n" +
-	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\"\xb6\x02\n" +
+	"\aerasure\x18\x01 \x01(\v2\x12.coffer.v1.ErasureR\aerasure\"\xd9\x02\n" +
 	"\aErasure\x12\x1d\n" +
 	"\n" +
 	"erasure_id\x18\x01 \x01(\tR\terasureId\x12-\n" +
@@ -565,7 +576,8 @@ const file_coffer_v1_customer_proto_rawDesc = "" +
 	"notReached\x12;\n" +
 	"\vcreate_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"createTime\x125\n" +
-	"\bend_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\aendTime*\x80\x01\n" +
+	"\bend_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12!\n" +
+	"\fnobody_found\x18\b \x01(\bR\vnobodyFound*\x80\x01\n" +
 	"\fErasureState\x12\x1d\n" +
 	"\x19ERASURE_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15ERASURE_STATE_RUNNING\x10\x01\x12\x19\n" +

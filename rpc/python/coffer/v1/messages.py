@@ -4789,6 +4789,7 @@ ErasureState = Literal[
     "ERASURE_STATE_RUNNING",
     # It continues by itself once the reasons in waiting_for are gone.
     "ERASURE_STATE_WAITING",
+    # It has ended. If it has found nobody to erase, nobody_found is set.
     "ERASURE_STATE_COMPLETED",
 ]
 
@@ -4806,6 +4807,9 @@ class Erasure(TypedDict):
     not_reached: List[str]
     create_time: NotRequired[str]
     end_time: NotRequired[str]
+    #: True if the erasure has ended without finding a record of the customer, and so has erased nothing. Check the
+    #: spelling and the attribute, and start another erasure with a new ID.
+    nobody_found: bool
 
 
 class EraseCustomerResponse(TypedDict):

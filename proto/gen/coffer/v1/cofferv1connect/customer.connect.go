@@ -68,8 +68,9 @@ type CustomerServiceClient interface {
 	// EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an
 	// unfinished erasure, it returns that one, which then checks again what it waits for.
 	//
-	// The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there,
-	// every spelling that the limit treats as the same is erased.
+	// An e-mail address matches in any case, unless it is the customer's ID. Any other value must match exactly. In orders
+	// that a limit with --fold has counted by that attribute, every spelling that the limit treats as the same is erased.
+	// If nothing matches, the erasure ends with nobody_found.
 	//
 	// An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the
 	// wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could
@@ -134,8 +135,9 @@ type CustomerServiceHandler interface {
 	// EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an
 	// unfinished erasure, it returns that one, which then checks again what it waits for.
 	//
-	// The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there,
-	// every spelling that the limit treats as the same is erased.
+	// An e-mail address matches in any case, unless it is the customer's ID. Any other value must match exactly. In orders
+	// that a limit with --fold has counted by that attribute, every spelling that the limit treats as the same is erased.
+	// If nothing matches, the erasure ends with nobody_found.
 	//
 	// An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the
 	// wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could

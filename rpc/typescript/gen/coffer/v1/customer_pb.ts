@@ -20,7 +20,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/customer.proto.
  */
 export const file_coffer_v1_customer: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb2ZmZXIvdjEvY3VzdG9tZXIucHJvdG8SCWNvZmZlci52MSI8ChVFeHBvcnRDdXN0b21lclJlcXVlc3QSEAoIY3VzdG9tZXIYASABKAkSEQoJYXR0cmlidXRlGAIgASgJIuoBChZFeHBvcnRDdXN0b21lclJlc3BvbnNlEgwKBGtpbmQYASABKAkSCgoCaWQYAiABKAkSDAoEdGV4dBgDIAEoCRIuCgVvcmRlchgEIAEoCzIfLmNvZmZlci52MS5FeHBsYWluT3JkZXJSZXNwb25zZRIhCgZjb3Vwb24YBSABKAsyES5jb2ZmZXIudjEuQ291cG9uEiEKBndhbGxldBgGIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSMgoNb3JkZXJfc3VtbWFyeRgHIAEoCzIbLmNvZmZlci52MS5HZXRPcmRlclJlc3BvbnNlImgKFEVyYXNlQ3VzdG9tZXJSZXF1ZXN0EhIKCmVyYXN1cmVfaWQYASABKAkSEAoIY3VzdG9tZXIYAiABKAkSEQoJYXR0cmlidXRlGAMgASgJEhcKD2lnbm9yZV9iYWxhbmNlcxgEIAEoCCI8ChVFcmFzZUN1c3RvbWVyUmVzcG9uc2USIwoHZXJhc3VyZRgBIAEoCzISLmNvZmZlci52MS5FcmFzdXJlIicKEUdldEVyYXN1cmVSZXF1ZXN0EhIKCmVyYXN1cmVfaWQYASABKAkiOQoSR2V0RXJhc3VyZVJlc3BvbnNlEiMKB2VyYXN1cmUYASABKAsyEi5jb2ZmZXIudjEuRXJhc3VyZSLnAQoHRXJhc3VyZRISCgplcmFzdXJlX2lkGAEgASgJEiYKBXN0YXRlGAIgASgOMhcuY29mZmVyLnYxLkVyYXN1cmVTdGF0ZRITCgt3YWl0aW5nX2ZvchgDIAMoCRIXCg9jaGFuZ2VkX3JlY29yZHMYBCABKAQSEwoLbm90X3JlYWNoZWQYBSADKAkSLwoLY3JlYXRlX3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCqAAQoMRXJhc3VyZVN0YXRlEh0KGUVSQVNVUkVfU1RBVEVfVU5TUEVDSUZJRUQQABIZChVFUkFTVVJFX1NUQVRFX1JVTk5JTkcQARIZChVFUkFTVVJFX1NUQVRFX1dBSVRJTkcQAhIbChdFUkFTVVJFX1NUQVRFX0NPTVBMRVRFRBADMpgCCg9DdXN0b21lclNlcnZpY2USXAoORXhwb3J0Q3VzdG9tZXISIC5jb2ZmZXIudjEuRXhwb3J0Q3VzdG9tZXJSZXF1ZXN0GiEuY29mZmVyLnYxLkV4cG9ydEN1c3RvbWVyUmVzcG9uc2UiA5ACATABElcKDUVyYXNlQ3VzdG9tZXISHy5jb2ZmZXIudjEuRXJhc2VDdXN0b21lclJlcXVlc3QaIC5jb2ZmZXIudjEuRXJhc2VDdXN0b21lclJlc3BvbnNlIgOQAgISTgoKR2V0RXJhc3VyZRIcLmNvZmZlci52MS5HZXRFcmFzdXJlUmVxdWVzdBodLmNvZmZlci52MS5HZXRFcmFzdXJlUmVzcG9uc2UiA5ACAUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_coupon, file_coffer_v1_credit, file_coffer_v1_ledger, file_coffer_v1_reservation, file_google_protobuf_timestamp]);
+  fileDesc("Chhjb2ZmZXIvdjEvY3VzdG9tZXIucHJvdG8SCWNvZmZlci52MSI8ChVFeHBvcnRDdXN0b21lclJlcXVlc3QSEAoIY3VzdG9tZXIYASABKAkSEQoJYXR0cmlidXRlGAIgASgJIuoBChZFeHBvcnRDdXN0b21lclJlc3BvbnNlEgwKBGtpbmQYASABKAkSCgoCaWQYAiABKAkSDAoEdGV4dBgDIAEoCRIuCgVvcmRlchgEIAEoCzIfLmNvZmZlci52MS5FeHBsYWluT3JkZXJSZXNwb25zZRIhCgZjb3Vwb24YBSABKAsyES5jb2ZmZXIudjEuQ291cG9uEiEKBndhbGxldBgGIAEoCzIRLmNvZmZlci52MS5XYWxsZXQSMgoNb3JkZXJfc3VtbWFyeRgHIAEoCzIbLmNvZmZlci52MS5HZXRPcmRlclJlc3BvbnNlImgKFEVyYXNlQ3VzdG9tZXJSZXF1ZXN0EhIKCmVyYXN1cmVfaWQYASABKAkSEAoIY3VzdG9tZXIYAiABKAkSEQoJYXR0cmlidXRlGAMgASgJEhcKD2lnbm9yZV9iYWxhbmNlcxgEIAEoCCI8ChVFcmFzZUN1c3RvbWVyUmVzcG9uc2USIwoHZXJhc3VyZRgBIAEoCzISLmNvZmZlci52MS5FcmFzdXJlIicKEUdldEVyYXN1cmVSZXF1ZXN0EhIKCmVyYXN1cmVfaWQYASABKAkiOQoSR2V0RXJhc3VyZVJlc3BvbnNlEiMKB2VyYXN1cmUYASABKAsyEi5jb2ZmZXIudjEuRXJhc3VyZSL9AQoHRXJhc3VyZRISCgplcmFzdXJlX2lkGAEgASgJEiYKBXN0YXRlGAIgASgOMhcuY29mZmVyLnYxLkVyYXN1cmVTdGF0ZRITCgt3YWl0aW5nX2ZvchgDIAMoCRIXCg9jaGFuZ2VkX3JlY29yZHMYBCABKAQSEwoLbm90X3JlYWNoZWQYBSADKAkSLwoLY3JlYXRlX3RpbWUYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiwKCGVuZF90aW1lGAcgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIUCgxub2JvZHlfZm91bmQYCCABKAgqgAEKDEVyYXN1cmVTdGF0ZRIdChlFUkFTVVJFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGQoVRVJBU1VSRV9TVEFURV9SVU5OSU5HEAESGQoVRVJBU1VSRV9TVEFURV9XQUlUSU5HEAISGwoXRVJBU1VSRV9TVEFURV9DT01QTEVURUQQAzKYAgoPQ3VzdG9tZXJTZXJ2aWNlElwKDkV4cG9ydEN1c3RvbWVyEiAuY29mZmVyLnYxLkV4cG9ydEN1c3RvbWVyUmVxdWVzdBohLmNvZmZlci52MS5FeHBvcnRDdXN0b21lclJlc3BvbnNlIgOQAgEwARJXCg1FcmFzZUN1c3RvbWVyEh8uY29mZmVyLnYxLkVyYXNlQ3VzdG9tZXJSZXF1ZXN0GiAuY29mZmVyLnYxLkVyYXNlQ3VzdG9tZXJSZXNwb25zZSIDkAICEk4KCkdldEVyYXN1cmUSHC5jb2ZmZXIudjEuR2V0RXJhc3VyZVJlcXVlc3QaHS5jb2ZmZXIudjEuR2V0RXJhc3VyZVJlc3BvbnNlIgOQAgFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_coupon, file_coffer_v1_credit, file_coffer_v1_ledger, file_coffer_v1_reservation, file_google_protobuf_timestamp]);
 
 /**
  * @generated from message coffer.v1.ExportCustomerRequest
@@ -238,6 +238,14 @@ export type Erasure = Message<"coffer.v1.Erasure"> & {
    * @generated from field: google.protobuf.Timestamp end_time = 7;
    */
   endTime?: Timestamp | undefined;
+
+  /**
+   * True if the erasure has ended without finding a record of the customer, and so has erased nothing. Check the
+   * spelling and the attribute, and start another erasure with a new ID.
+   *
+   * @generated from field: bool nobody_found = 8;
+   */
+  nobodyFound: boolean;
 };
 
 /**
@@ -269,6 +277,8 @@ export enum ErasureState {
   WAITING = 2,
 
   /**
+   * It has ended. If it has found nobody to erase, nobody_found is set.
+   *
    * @generated from enum value: ERASURE_STATE_COMPLETED = 3;
    */
   COMPLETED = 3,
@@ -301,8 +311,9 @@ export const CustomerService: GenService<{
    * EraseCustomer starts a task that removes a customer's personal data, and cannot be undone. If the customer has an
    * unfinished erasure, it returns that one, which then checks again what it waits for.
    *
-   * The value must match exactly, except in orders that a limit with --fold has counted by that attribute: there,
-   * every spelling that the limit treats as the same is erased.
+   * An e-mail address matches in any case, unless it is the customer's ID. Any other value must match exactly. In orders
+   * that a limit with --fold has counted by that attribute, every spelling that the limit treats as the same is erased.
+   * If nothing matches, the erasure ends with nobody_found.
    *
    * An erasure is WAITING while the customer has holds. Unless it ignores balances, it also waits for money in the
    * wallets and gift cards that they hold or have used, and for open requests to change those. It lists what it could

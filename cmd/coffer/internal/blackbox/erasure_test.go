@@ -1,0 +1,46 @@
+package blackbox
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger/long"
+)
+
+func TestErasureSaysWhetherItFoundSomebody(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	s.cli(t, "wallet", "create", "c-17", "--currency", "CREDIT")
+
+	contains(t, s.cli(t, "customer", "erase", "c-71", "--id", "typo"), "erasure typo found nobody, and erased nothing")
+	contains(t, s.cli(t, "customer", "erasure", "typo", "--json"), "nobody_found")
+
+	// The erasure finds the wallet, although it cannot change the wallet's name.
+	contains(t, s.cli(t, "customer", "erase", "c-17", "--id", "wallet"), "erasure wallet is COMPLETED; records changed: 0")
+	if out := s.cli(t, "customer", "erasure", "wallet"); strings.Contains(out, "nobody") {
+		t.Errorf("the erasure of a wallet's owner says:\n%s", out)
+	}
+}
+
+func TestErasureReachesTheCountersOfAnAddressInAnyCase(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for _, args := range []string{
+		"limit create mail --by email --uses 1", "wallet create acme --currency CREDIT --limit mail", "wallet grant acme --amount 9 --key pack",
+		"charge create j-1 --wallet acme --amount 1 --attribute email=Ann@X.com",
+		"charge create j-2 --wallet acme --amount 1 --attribute email=ANN@x.com",
+		"customer erase ann@x.com --by email --id e-1 --ignore-balances",
+	} {
+		s.cli(t, strings.Fields(args)...)
+	}
+
+	if left := s.cli(t, "export", "usage"); strings.Contains(strings.ToLower(left), "ann@") {
+		t.Errorf("the address is left in:\n%s", left)
+	}
+
+	// The limit would refuse these if it still had the counters.
+	s.cli(t, strings.Fields("charge create j-3 --wallet acme --amount 1 --attribute email=Ann@X.com")...)
+	s.cli(t, strings.Fields("charge create j-4 --wallet acme --amount 1 --attribute email=ANN@x.com")...)
+}
