@@ -122,8 +122,9 @@
 //
 // # Time
 //
-// All timestamps come from [db.Clock], the executing node's wall clock checked against its monotonic clock. Due times
-// are compared with it directly. Timestamps within a bucket normally never decrease, even if the previous entry came
+// All timestamps come from [db.Clock], the executing node's wall clock checked against its monotonic clock and against
+// the other nodes' clocks. Due times are compared with it directly.
+// Timestamps within a bucket normally never decrease, even if the previous entry came
 // from a node whose clock is ahead by up to db.MaxClockLead. A timestamp that is further ahead is treated as wrong:
 // the next entry gets the correct time, and a rewind marker ([schema.TableRewind]) records the backward step.
 //

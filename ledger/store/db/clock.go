@@ -26,6 +26,9 @@ const (
 // clock jump, the ledger time keeps advancing with the monotonic clock until the new time has been stable for
 // ClockSettleTime. A brief jump therefore never affects stored data.
 //
+// If the process has peers (see [Clock.SetPeers]), the ledger time is the median of their clocks and its own, or the
+// earlier of the middle two. A wrong clock on one machine therefore neither ends anything early, nor reaches stored data.
+//
 // A Clock is safe for concurrent use. All code in a process that writes or compares stored times must share one.
 type Clock struct {
 	read func() (wall time.Time, mono time.Duration)
@@ -34,21 +37,27 @@ type Clock struct {
 	suspendTime func() time.Duration
 
 	mu sync.Mutex
-	// lastSuspendTime is the suspend time already included in the ledger time.
+	// lastSuspendTime is the suspend time already included in epoch.
 	lastSuspendTime time.Duration
-	// epoch is the ledger time at monotonic time 0. candidate is the epoch implied by an unconfirmed wall clock jump,
+	// epoch is the machine's time at monotonic time 0. candidate is the epoch implied by an unconfirmed wall clock jump,
 	// and candidateSince is the monotonic time at which that jump was first seen.
 	epoch, candidate time.Time
 	candidateSince   time.Duration
 	status           ClockStatus
+
+	peers []PeerClock
+	// median is the peer's clock that the ledger time follows. It is nil while this machine's clock agrees with the median.
+	median *PeerClock
 }
 
 // ClockStatus describes how a Clock differs from the wall clock.
 type ClockStatus struct {
-	// Off is the wall clock minus the ledger time during an unconfirmed jump, and 0 otherwise.
+	// Off is the wall clock minus [Clock.Own] during an unconfirmed jump, and 0 otherwise.
 	Off time.Duration
 	// Jumps counts wall clock jumps. Followed counts the jumps that persisted and were accepted.
 	Jumps, Followed uint64
+	// Skew is [Clock.Own] minus the ledger time. It is 0 unless the peers have outvoted this machine's clock.
+	Skew time.Duration
 }
 
 // Err returns an error during an unconfirmed jump, and nil otherwise.
@@ -85,20 +94,25 @@ func NewClockWithSuspend(read func() (time.Time, time.Duration), suspendTime fun
 
 // Now returns the ledger time.
 func (c *Clock) Now() time.Time {
-	now, _ := c.update()
-	return now
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	uptime := c.update()
+	return c.ledgerClock().Epoch.Add(uptime)
 }
 
 // Status compares the ledger time with the wall clock.
 func (c *Clock) Status() ClockStatus {
-	_, s := c.update()
-	return s
-}
-
-// update reads the system clocks, tracks any jump of the wall clock, and returns the ledger time.
-func (c *Clock) update() (time.Time, ClockStatus) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.update()
+
+	status := c.status
+	status.Skew = c.ownClock().Epoch.Sub(c.ledgerClock().Epoch)
+	return status
+}
+
+// update reads the system clocks, tracks any jump of the wall clock, and returns the uptime. c.mu must be held.
+func (c *Clock) update() time.Duration {
 	wall, mono := c.read()
 	epoch := wall.Add(-mono)
 	if !c.epoch.IsZero() && epoch.Sub(c.epoch) > ClockTolerance {
@@ -115,6 +129,7 @@ func (c *Clock) update() (time.Time, ClockStatus) {
 	case mono-c.candidateSince >= ClockSettleTime:
 		c.epoch, c.candidate, c.status.Off = epoch, time.Time{}, 0
 		c.status.Followed++
+		c.chooseMedian() // before anything can expire by the new time
 	}
-	return c.epoch.Add(mono), c.status
+	return mono + c.lastSuspendTime
 }
