@@ -19,8 +19,8 @@ type TestClock interface {
 	Advance(ctx context.Context, d time.Duration, key string) (replayed bool, err error)
 }
 
-// Now returns the machine's time plus the advances of the test clock, if there is one.
-func (s *Server) Now() time.Time { return time.Now().Add(clockAhead(s.clock)) }
+// Now returns the ledger time, which includes the advances of the test clock.
+func (s *Server) Now() time.Time { return s.now() }
 
 func clockAhead(c TestClock) time.Duration {
 	if c == nil {
@@ -34,9 +34,7 @@ func (s *operatorService) GetClock(context.Context, *cofferv1.GetClockRequest) (
 }
 
 func (s *operatorService) readClock() *cofferv1.GetClockResponse {
-	ahead := clockAhead(s.clock)
-	now := time.Now().Add(ahead).Truncate(time.Millisecond)
-	return &cofferv1.GetClockResponse{LedgerTime: timestamppb.New(now), Ahead: durationpb.New(ahead)}
+	return &cofferv1.GetClockResponse{LedgerTime: timestamppb.New(s.now()), Ahead: durationpb.New(clockAhead(s.clock))}
 }
 
 func (s *operatorService) AdvanceClock(

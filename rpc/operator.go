@@ -20,6 +20,7 @@ type operatorService struct {
 	regions  Regions
 	snapshot Snapshot
 	archive  Archive
+	now      func() time.Time
 	clock    TestClock
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"time"
 
 	connectv1 "connectrpc.com/connect"
 	"connectrpc.com/connect/v2"
@@ -41,6 +42,7 @@ type Server struct {
 	draining <-chan struct{}
 
 	terminal access.TerminalProvider // nil if the command line cannot log in
+	now      func() time.Time        // the ledger time
 	clock    TestClock               // nil in production
 	codes    *coupons.Store          // may be nil
 	privacy  *privacy.Store          // may be nil
@@ -70,6 +72,7 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		ready:      deps.Ready,
 		draining:   deps.Leaving,
 		terminal:   optional[access.TerminalProvider](deps.Provider),
+		now:        deps.Reader.Now,
 		clock:      deps.TestClock,
 		codes:      deps.Coupons,
 		privacy:    deps.Privacy,

@@ -150,6 +150,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 		regions:  deps.Regions,
 		snapshot: deps.Snapshot,
 		archive:  deps.Archive,
+		now:      deps.Reader.Now,
 		clock:    deps.TestClock,
 	})
 

@@ -53,7 +53,7 @@ func cardsAndCredits(t *testing.T, ctx context.Context) { //nolint:revive // t c
 	shownCode := func() string { return u.eval(`document.querySelector('main > p > code').firstChild.data`) }
 
 	// The console omits the current year.
-	lastYear, extendedYear := fmt.Sprint(time.Now().Year()+2), fmt.Sprint(time.Now().Year()+4)
+	lastYear, extendedYear := fmt.Sprint(w.Clock.Now().Year()+2), fmt.Sprint(w.Clock.Now().Year()+4)
 
 	u.click("Wallets")
 	u.submit("Sell a gift card…", []string{"Amount", "50", "Currency", "brl", "Last valid day", lastYear + "-12-31"}, "Preview")

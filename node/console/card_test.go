@@ -52,9 +52,11 @@ func TestCardsPageAddsUp(t *testing.T) {
 
 func TestCardsStatementKeepsItsPast(t *testing.T) {
 	t.Parallel()
-	s, b := openTill(t)
+	s, _ := openTill(t)
 	s.sellWithCodes()
 	s.Clock.Advance(48 * time.Hour)
+
+	b := s.as(t, "support")
 	b.perform("order?id=coded", "return", sockUnits, "2")
 
 	p := s.as(t, "operator").open("wallet?id=gift-1")

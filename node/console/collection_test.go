@@ -58,7 +58,6 @@ func (s *till) missDate() {
 
 func openInvoiceTill(t *testing.T) *till {
 	w := newWorld(t, access.Operator, access.Support, access.Finance)
-	w.clock = storeClock{now: w.Clock.Now}
 	return newTill(w, serve(t, w.node(t)))
 }
 

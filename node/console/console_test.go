@@ -68,6 +68,7 @@ func TestCaseFilters(t *testing.T) {
 	w := newWorld(t)
 	at := serve(t, w.node(t))
 	w.populate(at)
+	w.Clock.Advance(25 * time.Hour)
 	b := newBrowser(t, at)
 	b.open("cases?order=o-3&severity=critical&budget=SPRING&older=24h").has(t, "o-3/coupon", "coffer case list --severity critical --budget SPRING --order o-3 --older 24h")
 	for _, filter := range []string{"severity=notice&order=o-3", "budget=none"} {

@@ -57,7 +57,6 @@ type world struct {
 
 	provider access.Provider // of the next node; may be nil
 	locator  rpc.Locator     // likewise
-	clock    rpc.TestClock   // likewise
 }
 
 // newWorld creates a store, and one token per role with the role as its id.
@@ -112,7 +111,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	}
 	deps.RefusedInCart, deps.FlushCalls = chain.Record.RefusedInCart, chain.Record.FlushOrder
 	deps.Keys, deps.Provider = w.DB(), w.provider
-	deps.Locator, deps.TestClock = w.locator, w.clock
+	deps.Locator = w.locator
 	if w.set != nil {
 		deps.Tokens = w.set.Load
 	}

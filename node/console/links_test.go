@@ -222,7 +222,6 @@ func TestStaffSeeTechnicalTermsOnlyInTheirFold(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	w := newWorld(t, access.Operator, access.Support, access.Finance, access.Marketing)
-	w.clock = storeClock{now: w.Clock.Now}
 	at := serve(t, w.node(t))
 	w.populate(at)
 

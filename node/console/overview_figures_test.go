@@ -25,7 +25,6 @@ const day = 24 * time.Hour
 // officeOn returns an office whose console has the time of the store.
 func officeOn(t *testing.T, w *world) *office {
 	o := &office{world: w}
-	o.clock = storeClock{now: o.Clock.Now}
 	o.mux = o.node(t)
 	o.at = serve(t, o.mux)
 	return o

@@ -12,21 +12,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 )
-
-// ledgerTime gives the console the time of its store.
-type ledgerTime struct {
-	rpc.TestClock
-	store *storetest.Store
-}
-
-func (c ledgerTime) Ahead() time.Duration { return time.Until(c.store.Now()) + time.Millisecond }
 
 func TestReportsCloseTheLastMonth(t *testing.T) {
 	t.Parallel()
 	w := &world{Store: storetest.New(t)}
-	w.clock = ledgerTime{store: w.Store}
 	b := newBrowser(t, serve(t, w.node(t)))
 	d := desk{w, b, w.client(b.at, "")}
 	april := time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC)

@@ -6,22 +6,12 @@ import (
 	"time"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/access"
 )
-
-// storeClock gives the console the time of the store.
-type storeClock struct {
-	rpc.TestClock
-	now func() time.Time
-}
-
-func (c storeClock) Ahead() time.Duration { return time.Until(c.now()) }
 
 // newSalesOffice sells for 100.00 at 23:00 UTC, and two hours later for 50.01 with two campaigns and 70.00 with none.
 func newSalesOffice(t *testing.T) *office {
 	o := &office{world: newWorld(t, access.Operator, access.Marketing, access.Finance)}
-	o.clock = storeClock{now: o.Clock.Now}
 	o.mux = o.node(t)
 	o.at = serve(t, o.mux)
 
