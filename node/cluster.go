@@ -209,6 +209,9 @@ func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
 	}
 
 	st.Warnings = v.p.certificates.Problems()
+	if v.p.members != nil {
+		st.Warnings = slices.Concat(st.Warnings, v.p.members.ClockWarnings())
+	}
 	if err := v.p.health.ArchiveErr(); err != nil {
 		st.Warnings = append(st.Warnings, err.Error())
 	}

@@ -165,6 +165,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 		Node:      n.cfg.NodeID,
 		Heartbeat: n.cfg.Cluster.Heartbeat,
 		Sharded:   n.deps.StoreKind == fdbKind,
+		Clock:     p.clock.Own,
 	}
 	p.health = health.New(monitored, n.partLog("health"))
 	if n.mayHavePeers() {
@@ -257,6 +258,7 @@ func (n *Node) buildCluster(p *components) error {
 
 	if p.members != nil {
 		p.members.SetHealth(p.health)
+		p.members.SetClock(p.clock)
 		p.relay.SetHealth(p.health)
 		n.wireArchiveReaders(p)
 	}

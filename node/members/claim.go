@@ -44,6 +44,8 @@ func (e *InUseError) Error() string {
 // local clock, and returns an *InUseError if it keeps changing. A clean shutdown deletes the heartbeat, so a restart
 // does not wait. Of several concurrent claims, exactly one succeeds.
 //
+// Claim then compares the node's clock with those of its peers, so that the node does nothing by a wrong time.
+//
 // Permanent store errors, such as a full table, are only logged, and the node runs without having claimed its ID.
 func (m *Members) Claim(ctx context.Context, address string) error {
 	defer m.claimed.Store(true)
@@ -52,7 +54,7 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 		stored, err := m.claim(ctx, address, other.staleHeartbeat(m.cfg.DeadAfter))
 		switch {
 		case err == nil && stored.Run == m.run:
-			return nil
+			return m.awaitClocks(ctx, address)
 		case err == nil && other == nil:
 			other = &claimObserver{member: stored, since: time.Now()}
 			m.log.Info().Str("address", stored.Address).Dur("patience_ms", m.cfg.DeadAfter).
@@ -120,5 +122,45 @@ func (m *Members) claim(ctx context.Context, address string, stale schema.Member
 	m.beat++
 	own := schema.Member{Node: m.self, Address: address, Run: m.run, Beat: m.beat}
 	m.mu.Unlock()
+
+	own.Health = m.report()
 	return m.table.Heartbeat(ctx, own, stale)
+}
+
+// awaitClocks returns once the node knows the cluster's time, or the nodes that it has not heard count as dead. It waits only
+// if the stored heartbeats leave its own clock in doubt. Meanwhile it renews its claim, which shows that clock to its peers.
+func (m *Members) awaitClocks(ctx context.Context, address string) error {
+	var waited time.Duration // without the time that the store takes, which delays the peers as much
+	for {
+		err := m.readClocks(ctx)
+		switch {
+		case err != nil && !isRetryable(err):
+			m.log.Warn().Err(err).Msg("the other nodes' clocks could not be read")
+			return nil
+		case err != nil:
+		case m.clocks.settled(), waited >= m.cfg.DeadAfter:
+			return nil
+		default:
+			waited += m.cfg.Interval / 2
+		}
+
+		if !pause.For(ctx, m.cfg.Interval/2) {
+			return nil
+		}
+		if stored, err := m.claim(ctx, address, schema.Member{}); err == nil && stored.Run != m.run {
+			return &InUseError{Node: m.self, Address: stored.Address, Lost: true}
+		}
+	}
+}
+
+func (m *Members) readClocks(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
+	defer cancel()
+
+	began := m.clocks.ledger.Uptime()
+	rows, _, err := m.table.Members(ctx)
+	if err == nil {
+		m.clocks.observe(rows, began)
+	}
+	return err
 }

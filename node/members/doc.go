@@ -2,8 +2,7 @@
 // It imports ledger, ledger/store, node/internal/health and shard.
 //
 // In every interval, a node writes its own heartbeat and reads all others. A node is live if its heartbeat changed
-// recently on the observer's clock; clocks are never compared across machines. Prefer and PreferIndex map each
-// bucket to a live node.
+// recently on the observer's monotonic clock. Prefer and PreferIndex map each bucket to a live node.
 //
 // Nodes may briefly disagree about which nodes are live. That can cause transaction conflicts or needless forwarding.
 // However, a command is never forwarded twice, and its result is correct on any node, because it runs in a store
@@ -29,4 +28,22 @@
 //
 // A slow store delays everybody's heartbeats. So a node adds twice the duration of its own heartbeat to
 // cluster.dead_after, up to three times that setting in all, before it treats a peer as dead.
+//
+// # Clocks
+//
+// Each heartbeat carries its machine's time, and the ledger time on every node is the median of these clocks (db.Clock).
+// Whatever stamps an entry, computes an end or finds one overdue reads that time, so no scanner has a rule of its own.
+//
+//	a peer's heartbeat                       its clock
+//	is seen to change                        counts
+//	is seen for the first time               counts only if it agrees, because the heartbeat may be a dead node's
+//	has stopped, or was deleted              counts for ten more minutes, or until another node joins
+//	cannot be read, as in an outage          still counts
+//	has no time, like that of release 0.9.0  does not count
+//
+// A node that starts serves at once if most stored heartbeats agree with its clock. Otherwise it first watches them change,
+// for up to DeadAfter.
+//
+// The comparison cannot help a node that is alone, or against a majority of wrong clocks. Of two clocks the earlier counts,
+// even if it is the wrong one. Its correction then moves the ledger time forward, as it would on a single node.
 package members

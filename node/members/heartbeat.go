@@ -18,8 +18,16 @@ type rosterTable interface {
 var _ rosterTable = (*cluster.Cluster)(nil)
 
 // SetHealth makes heartbeats carry the reports of a node's monitor, and the node drain while it is withdrawn. Call it
-// before Run.
+// before Claim.
 func (m *Members) SetHealth(monitor *health.Monitor) { m.monitor = monitor }
+
+// report returns the Health field of the next heartbeat.
+func (m *Members) report() string {
+	if m.monitor == nil {
+		return ""
+	}
+	return m.monitor.Report(m.run)
+}
 
 func (m *Members) withdrawn() bool { return m.monitor != nil && m.monitor.Withdrawn() }
 
@@ -28,6 +36,7 @@ func (m *Members) tick(ctx context.Context) error {
 	m.beginTick()
 	defer m.endTick()
 
+	began := m.clocks.ledger.Uptime()
 	var roster *cluster.Roster
 	written := make(chan error, 1)
 	go func() {
@@ -47,6 +56,7 @@ func (m *Members) tick(ctx context.Context) error {
 			if roster == nil || slow {
 				err = errors.Join(err, m.read(ctx))
 			} else {
+				m.clocks.observe(roster.Members, began)
 				m.observe(roster)
 			}
 			if err != nil {
@@ -83,9 +93,7 @@ func (m *Members) write(ctx context.Context) (roster *cluster.Roster, err error)
 	if m.call != nil {
 		own.Sees = m.view.Load().nodes
 	}
-	if m.monitor != nil {
-		own.Health = m.monitor.Report(m.run)
-	}
+	own.Health = m.report()
 
 	m.mu.Lock()
 	m.beat++
@@ -111,9 +119,11 @@ func (m *Members) read(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()
 
+	began := m.clocks.ledger.Uptime()
 	rows, drainRequests, err := m.table.Members(ctx)
 	switch {
 	case err == nil:
+		m.clocks.observe(rows, began)
 		m.observe(&cluster.Roster{Members: rows, Drain: drainRequests})
 	case !m.withdrawn(): // otherwise the fault is this node's own, so it must not take its peers' buckets
 		m.observe(nil)

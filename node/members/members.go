@@ -14,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/shard"
@@ -87,6 +88,7 @@ type Members struct {
 	// localInfo returns the bucket count and term for this node's heartbeat.
 	localInfo func() (buckets int, term uint64)
 	monitor   *health.Monitor // nil unless SetHealth was called
+	clocks    *clocks
 
 	run            uint64      // see RunID
 	draining       atomic.Bool // set on shutdown
@@ -130,6 +132,7 @@ func New(cfg Config, self string, table Table, call Caller, localInfo func() (in
 		cfg: cfg, self: self, table: table, call: call, localInfo: localInfo, log: log,
 		run: rand.Uint64()>>1 | 1, wakeup: make(chan struct{}, 1), done: make(chan struct{}), seen: map[string]*heartbeatState{},
 	}
+	m.clocks = &clocks{cfg: cfg, self: self, ledger: db.NewClock(), log: log, peers: map[string]*peerClock{}}
 	m.view.Store(&view{nodes: []string{self}})
 	return m, nil
 }

@@ -19,7 +19,8 @@
 //
 // No verdict affects safety, which rests on transactions and fences alone.
 //
-// The same reports tell a node whether its peers can read its archive files; see [ArchiveReaders].
+// The same reports tell a node whether its peers can read its archive files; see [ArchiveReaders]. They also carry its
+// clock; see [ClockOf].
 //
 // # The store
 //

@@ -22,6 +22,8 @@ type Config struct {
 	// Sharded means that rows are spread over several servers. Heartbeats may then work while other rows are out of reach,
 	// so reads that time out count too.
 	Sharded bool
+	// Clock, if set, returns the time that the node publishes for its peers to compare with theirs.
+	Clock func() time.Time
 }
 
 // Monitor holds one node's measurements and verdicts. It is safe for concurrent use.

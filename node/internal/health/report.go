@@ -19,6 +19,8 @@ type report struct {
 	Latency   time.Duration `json:"latency_ns"`
 	Withdrawn bool          `json:"withdrawn,omitempty"`
 	CutOff    bool          `json:"cut_off,omitempty"`
+	// Clock is the machine's time in Unix milliseconds, just before the heartbeat was written. Release 0.9.0 ignores it.
+	Clock int64 `json:"clock_ms,omitempty"`
 	// Pings has the receivers that any node doubts, by ID.
 	Pings map[uint64]pingReport `json:"pings,omitempty"`
 
@@ -41,6 +43,9 @@ func (m *Monitor) Report(run uint64) string {
 
 	r := report{Run: run, Latency: m.latency(), Withdrawn: m.absence.active, CutOff: m.cutOff(), Pings: map[uint64]pingReport{}}
 	r.Archive = m.archiveReport()
+	if m.cfg.Clock != nil {
+		r.Clock = m.cfg.Clock().UnixMilli()
+	}
 	for _, id := range slices.Sorted(maps.Keys(m.receivers)) { // in order, so that all nodes omit the same ones
 		ping := m.receivers[id].report
 		if ping != (pingReport{}) && len(r.Pings) < maxReportedPings {
@@ -63,6 +68,12 @@ func reportOf(member schema.Member) (r report) {
 
 // HasWithdrawn reports whether a heartbeat says that its node has withdrawn.
 func HasWithdrawn(member schema.Member) bool { return reportOf(member).Withdrawn }
+
+// ClockOf returns the time that a heartbeat's machine showed just before it wrote the heartbeat.
+func ClockOf(member schema.Member) (shown time.Time, known bool) {
+	millis := reportOf(member).Clock
+	return time.UnixMilli(millis), millis != 0
+}
 
 // peer is another node's heartbeat.
 type peer struct {

@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -39,10 +40,24 @@ func (a *agent) restartWithHelpers(names ...string) {
 	for i, name := range names {
 		cfg := s.config()
 		cfg.NodeID, cfg.Listen = name, fmt.Sprint("127.0.0.1:", 100+i)
-		s.helpers = append(s.helpers, s.launch(cfg))
+		s.helpers = append(s.helpers, s.launch(cfg, func(_ *process, deps *node.Deps) {
+			// The first helper starts alone, so nobody could correct its clock.
+			if i > 0 && a.has("a fast clock", 50) {
+				deps.Clock = s.clock(a.fastClock())
+			}
+		}))
 		a.sleep(time.Second)
 	}
 	s.boot()
+}
+
+// fastClock returns an error that would end every hold at once.
+func (a *agent) fastClock() *atomic.Int64 {
+	a.note("fast clocks")
+
+	var wrongBy atomic.Int64
+	wrongBy.Store(int64(2 * longHold))
+	return &wrongBy
 }
 
 // separate gives two campaigns different nodes, so that their carts take phases. The helper cannot be reached, so all

@@ -90,11 +90,7 @@ func (c *trio) startNodes() {
 	var peers []string
 	var transports []*raft.InmemTransport
 	for i := range 3 {
-		entrance := &site{world: c.world, address: fmt.Sprint("127.0.0.1:", 100+i), http: s.http, clients: map[string]*api{}}
-		for role, token := range c.keys.tokens {
-			entrance.addClient(role, token)
-		}
-		n := &trioNode{site: entrance, id: fmt.Sprint("n", i+1)}
+		n := &trioNode{site: s.entrance(fmt.Sprint("127.0.0.1:", 100+i)), id: fmt.Sprint("n", i+1)}
 		c.nodes = append(c.nodes, n)
 		peers = append(peers, n.id+"="+n.address)
 

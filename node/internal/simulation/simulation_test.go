@@ -75,7 +75,7 @@ var exercised = []string{
 	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs",
 	"collections", "refused parcels", "disputed collections", "edits with a date", "overdue collections", "collections written off",
 	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",
-	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "archived orders", "files with several wallets", "cases", "repairs",
+	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "fast clocks", "archived orders", "files with several wallets", "cases", "repairs",
 }
 
 func TestSimulation(t *testing.T) {

@@ -135,6 +135,15 @@ func (s *site) addClient(role, token string, options ...client.Option) {
 	s.clients[role] = client.New(s.url(), options...)
 }
 
+// entrance returns a site that has only the clients for one node's address.
+func (s *site) entrance(address string) *site {
+	e := &site{world: s.world, address: address, http: s.http, clients: map[string]*api{}}
+	for role, token := range s.keys.tokens {
+		e.addClient(role, token)
+	}
+	return e
+}
+
 // chooseDistance returns the forced round trip time or, in some seeds, one of up to 30 ms.
 func (s *site) chooseDistance() time.Duration {
 	if value := os.Getenv(distanceEnv); value != "" {
@@ -270,7 +279,7 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
 	}
 	deps := node.Deps{
-		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(),
+		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(&s.wallError),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return listedFiles{&s.files}, nil },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
@@ -302,10 +311,11 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 	return p
 }
 
-func (s *site) clock() *db.Clock {
+// clock returns the clock of a machine whose wall clock is wrong by a time.Duration that may change.
+func (s *site) clock(wrongBy *atomic.Int64) *db.Clock {
 	return db.NewClockWithSuspend(func() (time.Time, time.Duration) {
 		now := s.now()
-		return now.Add(time.Duration(s.wallError.Load())).Round(0), now.Sub(s.began)
+		return now.Add(time.Duration(wrongBy.Load())).Round(0), now.Sub(s.began)
 	}, func() time.Duration { return 0 })
 }
 
