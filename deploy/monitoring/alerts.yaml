@@ -273,6 +273,14 @@ groups:
           summary: The clock of {{ $labels.instance }} jumped.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferclockjumped
 
+      - alert: CofferClockDiffers
+        expr: coffer_clock_skew_seconds != 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: The clock of {{ $labels.instance }} differs from those of the other nodes by {{ $value | humanizeDuration }}.
+          runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferclockdiffers
+
       - alert: CofferStoreQuiet
         expr: max by (job) (coffer_store_quiet) > 0
         for: 10m

@@ -29,6 +29,19 @@ tests:
         eval_time: 10m
         exp_samples: [{labels: '{alertname="CofferVoterAbsent"}', value: 1}]
 
+  - name: one clock is fast, one is slow, and one differs only briefly
+    interval: 1m
+    input_series:
+      - {series: 'coffer_clock_skew_seconds{job="j", instance="a"}', values: 0 300x5}
+      - {series: 'coffer_clock_skew_seconds{job="j", instance="b"}', values: 0 -300x5}
+      - {series: 'coffer_clock_skew_seconds{job="j", instance="c"}', values: 0 0 8 8 0x2}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="CofferClockDiffers", instance="a"}', value: 1}
+          - {labels: '{alertname="CofferClockDiffers", instance="b"}', value: 1}
+
   - name: the database dies, and no leader follows its return
     interval: 1m
     input_series:
