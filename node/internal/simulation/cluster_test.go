@@ -42,7 +42,7 @@ func (a *agent) restartWithHelpers(names ...string) {
 		cfg.NodeID, cfg.Listen = name, fmt.Sprint("127.0.0.1:", 100+i)
 		s.helpers = append(s.helpers, s.launch(cfg, func(_ *process, deps *node.Deps) {
 			// The first helper starts alone, so nobody could correct its clock.
-			if i > 0 && a.has("a fast clock", 50) {
+			if i > 0 && a.has("a fast clock", 100) {
 				deps.Clock = s.clock(a.fastClock())
 			}
 		}))
