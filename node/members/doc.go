@@ -42,7 +42,7 @@
 //	has no time, like that of release 0.9.0  does not count
 //
 // A node that starts serves at once if most stored heartbeats agree with its clock. Otherwise it first watches them change,
-// for up to DeadAfter.
+// for up to DeadAfter. A node that is outvoted knows the time only from heartbeats, so it may lag by up to one interval.
 //
 // The comparison cannot help a node that is alone, or against a majority of wrong clocks. Of two clocks the earlier counts,
 // even if it is the wrong one. Its correction then moves the ledger time forward, as it would on a single node.

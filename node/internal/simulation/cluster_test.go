@@ -21,6 +21,9 @@ func startCluster(a *agent) {
 	a.counts["shared followers"]++
 
 	s := a.home
+	if a.has("a fast clock", 100) {
+		s.fastHelper = "helper-1" // the first starts alone, so nobody could correct its clock
+	}
 	a.restartWithHelpers("helper-0", "helper-1")
 
 	if a.has("bad machines", 60) {
@@ -41,8 +44,7 @@ func (a *agent) restartWithHelpers(names ...string) {
 		cfg := s.config()
 		cfg.NodeID, cfg.Listen = name, fmt.Sprint("127.0.0.1:", 100+i)
 		s.helpers = append(s.helpers, s.launch(cfg, func(_ *process, deps *node.Deps) {
-			// The first helper starts alone, so nobody could correct its clock.
-			if i > 0 && a.has("a fast clock", 100) {
+			if name == s.fastHelper {
 				deps.Clock = s.clock(a.fastClock())
 			}
 		}))

@@ -99,6 +99,8 @@ type site struct {
 	// clustered makes nodes share the buckets and the followers of the outbox. helpers get only forwarded calls.
 	clustered bool
 	helpers   []*process
+	// fastHelper names the helper whose clock is fast, if any.
+	fastHelper string
 	// defaultHeartbeat makes clustered nodes notice faults as soon as real ones, which costs CPU time.
 	defaultHeartbeat bool
 }
