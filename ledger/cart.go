@@ -172,15 +172,6 @@ func (c *Command) RouteKey() OrderKey {
 	return k
 }
 
-// HoldsInOneBudget reports whether c is a HoldOrder whose benefits all belong to c.Budget. Its steps can then usually
-// run in the same batch as c.
-//
-// Deprecated: A batch runs the steps of wallets too.
-func (c *Command) HoldsInOneBudget() bool {
-	return c.Op == OpHoldOrder && len(c.Cart.Benefits) > 0 && c.Cart.Via == c.Cart.Benefits[0].Key &&
-		!slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.Budget != c.Budget })
-}
-
 // normalizeCart routes a HoldOrder to the bucket of its first benefit, preferably not a wallet's, unless Cart.Via is
 // already set.
 func (c *Command) normalizeCart() {

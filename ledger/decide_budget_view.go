@@ -27,10 +27,6 @@ type BudgetView struct {
 	Wallets Wallets
 	// Format is the highest store format that the decision may write.
 	Format uint64
-	// Format3 allows store format 3 whatever Format is.
-	//
-	// Deprecated: Set Format.
-	Format3 bool
 }
 
 // BudgetReceipt records a budget command and its response, to make the command idempotent.

@@ -39,10 +39,6 @@ type View struct {
 	Wallets Wallets
 	// Format is the highest store format that the decision may write.
 	Format uint64
-	// Format3 allows store format 3 whatever Format is.
-	//
-	// Deprecated: Set Format.
-	Format3 bool
 	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
 	// them. The decision is then valid only until Scratch is used again.
 	Scratch *Scratch

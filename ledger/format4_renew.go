@@ -13,11 +13,6 @@ func RenewAtFormat(b *Bucket, now time.Time, format uint64) BudgetDecision {
 	return d.BudgetDecision
 }
 
-// Renew is [RenewAtFormat] for store format 3.
-//
-// Deprecated: Use [RenewAtFormat].
-func Renew(b *Bucket, now time.Time) BudgetDecision { return RenewAtFormat(b, now, 3) }
-
 // renewed returns the decision of [RenewAtFormat] and the resulting bucket.
 func renewed(b *Bucket, now time.Time, format uint64) (*walletDecision, *Bucket) {
 	d, after := editWallet(&BudgetView{Budget: &Budget{}, Buckets: []*Bucket{b}, Format: format})

@@ -33,7 +33,7 @@ func TestVoidTakesBackWhatTheCustomerGot(t *testing.T) {
 	p.has("bought 50, own 500")
 
 	void := Command{Op: OpVoidGrant, ID: "void", Budget: p.budget.ID, Terms: &Terms{Name: "bought"}}
-	d := DecideBudget(&BudgetView{Now: p.now, Budget: &p.budget, Buckets: []*Bucket{&p.bucket}, Grant: bought.Receipt, Format3: true}, &void)
+	d := DecideBudget(&BudgetView{Now: p.now, Budget: &p.budget, Buckets: []*Bucket{&p.bucket}, Grant: bought.Receipt, Format: format3}, &void)
 	if d.Rejection != nil || d.Result.Outcome.Amount != 80 || d.Result.Totals.Available != 470 {
 		t.Errorf("the void took %d and left %d (%v), want 80 and 470", d.Result.Outcome.Amount, d.Result.Totals.Available, d.Rejection)
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -89,8 +89,8 @@ type Config struct {
 	Cluster  Cluster    `yaml:"cluster"`
 	Debug    Debug      `yaml:"debug"`
 
-	// ignored and ambiguous name the loaded settings that call for a warning, separated by spaces.
-	ignored, ambiguous string
+	// ambiguous names the loaded settings that call for a warning, separated by spaces.
+	ambiguous string
 }
 
 // TLS names the server's certificate and key files. Set both or neither.
@@ -122,8 +122,8 @@ type Queue struct {
 	Leases   int `yaml:"leases"`
 }
 
-func (q Queue) limits() jobs.WorkLimits {
-	return jobs.WorkLimits{OpenJobs: int64(q.OpenJobs), Leases: int64(q.Leases)}
+func (q Queue) limits() queues.Limits {
+	return queues.Limits{OpenJobs: int64(q.OpenJobs), Leases: int64(q.Leases)}
 }
 
 // Log configures logging.
@@ -162,7 +162,7 @@ func DefaultConfig() Config {
 		OIDC:     OIDC{Scopes: "openid email profile", PersonClaim: "sub", GroupsClaim: "groups"},
 		Executor: shard.DefaultConfig(),
 		Expiry:   scan.DefaultConfig(),
-		Queue:    Queue{OpenJobs: int(jobs.DefaultWorkLimits().OpenJobs), Leases: int(jobs.DefaultWorkLimits().Leases)},
+		Queue:    Queue{OpenJobs: int(queues.DefaultLimits().OpenJobs), Leases: int(queues.DefaultLimits().Leases)},
 		Guesses:  coupon.DefaultGuessPolicy(),
 		Facts:    intake.DefaultConfig(),
 		Work:     scan.DefaultWorkConfig(),

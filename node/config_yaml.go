@@ -29,13 +29,11 @@ func (c *Config) LoadYAML(raw []byte) error {
 	if len(doc.Content) == 0 { // empty, or comments only
 		return nil
 	}
-	ignored := dropDeprecated(doc.Content[0])
 	w := newYAMLValidator()
 	w.checkMapping(doc.Content[0], "")
 	if len(w.errs) > 0 {
 		return paste.Explain(errors.Join(w.errs...), raw)
 	}
-	next.ignored = strings.Join(append(next.IgnoredSettings(), ignored...), " ")
 	next.ambiguous = strings.Join(append(next.AmbiguousSettings(), w.ambiguous...), " ")
 	if err := doc.Decode(&next); err != nil {
 		return yamlError(err)

@@ -20,9 +20,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/members"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -221,7 +221,7 @@ func (n *Node) buildScanners(p *components) (err error) {
 		return err
 	}
 
-	p.sagas = sagas.New(p.ledger.Jobs, p.internal, sink.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
+	p.sagas = sagas.New(p.ledger.Jobs, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
 	p.notes = scan.NewNotes(p.ledger.Jobs, p.internal, n.partLog("notes"))
 
 	// The work scanner has a lane for each kind of scheduled work.
@@ -329,8 +329,8 @@ func (n *Node) registry(p *components) *prometheus.Registry {
 }
 
 // outboundDeps returns the dependencies for calls to sinks, payment channels and saga participants.
-func (n *Node) outboundDeps(p *components) sink.Deps {
-	deps := sink.Deps{
+func (n *Node) outboundDeps(p *components) outbound.Deps {
+	deps := outbound.Deps{
 		Private:      n.cfg.Relay.PrivateWebhooks,
 		PrivateHosts: n.cfg.Relay.PrivateHosts,
 		Source:       n.cfg.Events.Source,

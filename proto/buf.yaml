@@ -14,11 +14,9 @@ modules:
 lint:
   use:
     - STANDARD
-  # Refund is Reverse by another name, with the same messages; so are the two ListCases.
+  # Refund is Reverse by another name, with the same messages.
   ignore_only:
     RPC_REQUEST_RESPONSE_UNIQUE:
-      - coffer/v1/case.proto
-      - coffer/v1/ledger.proto
       - coffer/v1/reservation.proto
     RPC_REQUEST_STANDARD_NAME:
       - coffer/v1/reservation.proto
@@ -27,8 +25,3 @@ lint:
 breaking:
   use:
     - PACKAGE
-  # 0.2.0 reserved four fields of 0.1.0, which are back with their numbers and meanings.
-  ignore_only:
-    RESERVED_MESSAGE_NO_DELETE:
-      - coffer/v1/case.proto
-      - coffer/v1/types.proto

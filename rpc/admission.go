@@ -85,7 +85,6 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 		f.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "coffer_rpc_open_calls", Help: "Open calls, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.InUse()) })
-		registerDeprecatedOpenCalls(f, label, p)
 		f.NewCounterFunc(prometheus.CounterOpts{
 			Name: "coffer_rpc_tenant_limited_total", Help: "Calls rejected because their tenant had used its share of the node's slots, by kind.", ConstLabels: label,
 		}, func() float64 { return float64(p.Throttled()) })

@@ -74,9 +74,8 @@ func TestOpenAPISaysWhatTheServerDoes(t *testing.T) {
 		if described := doc.Paths.Value(call) != nil; described != unary {
 			t.Errorf("%s is described: %v, want %v", call, described, unary)
 		}
-		current := unary && !doc.Paths.Value(call).Post.Deprecated
-		if listed := strings.Contains(page, "POST "+call); unary && listed != current {
-			t.Errorf("the page for people has %s: %v, want %v", call, listed, current)
+		if unary && !strings.Contains(page, "POST "+call) {
+			t.Errorf("the page for people lacks %s", call)
 		}
 	}
 	reserve := doc.Paths.Value(reservePath).Post

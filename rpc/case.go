@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -47,7 +47,12 @@ func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesReques
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListCasesResponse{Cases: casesWithAttempts(ctx, s.reads, found), NextPageToken: next}, nil
+
+	res := &cofferv1.ListCasesResponse{NextPageToken: next}
+	for i := range found {
+		res.Cases = append(res.Cases, convert.CaseOf(&found[i]))
+	}
+	return res, nil
 }
 
 func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (*cofferv1.GetCaseResponse, error) {
@@ -89,7 +94,7 @@ func (s *caseService) addOrderDetails(ctx context.Context, c *casefile.Case, res
 	if s.paymentStore == nil {
 		return nil
 	}
-	payments, _, err := s.paymentStore.Payments(ctx, c.Tenant, jobs.PaymentQuery{Order: c.Order}, db.Page{})
+	payments, _, err := s.paymentStore.Payments(ctx, c.Tenant, payments.Query{Order: c.Order}, db.Page{})
 	for i := range payments {
 		res.Payments = append(res.Payments, convert.PaymentOf(&payments[i]))
 	}

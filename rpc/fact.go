@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 )
@@ -14,7 +14,7 @@ import (
 // Facts ingests facts. intake.Intake implements it. Implementations must be safe for concurrent use.
 type Facts interface {
 	// Submit stores facts, settles their orders and returns one result per fact.
-	Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitted, error)
+	Submit(ctx context.Context, facts []fact.Fact) ([]facts.Submitted, error)
 	Get(ctx context.Context, id fact.ID) (*fact.Row, error)
 	// Retry evaluates a fact now.
 	Retry(ctx context.Context, id fact.ID) (*fact.Row, error)

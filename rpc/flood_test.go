@@ -220,7 +220,7 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 		}
 
 		refusal := post("false")
-		for _, want := range []string{`"code":"unavailable"`, `"reason":"OVERLOADED"`, `"retry_after_ms":6000`, `"retry_delay":"6s"`} {
+		for _, want := range []string{`"code":"unavailable"`, `"reason":"OVERLOADED"`, `"retry_after_ms":6000`} {
 			if !strings.Contains(refusal, want) {
 				t.Errorf("the refusal lacks %s: %s", want, refusal)
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
@@ -125,7 +125,7 @@ func (l locator) redirectChecks(ctx context.Context, queries []store.CodeQuery, 
 }
 
 // ofFacts returns, for each fact that could not be applied, the other region that has its order, or "".
-func (l locator) ofFacts(ctx context.Context, submitted []jobs.Submitted) []string {
+func (l locator) ofFacts(ctx context.Context, submitted []facts.Submitted) []string {
 	regions := make([]string, len(submitted))
 	if l.Locator == nil {
 		return regions

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	paymentstore "github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
@@ -20,11 +20,11 @@ type Payments interface {
 	// Start records a payment before it is sent to its channel.
 	Start(ctx context.Context, r payment.Request) (payment.Change, error)
 	// Report records the channel's response for a payment or one of its refunds.
-	Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
+	Report(ctx context.Context, k paymentstore.Key, r payment.Report) (payment.Change, error)
 	// Refund records a refund or a chargeback.
-	Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
+	Refund(ctx context.Context, k paymentstore.Key, r payment.Return) (payment.Change, error)
 	// Settle records an operator's decision on a payment. The decision may be held for approval.
-	Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
+	Settle(ctx context.Context, k paymentstore.Key, r payment.Report, by ledger.Caller) (payment.Change, error)
 	// Redo applies a decision that was held for approval and has now been approved.
 	Redo(ctx context.Context, r *approval.Request) error
 	// BookAll matches the bookings of a channel's statement with payments, and returns one result per booking.
@@ -35,10 +35,10 @@ type Payments interface {
 
 // PaymentStore reads payments and stores channels. *jobs.Jobs implements it.
 type PaymentStore interface {
-	Payment(ctx context.Context, k jobs.PaymentKey) (*jobs.PaymentView, error)
-	Payments(ctx context.Context, tenant string, q jobs.PaymentQuery, p db.Page) (all []payment.Payment, next string, err error)
+	Payment(ctx context.Context, k paymentstore.Key) (*paymentstore.View, error)
+	Payments(ctx context.Context, tenant string, q paymentstore.Query, p db.Page) (all []payment.Payment, next string, err error)
 	SetChannel(ctx context.Context, c payment.Channel, by ledger.Caller) (payment.Channel, error)
-	Channel(ctx context.Context, tenant, name string) (*jobs.ChannelView, error)
+	Channel(ctx context.Context, tenant, name string) (*paymentstore.ChannelView, error)
 	Channels(ctx context.Context, tenant string, p db.Page) (all []payment.Channel, next string, err error)
 	DeleteChannel(ctx context.Context, tenant, name string, by ledger.Caller) error
 	// RedoChannel applies a channel change that was held for approval and has now been approved.
@@ -53,8 +53,8 @@ type paymentService struct {
 	store    PaymentStore
 }
 
-func paymentKeyOf(ctx context.Context, id string) jobs.PaymentKey {
-	return jobs.PaymentKey{Tenant: tenantOf(ctx), ID: id}
+func paymentKeyOf(ctx context.Context, id string) paymentstore.Key {
+	return paymentstore.Key{Tenant: tenantOf(ctx), ID: id}
 }
 
 // withActor names the caller in the facts that a change to a payment creates.
@@ -112,7 +112,7 @@ func (s *paymentService) GetPayment(ctx context.Context, m *cofferv1.GetPaymentR
 }
 
 func (s *paymentService) ListPayments(ctx context.Context, m *cofferv1.ListPaymentsRequest) (*cofferv1.ListPaymentsResponse, error) {
-	q := jobs.PaymentQuery{Order: m.GetOrderId(), Status: convert.PaymentStates.From(m.GetState())}
+	q := paymentstore.Query{Order: m.GetOrderId(), Status: convert.PaymentStates.From(m.GetState())}
 	all, next, err := s.store.Payments(ctx, tenantOf(ctx), q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err

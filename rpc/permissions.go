@@ -236,7 +236,6 @@ var permissions = map[string]permission{
 	cofferv1connect.LedgerServiceLocateProcedure:       {regionRole, false},
 	cofferv1connect.LedgerServiceListRefusalsProcedure: {readerRoles | staffRoles, false},
 	cofferv1connect.LedgerServiceVerifyChainProcedure:  {auditorRole | financeRole, false},
-	cofferv1connect.LedgerServiceListCasesProcedure:    {reviewerRoles | financeRole, false},
 	cofferv1connect.LedgerServiceReconcileProcedure:    {financeRole, false},
 
 	cofferv1connect.ImportServiceImportRecordsProcedure:     {operatorOnly, false},

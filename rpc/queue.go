@@ -9,7 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/convert"
@@ -18,7 +18,7 @@ import (
 // Queue stores queued tasks. *jobs.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
 // concurrent use.
 type Queue interface {
-	Enqueue(ctx context.Context, reqs []work.Request) ([]jobs.Enqueued, error)
+	Enqueue(ctx context.Context, reqs []work.Request) ([]queues.Enqueued, error)
 	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
 	Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error)
 	// HeldJobs reports which of the given leases are still held. The argument maps each task to its lease token.
@@ -38,7 +38,7 @@ type Queue interface {
 	QueueJob(ctx context.Context, k work.Key) (*work.Job, error)
 	QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error)
 	DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error)
-	Queues(ctx context.Context, tenant string, page db.Page) (stats []jobs.QueueStats, next string, err error)
+	Queues(ctx context.Context, tenant string, page db.Page) (stats []queues.Stats, next string, err error)
 }
 
 type queueService struct {

@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/account"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 )
 
 // reportProblems stores a fact for each success that came with a CommitOrder and has not spent its revision. The fact
@@ -44,7 +44,7 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 
 // reportGaps brings the cases of the batch's orders in line with their verdicts, once all commands have run.
 func (b *batch) reportGaps() error {
-	var unbalanced []jobs.Unbalanced
+	var unbalanced []facts.Unbalanced
 	for _, o := range b.rows.Orders() {
 		h := o.History
 		ran := o.Unusable == nil && h != nil && h.Format6
@@ -56,7 +56,7 @@ func (b *batch) reportGaps() error {
 		standing := h.Standing(o.Benefits)
 		hasGap := cmp.Or(h.Case.Reported, standing.OpenGap) != account.Gap{}
 		if hasDebt || hasGap || h.Collecting.Differs(standing) {
-			unbalanced = append(unbalanced, jobs.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
+			unbalanced = append(unbalanced, facts.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}
 	return b.s.Jobs.ReportGaps(b.tx, unbalanced)

@@ -27,6 +27,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -48,7 +49,7 @@ type Options struct {
 	// EventSource is the Source of returned events. The default is event.DefaultSource.
 	EventSource string
 	// Work limits each tenant's queues. Zero fields take their defaults.
-	Work jobs.WorkLimits
+	Work queues.Limits
 	// Guesses limits the guessing of coupon codes. The default is coupon.DefaultGuessPolicy.
 	Guesses coupon.GuessPolicy
 	// Archive provides the archive files. If nil, archived data cannot be read.
@@ -127,7 +128,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 		return nil, fmt.Errorf("open ledger store: writer is %d bytes (maximum %d), prefix is %d bytes (maximum 64)",
 			len(opt.Writer), ledger.MaxIDBytes, len(opt.Prefix))
 	}
-	def := jobs.DefaultWorkLimits()
+	def := queues.DefaultLimits()
 	if opt.Work.OpenJobs <= 0 {
 		opt.Work.OpenJobs = def.OpenJobs
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -36,7 +36,7 @@ func TestAsk(t *testing.T) {
 	srv := httptest.NewServer(endpoint)
 	defer srv.Close()
 	now := time.Now()
-	a := New(sink.Deps{Private: true, Now: func() time.Time { return now }})
+	a := New(outbound.Deps{Private: true, Now: func() time.Time { return now }})
 	defer a.caller.Close()
 	c := payment.Channel{Tenant: "t", Name: "acme", URL: srv.URL, KeyID: "1", Secret: "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz", Rate: 2}
 	q := payment.Question{Payment: "p", Amount: 9990, Currency: "BRL"}

@@ -29,8 +29,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/console"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc"
@@ -104,9 +104,9 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	deps := rpc.Deps{
 		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
 		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,
-		Sagas: sagas.New(w.Jobs, exec, sink.NewCaller(sink.Deps{}), zerolog.Nop()), SagaLists: w.Jobs, Approvals: w.Approvals,
-		Payments: payments.New(w.Jobs, facts, exec, asker.New(sink.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs, Reports: w.Reports(),
-		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(sink.Deps{Private: true}),
+		Sagas: sagas.New(w.Jobs, exec, outbound.NewCaller(outbound.Deps{}), zerolog.Nop()), SagaLists: w.Jobs, Approvals: w.Approvals,
+		Payments: payments.New(w.Jobs, facts, exec, asker.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs, Reports: w.Reports(),
+		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(outbound.Deps{Private: true}),
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
 	}
 	deps.RefusedInCart, deps.FlushCalls = chain.Record.RefusedInCart, chain.Record.FlushOrder

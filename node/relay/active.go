@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
@@ -57,7 +58,7 @@ func (a *activeSink) deliver(ctx context.Context, e *event.Event, timeout time.D
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err = a.driver.Deliver(ctx, e)
-	if errors.Is(err, sink.ErrGone) && a.pausing.CompareAndSwap(false, true) {
+	if errors.Is(err, outbound.ErrGone) && a.pausing.CompareAndSwap(false, true) {
 		a.pausing.Store(a.pause(ctx, err))
 	}
 	return err
@@ -116,7 +117,7 @@ func (a *activeSink) redeliver(ctx context.Context, e *event.Event, timeout time
 
 // isRefused reports whether err is a permanent rejection by the receiver.
 func isRefused(err error) bool {
-	var refused *sink.RejectedError
+	var refused *outbound.RejectedError
 	return errors.As(err, &refused)
 }
 

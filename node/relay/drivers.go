@@ -18,10 +18,10 @@ import (
 )
 
 // Drivers parses, displays and opens sink configurations.
-type Drivers struct{ deps sink.Deps }
+type Drivers struct{ deps outbound.Deps }
 
 // NewDrivers returns drivers that use deps.
-func NewDrivers(deps sink.Deps) *Drivers { return &Drivers{deps} }
+func NewDrivers(deps outbound.Deps) *Drivers { return &Drivers{deps} }
 
 // Open returns the driver of a sink. It is an Opener.
 func (d *Drivers) Open(_ context.Context, s *schema.Sink) (sink.Sink, error) {

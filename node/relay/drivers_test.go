@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
@@ -34,7 +35,7 @@ func TestPingOfATenantsStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := NewDrivers(sink.Deps{Private: true})
+	d := NewDrivers(outbound.Deps{Private: true})
 	if err := d.Ping(t.Context(), &schema.Sink{SinkID: schema.SinkID{Tenant: "shop", Name: "bus"}, Config: stored}); err != nil {
 		t.Errorf("ping: %v", err)
 	}

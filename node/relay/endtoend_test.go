@@ -25,6 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 	signed "github.com/coffer-ledger/coffer/rpc/receiver"
 )
@@ -197,7 +198,7 @@ func TestEndToEnd(t *testing.T) {
 	seed := seeded.Seed(t)
 	rnd := rand.New(rand.NewPCG(seed, 1))
 	w := newWorld(t)
-	w.open = NewDrivers(sink.Deps{Private: true}).Open
+	w.open = NewDrivers(outbound.Deps{Private: true}).Open
 	var mu sync.Mutex
 	down := false
 	setDown := func(v bool) { mu.Lock(); defer mu.Unlock(); down = v }

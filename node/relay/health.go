@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 )
 
@@ -91,6 +92,6 @@ func (h *health) snapshot(now time.Time) healthState {
 
 // backOff starts a backoff that is at least as long as the receiver requested.
 func (h *health) backOff(now time.Time) {
-	h.until = now.Add(max(pause.Backoff(firstBackoff, h.maxBackoff, h.backoffs), sink.RetryAfter(h.lastErr)))
+	h.until = now.Add(max(pause.Backoff(firstBackoff, h.maxBackoff, h.backoffs), outbound.RetryAfter(h.lastErr)))
 	h.backoffs++
 }

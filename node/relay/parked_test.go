@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 const poison = "t1/reservations/poison-0/coupon"
@@ -31,7 +31,7 @@ func TestPoisonParksItsKeyAlone(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if e.Key() == poison {
-				return &sink.RejectedError{Reason: "unknown order"}
+				return &outbound.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -93,9 +93,9 @@ func TestFailingKeyIsTriedAgain(t *testing.T) {
 		w.to.answers(func(e *event.Event) error {
 			switch {
 			case w.to.down.Load():
-				return &sink.TransientError{Err: errors.New("connection refused")}
+				return &outbound.TransientError{Err: errors.New("connection refused")}
 			case e.Key() == poison:
-				return &sink.TransientError{Err: errors.New("answered 500")}
+				return &outbound.TransientError{Err: errors.New("answered 500")}
 			}
 			return nil
 		})
@@ -157,7 +157,7 @@ func TestSkippedEvent(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if e.Key() == poison && e.Entry.Type == ledger.EntryReserve {
-				return &sink.RejectedError{Reason: "unknown order"}
+				return &outbound.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -192,7 +192,7 @@ func TestParkedMilestones(t *testing.T) {
 		}
 		w.to.answers(func(e *event.Event) error {
 			if e.Milestone.Revision == 1 {
-				return &sink.RejectedError{Reason: "unknown order"}
+				return &outbound.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -231,7 +231,7 @@ func TestTooManyParked(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if strings.HasPrefix(e.Entry.Order, "bad") {
-				return &sink.RejectedError{Reason: "unknown order"}
+				return &outbound.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})
@@ -303,7 +303,7 @@ func TestRetryWhileFull(t *testing.T) {
 		w.add(hook)
 		w.to.answers(func(e *event.Event) error {
 			if strings.HasPrefix(e.Entry.Order, "bad") {
-				return &sink.RejectedError{Reason: "unknown order"}
+				return &outbound.RejectedError{Reason: "unknown order"}
 			}
 			return nil
 		})

@@ -62,7 +62,7 @@ func (w *watchedDriver) Close() error {
 // reachOf classifies a result. A receiver that rejects a message, or asks for a pause, would do the same to any node.
 func reachOf(err error) nodehealth.Reach {
 	switch {
-	case err == nil, isRefused(err), sink.RetryAfter(err) > 0:
+	case err == nil, isRefused(err), outbound.RetryAfter(err) > 0:
 		return nodehealth.Accepted
 	case outbound.Answered(err):
 		return nodehealth.Failed
@@ -79,7 +79,7 @@ type target struct {
 
 func (t target) Ping(ctx context.Context) (nodehealth.Reach, time.Duration) {
 	err := t.driver.Ping(ctx)
-	return reachOf(err), sink.RetryAfter(err)
+	return reachOf(err), outbound.RetryAfter(err)
 }
 
 func (t target) Delivered(ctx context.Context) (events uint64, err error) {

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // inBubble runs a test in a synctest bubble.
@@ -191,7 +191,7 @@ func TestSinkInTrouble(t *testing.T) {
 		w := newWorld(t)
 		w.add(hook)
 		w.to.answers(func(*event.Event) error {
-			return &sink.TransientError{Err: errors.New("connection refused"), After: time.Second}
+			return &outbound.TransientError{Err: errors.New("connection refused"), After: time.Second}
 		})
 		_, stop := w.run(testConfig(), w.st.Outbox, "n1")
 		w.orders("a", 100)
@@ -270,7 +270,7 @@ func TestRelayKilledAgainAndAgain(t *testing.T) {
 		}()
 		w.to.answers(func(e *event.Event) error { // occasionally the response is lost, or the sink is down
 			if e.Entry.Seq%41 == 0 && len(w.to.seen)%7 == 0 {
-				return &sink.TransientError{Err: errors.New("no answer")}
+				return &outbound.TransientError{Err: errors.New("no answer")}
 			}
 			return nil
 		})

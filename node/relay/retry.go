@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // retryResult is the outcome of retrying a parked key: the key was emptied, a delivery failed, or the store failed.
@@ -119,7 +119,7 @@ func (f *flow) keyBackoff(k *key, err error) time.Duration {
 		limit, k.acceptedAtFailure = max(limit, maxKeyBackoff), accepted
 	}
 	k.tries++
-	return max(pause.Backoff(firstBackoff, limit, k.tries-1), sink.RetryAfter(err))
+	return max(pause.Backoff(firstBackoff, limit, k.tries-1), outbound.RetryAfter(err))
 }
 
 // retry delivers the parked events of a key.
@@ -189,9 +189,9 @@ func (c *Config) maxTries(err error) int {
 
 // parkReason returns the operator-facing reason for parking an event.
 func parkReason(err error) string {
-	var refused *sink.RejectedError
+	var refused *outbound.RejectedError
 	if errors.As(err, &refused) {
 		return refused.Reason
 	}
-	return ledger.Truncate(err.Error(), sink.MaxReason)
+	return ledger.Truncate(err.Error(), outbound.MaxReason)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/relay/sink/sinktest"
 	signed "github.com/coffer-ledger/coffer/rpc/receiver"
@@ -48,7 +49,7 @@ func (w *world) openShop() (s *shop, end func()) {
 		w.t.Fatal(err)
 	}
 	srv := sinktest.Serve(s)
-	w.open = NewDrivers(sink.Deps{Dial: srv.Dial}).Open
+	w.open = NewDrivers(outbound.Deps{Dial: srv.Dial}).Open
 	w.create(sink.Config{Kind: sink.KindWebhook, Webhook: &sink.Webhook{
 		URL: "http://shop.example/hook", Insecure: true, Keys: []sink.Key{{ID: "1", Secret: sink.Secret(secret)}},
 	}})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -58,7 +59,7 @@ type WorkIndex interface {
 	// DueFacts returns the IDs of up to n orders of a tenant whose pending facts are due.
 	DueFacts(ctx context.Context, tenant string, n int) ([]string, error)
 	// FactGauges returns statistics about the pending facts, for metrics.
-	FactGauges(ctx context.Context) (jobs.FactGauges, error)
+	FactGauges(ctx context.Context) (facts.Gauges, error)
 }
 
 // maxSettling is the number of orders, of all tenants together, whose facts are settled concurrently.
@@ -115,7 +116,7 @@ type WorkCounters struct {
 type WorkStatus struct {
 	WorkCounters
 	SincePass time.Duration
-	Facts     jobs.FactGauges
+	Facts     facts.Gauges
 	// OldestPending is how long the oldest fact has waited.
 	OldestPending time.Duration
 }

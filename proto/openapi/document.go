@@ -9,7 +9,6 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"go.yaml.in/yaml/v3"
 	"google.golang.org/protobuf/compiler/protogen"
-	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
 // internalService is the node-to-node service, which is not part of the client API.
@@ -18,7 +17,7 @@ const internalService = "ClusterService"
 // service lists a service's calls in schema order.
 type service struct {
 	Name, Text string
-	Calls      []string // URL paths of the unary calls that are not deprecated
+	Calls      []string // URL paths of the unary calls
 	Streams    []string // streaming calls, which plain HTTP cannot make
 }
 
@@ -75,9 +74,7 @@ func documentOf(p *protogen.Plugin) (*openapi3.T, *page) {
 			}
 			path := pathOf(m)
 			doc.Paths.Set(path, &openapi3.PathItem{Post: schemas.operation(name, m)})
-			if !deprecated(m.Desc) {
-				svc.Calls = append(svc.Calls, path)
-			}
+			svc.Calls = append(svc.Calls, path)
 		}
 		services = append(services, svc)
 	}
@@ -96,17 +93,11 @@ func (s schemas) operation(service string, m *protogen.Method) *openapi3.Operati
 	responses.Set("default", &openapi3.ResponseRef{Ref: "#/components/responses/Error"})
 	return &openapi3.Operation{
 		Tags: []string{service}, OperationID: strings.TrimSuffix(service, "Service") + string(m.Desc.Name()),
-		Summary: string(m.Desc.Name()), Description: commentText(m.Comments), Deprecated: deprecated(m.Desc),
+		Summary: string(m.Desc.Name()), Description: commentText(m.Comments),
 		Parameters:  openapi3.Parameters{{Ref: "#/components/parameters/tenant"}},
 		RequestBody: &openapi3.RequestBodyRef{Value: openapi3.NewRequestBody().WithRequired(true).WithJSONSchemaRef(s.message(m.Input))},
 		Responses:   responses,
 	}
-}
-
-// deprecated reports whether the schema marks a call or a field as deprecated.
-func deprecated(d protoreflect.Descriptor) bool {
-	o, ok := d.Options().(interface{ GetDeprecated() bool })
-	return ok && o.GetDeprecated()
 }
 
 // commentText unwraps a comment's lines, keeping paragraph breaks.

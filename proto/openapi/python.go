@@ -46,7 +46,7 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 		fmt.Fprintf(&py.asyncServices, "\n\nclass %s(AsyncService):\n%s", s.Desc.Name(), doc)
 
 		for _, m := range s.Methods {
-			if !m.Desc.IsStreamingClient() && !deprecated(m.Desc) {
+			if !m.Desc.IsStreamingClient() {
 				py.method(m)
 			}
 			if slices.Contains(checkoutCalls, m.GoName) {

@@ -13,8 +13,7 @@ import (
 // schemas collects the message schemas by name.
 type schemas struct {
 	byName openapi3.Schemas
-	// order holds each message's field order, which the OpenAPI document does not preserve. Deprecated fields are
-	// omitted.
+	// order holds each message's field order, which the OpenAPI document does not preserve.
 	order map[string][]string
 	// meanings holds the comment of each enum value. The schema's package makes their names unique.
 	meanings map[string]string
@@ -46,9 +45,7 @@ func (s schemas) message(m *protogen.Message) *openapi3.SchemaRef {
 	for _, f := range m.Fields {
 		field := string(f.Desc.Name())
 		schema.WithPropertyRef(field, s.field(f))
-		if !deprecated(f.Desc) {
-			s.order[name] = append(s.order[name], field)
-		}
+		s.order[name] = append(s.order[name], field)
 		if required(f) {
 			schema.Required = append(schema.Required, field)
 		}
@@ -78,9 +75,9 @@ func (s schemas) field(f *protogen.Field) *openapi3.SchemaRef {
 	switch {
 	case description == "", s.named && item.Ref != "":
 	case item.Ref != "":
-		item = openapi3.NewSchemaRef("", &openapi3.Schema{AllOf: openapi3.SchemaRefs{item}, Description: description, Deprecated: deprecated(f.Desc)})
+		item = openapi3.NewSchemaRef("", &openapi3.Schema{AllOf: openapi3.SchemaRefs{item}, Description: description})
 	default:
-		item.Value.Description, item.Value.Deprecated = description, deprecated(f.Desc)
+		item.Value.Description = description
 	}
 	return item
 }

@@ -43,11 +43,6 @@ const (
 // AllRoles returns the set of all roles.
 func AllRoles() Roles { return 1<<len(roleNames) - 1 }
 
-// Any is the set of the roles of release 0.3.0.
-//
-// Deprecated: Use [AllRoles].
-const Any = Service | Operator | Auditor | Monitor | Approver | Proposer | Region
-
 // roleNames are the roles' names in the order of their bits.
 var roleNames = []string{
 	"service", "operator", "auditor", "monitor", "approver", "proposer", "region",

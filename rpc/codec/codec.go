@@ -93,7 +93,6 @@ func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) er
 		if ok && len(b) < largeBytes && c.fast.Unmarshal(b, m) {
 			return nil
 		}
-		b = withSinkDurations(b, msg)
 		err := c.JSONCodec.UnmarshalRead(ctx, bytes.NewReader(b), msg) // resets msg first
 		switch {
 		case err == nil || !ok:

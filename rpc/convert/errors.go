@@ -10,7 +10,6 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -52,9 +51,6 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 		Limits: limitUsages(r.Limits), ApprovalId: r.Approval, Address: r.Address, Region: r.Region, Currency: r.Currency,
 	}
 	d.Benefits = refusalMessages(r.Refusals)
-	if r.RetryAfter > 0 {
-		d.RetryDelay = durationpb.New(r.RetryAfter) //nolint:staticcheck // for clients of 0.1.0
-	}
 	if r.Code == ledger.OrderPaid {
 		d.PaidRevision, _ = strconv.ParseUint(r.Value, 10, 64)
 	}

@@ -60,8 +60,7 @@ func TestWireErrorCarriesAllDetailsAndNoCause(t *testing.T) {
 	d, _ := m.(*cofferv1.ErrorDetail)
 	if d.GetReason() != "INSUFFICIENT_BUDGET" || d.GetField() != "amount_minor" || d.GetValue() != "500" || d.GetLimit() != "120" ||
 		d.GetState() != "RESERVED" || d.GetAttempt() != 2 || d.GetRequestedMinor() != 500 || d.GetAvailableMinor() != 120 ||
-		d.GetRetryAfterMs() != 250 || d.GetRetryDelay().AsDuration() != 250*time.Millisecond || //nolint:staticcheck // the deprecated field
-		!d.GetReplayed() || d.GetDifferingFields()[0] != "ttl_ms" ||
+		d.GetRetryAfterMs() != 250 || !d.GetReplayed() || d.GetDifferingFields()[0] != "ttl_ms" ||
 		d.GetNext() != "refund it" || d.GetSpent().GetOrderId() != "o" || d.GetSpent().GetAmountMinor() != 40 || d.GetMessage() != "exceeds what \uFFFD is there" {
 		t.Errorf("detail is %v", d)
 	}

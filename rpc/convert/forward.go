@@ -205,18 +205,16 @@ func ReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	}
 }
 
-// ForwardedReplyOf is like [ReplyOf] but encodes a reply for another node. It omits the deprecated retry_delay field,
-// which would make a node of release 0.2.0 reject the reply.
+// ForwardedReplyOf is like [ReplyOf] but encodes a reply for another node, which also learns why a code was refused.
 func ForwardedReplyOf(op ledger.Op, r *ledger.Reply) *cofferv1.CommandResult {
 	m := ReplyOf(op, r)
 	if d := m.GetError().GetDetail(); d != nil {
-		d.RetryDelay = nil //nolint:staticcheck // the field is deprecated
 		d.CodeReason = string(RejectionOf(r.Err).CodeReason)
 	}
 	return m
 }
 
-// ReadReply decodes a reply that ReplyOf or ForwardedReplyOf encoded. A rejection's cause is not transmitted; the
+// ReadReply decodes a reply that ForwardedReplyOf encoded. A rejection's cause is not transmitted; the
 // remote node logs it.
 func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, err error) {
 	tenant := c.Key.Tenant
@@ -241,7 +239,7 @@ func ReadReply(c *ledger.Command, m *cofferv1.CommandResult) (r ledger.Reply, er
 		r.Result.Order.Repair = &ofBenefit
 	}
 
-	if !proto.Equal(ForwardedReplyOf(c.Op, &r), m) && !proto.Equal(ReplyOf(c.Op, &r), m) {
+	if !proto.Equal(ForwardedReplyOf(c.Op, &r), m) {
 		return r, errUnsupportedContent
 	}
 	return r, nil

@@ -194,12 +194,6 @@ func TestForwardedReplies(t *testing.T) {
 		if got, err := ReadReply(&c, roundTrip(t, ForwardedReplyOf(c.Op, &want))); err != nil || !same(got, want) {
 			t.Fatalf("from a peer: %v, got\n%+v, want\n%+v", err, got, want)
 		}
-		if want.Err != nil {
-			RejectionOf(want.Err).CodeReason = "" // the public form omits it
-		}
-		if got, err := ReadReply(&c, roundTrip(t, ReplyOf(c.Op, &want))); err != nil || !same(got, want) {
-			t.Fatalf("%v, got\n%+v, want\n%+v", err, got, want)
-		}
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/redact"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -121,7 +121,7 @@ func PaymentOf(p *payment.Payment) *cofferv1.Payment {
 }
 
 // PaymentViewOf converts a payment, its customer-facing state and its predicted outcome to a response.
-func PaymentViewOf(v *jobs.PaymentView) *cofferv1.GetPaymentResponse {
+func PaymentViewOf(v *payments.View) *cofferv1.GetPaymentResponse {
 	m := &cofferv1.GetPaymentResponse{
 		Payment: PaymentOf(&v.Payment), Shown: ShownStates.To(v.Shown(v.Now, &v.Channel)), MayBeRepeated: v.Channel.Idempotent && v.Holds(),
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -138,7 +138,7 @@ func FactOf(r *fact.Row) *cofferv1.Fact {
 }
 
 // SubmittedOf converts the result of submitting one fact.
-func SubmittedOf(s *jobs.Submitted) *cofferv1.SubmitFactsResult {
+func SubmittedOf(s *facts.Submitted) *cofferv1.SubmitFactsResult {
 	if s.Err != nil {
 		return &cofferv1.SubmitFactsResult{Result: &cofferv1.SubmitFactsResult_Error{Error: DetailOf(RejectionOf(s.Err))}}
 	}

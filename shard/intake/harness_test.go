@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/shard"
 )
@@ -103,7 +103,7 @@ func makeFact(k fact.Kind, order, ref string, lines ...fact.Line) fact.Fact {
 func line(benefit string, amount int64) fact.Line { return fact.Line{Benefit: benefit, Amount: amount} }
 
 // submit submits facts that must be accepted.
-func (b *bench) submit(facts ...fact.Fact) []jobs.Submitted {
+func (b *bench) submit(facts ...fact.Fact) []facts.Submitted {
 	b.Helper()
 	got, err := b.Submit(context.Background(), facts)
 	if err != nil {

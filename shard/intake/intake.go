@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	factstore "github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
@@ -24,7 +24,7 @@ type Executor interface {
 
 // Store persists facts. It is implemented by *jobs.Jobs.
 type Store interface {
-	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]jobs.Submitted, error)
+	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]factstore.Submitted, error)
 	// OrderFacts reads an order's facts together with the reservations, payments and budgets that fact.Plan needs.
 	OrderFacts(ctx context.Context, tenant, order string) (*fact.View, error)
 	// MarkFacts stores the verdicts of fact.Plan. It returns 0 if the facts were already up to date.
@@ -121,8 +121,8 @@ func New(cfg Config, st Store, exec Executor, log zerolog.Logger) (*Intake, erro
 
 // Submit stores facts and settles their orders. It returns one result per fact: either its row after settling or a
 // rejection. A stored fact counts as accepted even if settling fails; its order is settled later.
-func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]jobs.Submitted, error) {
-	out := make([]jobs.Submitted, len(facts))
+func (in *Intake) Submit(ctx context.Context, facts []fact.Fact) ([]factstore.Submitted, error) {
+	out := make([]factstore.Submitted, len(facts))
 	var valid []fact.Fact
 	var inputIndexes []int
 	for i := range facts {

@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/facts"
 )
 
 // An order is paid and refunded, and the refund is canceled. Each fact is sent twice.
@@ -152,14 +152,14 @@ func TestDeadline(t *testing.T) {
 	if err != nil || len(list) != 1 || list[0].ID != refund.ID {
 		t.Errorf("exceptions: %v %v", list, err)
 	}
-	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (jobs.FactGauges{Exceptions: 1}) {
+	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (facts.Gauges{Exceptions: 1}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 	b.must(reserve("o", "coupon", 100))
 	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
 	b.wantState(refund, fact.Applied, "")
 	b.money(940, 0, 100, 40)
-	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (jobs.FactGauges{Applied: 2}) {
+	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (facts.Gauges{Applied: 2}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 }

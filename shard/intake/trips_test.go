@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	paymentstore "github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -57,7 +57,7 @@ func (n farNode) checkout(t *testing.T, order string) {
 func (n farNode) pay(t *testing.T, order string) float64 {
 	t.Helper()
 	began := time.Now()
-	c, err := n.payments.Report(t.Context(), jobs.PaymentKey{Tenant: "t", ID: order}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
+	c, err := n.payments.Report(t.Context(), paymentstore.Key{Tenant: "t", ID: order}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
 	took := time.Since(began)
 	if err != nil || c.Standing != payment.Applied {
 		t.Fatalf("report: %+v, %v", c, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -67,7 +67,7 @@ func TestPaidPartKeepsItsHolds(t *testing.T) {
 		t.Fatal(err)
 	}
 	report := payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
-	if _, err := s.Jobs.ReportPayment(t.Context(), jobs.PaymentKey{Tenant: tenant, ID: "p"}, report); err != nil {
+	if _, err := s.Jobs.ReportPayment(t.Context(), payments.Key{Tenant: tenant, ID: "p"}, report); err != nil {
 		t.Fatal(err)
 	}
 	s.must(hold("o", 2))

@@ -27,7 +27,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -47,19 +47,19 @@ const (
 type Store interface {
 	Now() time.Time
 	StartPayment(ctx context.Context, r payment.Request) (payment.Change, error)
-	ReportPayment(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error)
-	SettlePayment(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error)
+	ReportPayment(ctx context.Context, k payments.Key, r payment.Report) (payment.Change, error)
+	SettlePayment(ctx context.Context, k payments.Key, r payment.Report, by ledger.Caller) (payment.Change, error)
 	// RedoSettlement applies an operator's decision that was held for approval and has now been approved.
 	RedoSettlement(ctx context.Context, r *approval.Request) (payment.Change, error)
-	RefundPayment(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error)
-	// LookAtPayment advances a due payment and returns, in Change.Questions, the status queries to send.
-	LookAtPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
+	RefundPayment(ctx context.Context, k payments.Key, r payment.Return) (payment.Change, error)
+	// CheckPayment advances a due payment and returns, in Change.Questions, the status queries to send.
+	CheckPayment(ctx context.Context, k payments.Key) (payment.Change, error)
 	// PostponePayment delays a payment's next poll by d.
-	PostponePayment(ctx context.Context, k jobs.PaymentKey, d time.Duration) (payment.Change, error)
-	DuePayments(ctx context.Context, tenant string, n int) ([]jobs.PaymentView, error)
-	// HoldsAsked filters holds: it returns those whose order has a payment that may still succeed, or whose success has
+	PostponePayment(ctx context.Context, k payments.Key, d time.Duration) (payment.Change, error)
+	DuePayments(ctx context.Context, tenant string, n int) ([]payments.View, error)
+	// HoldsAwaitingPayment filters holds: it returns those whose order has a payment that may still succeed, or whose success has
 	// yet to be applied.
-	HoldsAsked(ctx context.Context, holds []schema.DueKey) ([]jobs.Asked, error)
+	HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) ([]payments.PendingHold, error)
 
 	// BookPayment applies one booking from a channel's statement.
 	BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error)
@@ -67,9 +67,9 @@ type Store interface {
 	TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error)
 	PutStatement(ctx context.Context, st payment.Statement) error
 	// MissingPayments returns one page of the payments that should have appeared in a statement but did not.
-	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []jobs.PaymentKey, next string, err error)
-	// MissPayment records that a payment is missing from the statements that should contain it.
-	MissPayment(ctx context.Context, k jobs.PaymentKey) (payment.Change, error)
+	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []payments.Key, next string, err error)
+	// MarkPaymentMissing records that a payment is missing from the statements that should contain it.
+	MarkPaymentMissing(ctx context.Context, k payments.Key) (payment.Change, error)
 }
 
 // Settler applies the facts of an order. It is implemented by *intake.Intake.
@@ -120,13 +120,13 @@ func (p *Payments) Start(ctx context.Context, r payment.Request) (payment.Change
 }
 
 // Report records a status report for a payment or one of its refunds.
-func (p *Payments) Report(ctx context.Context, k jobs.PaymentKey, r payment.Report) (payment.Change, error) {
+func (p *Payments) Report(ctx context.Context, k payments.Key, r payment.Report) (payment.Change, error) {
 	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.ReportPayment(ctx, k, r))
 }
 
 // Settle records an operator's decision on a payment or one of its refunds. The decision may require approval.
-func (p *Payments) Settle(ctx context.Context, k jobs.PaymentKey, r payment.Report, by ledger.Caller) (payment.Change, error) {
+func (p *Payments) Settle(ctx context.Context, k payments.Key, r payment.Report, by ledger.Caller) (payment.Change, error) {
 	return p.settleAfter(ctx)(p.store.SettlePayment(ctx, k, r, by))
 }
 
@@ -137,7 +137,7 @@ func (p *Payments) Redo(ctx context.Context, r *approval.Request) error {
 }
 
 // Refund records a chargeback, or a refund before it is sent to the channel.
-func (p *Payments) Refund(ctx context.Context, k jobs.PaymentKey, r payment.Return) (payment.Change, error) {
+func (p *Payments) Refund(ctx context.Context, k payments.Key, r payment.Return) (payment.Change, error) {
 	ctx = db.WithFollowUp(ctx)
 	return p.settleAfter(ctx)(p.store.RefundPayment(ctx, k, r))
 }
@@ -167,7 +167,7 @@ func (p *Payments) settleAfter(ctx context.Context) func(payment.Change, error) 
 // ExtendHolds extends each expiring hold whose order has a payment that may still succeed or has yet to commit it, up to
 // the budget's maximum hold lifetime.
 func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error {
-	candidates, err := p.store.HoldsAsked(ctx, holds)
+	candidates, err := p.store.HoldsAwaitingPayment(ctx, holds)
 	if err != nil {
 		return err
 	}
@@ -195,7 +195,7 @@ func (p *Payments) ExtendHolds(ctx context.Context, holds []schema.DueKey) error
 
 // extensionTTL returns the new TTL of a hold, or 0 if it is not due or cannot be extended. Each extension is as long as
 // the hold's current age, so even a hold that lasts a year needs only a few extensions.
-func extensionTTL(now time.Time, h *jobs.Asked) time.Duration {
+func extensionTTL(now time.Time, h *payments.PendingHold) time.Duration {
 	a := &h.Attempt
 	if h.Budget == nil || a.Expires.After(now) {
 		return 0
@@ -231,8 +231,8 @@ func (p *Payments) PollDue(ctx context.Context, tenant string, n int) (done int,
 
 // poll queries the channel of one due payment and records its responses. It postpones the payment if the channel is
 // paused or may not be queried yet.
-func (p *Payments) poll(ctx context.Context, due *jobs.PaymentView) error {
-	k, ch := jobs.PaymentKey{Tenant: due.Tenant, ID: due.ID}, &due.Channel
+func (p *Payments) poll(ctx context.Context, due *payments.View) error {
+	k, ch := payments.Key{Tenant: due.Tenant, ID: due.ID}, &due.Channel
 	wait := time.Duration(0)
 	switch {
 	case ch.Paused:
@@ -244,7 +244,7 @@ func (p *Payments) poll(ctx context.Context, due *jobs.PaymentView) error {
 		_, err := p.settleAfter(ctx)(p.store.PostponePayment(ctx, k, wait))
 		return err
 	}
-	c, err := p.settleAfter(ctx)(p.store.LookAtPayment(ctx, k))
+	c, err := p.settleAfter(ctx)(p.store.CheckPayment(ctx, k))
 	if err != nil || ch.URL == "" {
 		return err
 	}

@@ -95,7 +95,7 @@ func (p *Payments) CloseStatement(ctx context.Context, st payment.Statement, tok
 	}
 	found, next, err := p.store.MissingPayments(ctx, &st, token)
 	for _, k := range found {
-		c, err := p.settleAfter(ctx)(p.store.MissPayment(ctx, k))
+		c, err := p.settleAfter(ctx)(p.store.MarkPaymentMissing(ctx, k))
 		if err != nil {
 			return missing, "", err
 		}

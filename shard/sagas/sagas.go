@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/sagas"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
@@ -23,10 +24,10 @@ type Executor interface {
 // Store persists sagas. *jobs.Jobs implements it.
 type Store interface {
 	// ChangeSaga applies a change and advances the saga. It returns the calls that the caller must now make.
-	ChangeSaga(ctx context.Context, k saga.Key, change jobs.SagaChange) (*saga.Saga, []saga.Call, error)
+	ChangeSaga(ctx context.Context, k saga.Key, change sagas.Change) (*saga.Saga, []saga.Call, error)
 	// WakeSaga advances a saga that DueSagas returned. It returns the calls that the caller must now make.
-	WakeSaga(ctx context.Context, d jobs.DueSaga) ([]saga.Call, error)
-	DueSagas(ctx context.Context, tenant string, n int) ([]jobs.DueSaga, error)
+	WakeSaga(ctx context.Context, d sagas.DueSaga) ([]saga.Call, error)
+	DueSagas(ctx context.Context, tenant string, n int) ([]sagas.DueSaga, error)
 }
 
 // effectReader is the optional part of a Store that lets the runner check replayed commands.
@@ -123,10 +124,10 @@ func (r *Runner) Start(ctx context.Context, req saga.Request) (s *saga.Saga, rep
 
 // Change applies an operator's action to a saga and resumes it.
 func (r *Runner) Change(ctx context.Context, k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*saga.Saga, error) {
-	return r.change(ctx, k, jobs.Drive(k, change))
+	return r.change(ctx, k, sagas.Drive(k, change))
 }
 
-func (r *Runner) change(ctx context.Context, k saga.Key, change jobs.SagaChange) (*saga.Saga, error) {
+func (r *Runner) change(ctx context.Context, k saga.Key, change sagas.Change) (*saga.Saga, error) {
 	if r.ctx.Err() != nil {
 		return nil, &ledger.Rejection{Code: ledger.Draining, Message: "this node is shutting down", RetryAfter: time.Second}
 	}
@@ -199,7 +200,7 @@ func (r *Runner) run(ctx context.Context, k saga.Key, calls []saga.Call) {
 		r.sent[Message{reply.Message, reply.Answer}]++
 		r.mu.Unlock()
 		var err error
-		_, calls, err = r.store.ChangeSaga(ctx, k, jobs.Drive(k, func(now time.Time, s *saga.Saga) *ledger.Rejection {
+		_, calls, err = r.store.ChangeSaga(ctx, k, sagas.Drive(k, func(now time.Time, s *saga.Saga) *ledger.Rejection {
 			s.ApplyReply(now, reply)
 			return nil
 		}))

@@ -1,7 +1,6 @@
 package commandline
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -31,15 +30,4 @@ func Rename(app *kong.Application, name, typed string) *strings.Replacer {
 		return next(nil)
 	})
 	return names
-}
-
-// Glossary formats synonyms for help output.
-//
-// Deprecated: Help no longer lists synonyms. Reader.Synonyms suggests them for unknown commands.
-func Glossary(synonyms []Synonym) string {
-	var b strings.Builder
-	for _, s := range synonyms {
-		fmt.Fprintf(&b, "  %-34s  %s\n", strings.Join(s.Words, ", "), strings.Join(s.Commands, ", "))
-	}
-	return b.String()
 }

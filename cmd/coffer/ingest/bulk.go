@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/bulk"
 )
 
 // send splits a batch by currency and sends each part.
@@ -96,33 +95,12 @@ func bulkRequest(rows []row, template *cofferv1.Command) *cofferv1.ExecuteBulkRe
 
 // execute sends the request for rows, records the rejected ones and returns the response.
 func (imp *Importer) execute(ctx context.Context, rows []row, req *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
-	send := imp.opt.ExecuteBulk
-	if send == nil {
-		send = imp.executeCommands
-	}
-	res, err := send(ctx, req)
+	res, err := imp.opt.ExecuteBulk(ctx, req)
 	if err != nil {
 		return nil, fmt.Errorf("rows from line %d: %w", rows[0].line, err)
 	}
 	for _, e := range res.GetErrors() {
 		imp.recordRejected(rows[e.GetRow()], e.GetError())
-	}
-	return res, nil
-}
-
-// executeCommands sends a request through the deprecated Options.Execute.
-func (imp *Importer) executeCommands(ctx context.Context, req *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
-	commands := make([]*cofferv1.Command, len(req.GetOrderIds()))
-	for i := range commands {
-		commands[i] = bulk.Command(req, i)
-	}
-	results, err := imp.opt.Execute(ctx, commands)
-	if err != nil {
-		return nil, err
-	}
-	res := bulk.NewResponse(len(commands))
-	for i := range commands {
-		bulk.Record(res, i, results[i])
 	}
 	return res, nil
 }

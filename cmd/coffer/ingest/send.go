@@ -31,10 +31,6 @@ type Options struct {
 	Concurrency int
 	// ExecuteBulk sends rows and returns one status per row. An error aborts the import.
 	ExecuteBulk func(context.Context, *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error)
-	// Execute is used if ExecuteBulk is nil.
-	//
-	// Deprecated: Set ExecuteBulk.
-	Execute func(context.Context, []*cofferv1.Command) ([]*cofferv1.CommandResult, error)
 }
 
 // Importer sends rows in concurrent batches. It reserves each batch and then, if configured, commits the accepted

@@ -30,20 +30,6 @@ func (s *Cluster) Require(ctx context.Context, format uint64, feature string) er
 	return s.db.Read(ctx, func(r kv.Reader) error { return s.db.Require(r, format, feature) })
 }
 
-// Format3 is [Cluster.AtLeast] for format 3.
-//
-// Deprecated: Use [Cluster.AtLeast].
-func (s *Cluster) Format3(ctx context.Context) (allowed bool, err error) {
-	return s.AtLeast(ctx, schema.Format3)
-}
-
-// RequireFormat3 is [Cluster.Require] for format 3.
-//
-// Deprecated: Use [Cluster.Require].
-func (s *Cluster) RequireFormat3(ctx context.Context, feature string) error {
-	return s.Require(ctx, schema.Format3, feature)
-}
-
 // FormatStatus describes the formats of the store and its nodes.
 type FormatStatus struct {
 	// Format is the store's format.

@@ -176,20 +176,3 @@ func MemberRows[T any](s *DB, pending kv.Rows, decode func(node string, v []byte
 	}
 	return out, nil
 }
-
-// Format3 is [DB.AtLeast] for format 3.
-//
-// Deprecated: Use [DB.AtLeast].
-func (s *DB) Format3(r kv.Reader) Gate { return s.AtLeast(r, schema.Format3) }
-
-// KnownFormat3 reports whether this process has seen the store in format 3 or higher.
-//
-// Deprecated: Use [DB.KnownFormat].
-func (s *DB) KnownFormat3() bool { return s.KnownFormat() >= schema.Format3 }
-
-// RequireFormat3 is [DB.Require] for format 3.
-//
-// Deprecated: Use [DB.Require].
-func (s *DB) RequireFormat3(r kv.Reader, feature string) error {
-	return s.Require(r, schema.Format3, feature)
-}

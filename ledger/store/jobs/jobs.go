@@ -5,8 +5,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -15,7 +13,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/sagas"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Jobs has the methods of [queues.Store], [facts.Store], [payments.Store] and [sagas.Store].
@@ -24,7 +21,7 @@ type Jobs struct {
 	*factStore
 	*paymentStore
 	*sagaStore
-	Limits WorkLimits
+	Limits queues.Limits
 
 	db     *db.DB
 	keys   *schema.Keys
@@ -39,30 +36,8 @@ type (
 	sagaStore    = sagas.Store
 )
 
-// Types that the methods of Jobs take and return.
-//
-//nolint:revive // documented in their own packages
-type (
-	WorkLimits    = queues.Limits
-	Enqueued      = queues.Enqueued
-	QueueStats    = queues.Stats
-	Submitted     = facts.Submitted
-	Unbalanced    = facts.Unbalanced
-	FactGauges    = facts.Gauges
-	Asked         = payments.PendingHold
-	ChannelView   = payments.ChannelView
-	PaymentCount  = payments.Count
-	PaymentGauges = payments.Gauges
-	PaymentKey    = payments.Key
-	PaymentQuery  = payments.Query
-	PaymentView   = payments.View
-	DueSaga       = sagas.DueSaga
-	SagaChange    = sagas.Change
-	SagaGauges    = sagas.Gauges
-)
-
 // New returns a Jobs backed by d.
-func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits WorkLimits) *Jobs {
+func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits queues.Limits) *Jobs {
 	s := &Jobs{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c)}
 	s.queueStore = queues.New(d, c, s.factStore, &s.Limits)
 	s.paymentStore = payments.New(d, c, a, s.factStore, s.queueStore)
@@ -83,15 +58,4 @@ func (s *Jobs) RepairDueTimes(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// DefaultWorkLimits returns the queue limits used when none are configured.
-func DefaultWorkLimits() WorkLimits { return queues.DefaultLimits() }
-
-// LaneFor returns the due index lane for tasks in state st; see [schema.LaneFor].
-func LaneFor(st work.State) (uint64, bool) { return schema.LaneFor(st) }
-
-// Drive returns a SagaChange that applies change to an existing saga; see [sagas.Drive].
-func Drive(k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) SagaChange {
-	return sagas.Drive(k, change)
 }

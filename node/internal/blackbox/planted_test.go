@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/scan"
@@ -92,7 +92,7 @@ func (s *seeder) pays(at int, order, id string, results ...payment.Result) {
 }
 
 func (s *seeder) reports(id string, r payment.Report) {
-	if _, err := s.store.Jobs.ReportPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
+	if _, err := s.store.Jobs.ReportPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
 }
@@ -101,7 +101,7 @@ func (s *seeder) reports(id string, r payment.Report) {
 func (s *seeder) refunds(at int, order, id string, amount int64) {
 	s.steps[at].do = append(s.steps[at].do, func() {
 		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
-		if _, err := s.store.Jobs.RefundPayment(context.Background(), jobs.PaymentKey{Tenant: "default", ID: id}, r); err != nil {
+		if _, err := s.store.Jobs.RefundPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
 		s.reports(id, payment.Report{Refund: r.ID, Result: payment.ResultSucceeded, Source: payment.ByCaller})
@@ -215,7 +215,7 @@ var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
 	casefile.MissingThere: func(s *seeder, o string) {
 		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.steps[2].do = append(s.steps[2].do, func() {
-			if _, err := s.store.Jobs.MarkPaymentMissing(context.Background(), jobs.PaymentKey{Tenant: "default", ID: "p-" + o}); err != nil {
+			if _, err := s.store.Jobs.MarkPaymentMissing(context.Background(), payments.Key{Tenant: "default", ID: "p-" + o}); err != nil {
 				s.Fatal(storetest.Causes(err))
 			}
 		})

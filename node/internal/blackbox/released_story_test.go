@@ -24,8 +24,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/files"
@@ -354,7 +354,7 @@ func (w release) storyOfPayments() {
 	w.pay("cart", "cart")
 
 	// The node stops after it has stored the success, and before it has applied the fact.
-	w.must(w.store.Jobs.ReportPayment(ctx, jobs.PaymentKey{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
+	w.must(w.store.Jobs.ReportPayment(ctx, payments.Key{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
 	w.expect("PAY", 10000, 6900, 1500, 1600, 0)
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -45,7 +45,7 @@ func TestCorruptRowDoesNotStopExpiry(t *testing.T) {
 			w.pay("p", "damaged")
 			if name == "fact" { // the payment succeeds, but its fact is not applied
 				report := payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
-				if _, err := w.store.Jobs.ReportPayment(ctx, jobs.PaymentKey{Tenant: "default", ID: "p"}, report); err != nil {
+				if _, err := w.store.Jobs.ReportPayment(ctx, payments.Key{Tenant: "default", ID: "p"}, report); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -267,7 +267,7 @@ func TestHoldsLiveUntilASuccessIsApplied(t *testing.T) {
 		w.ok(w.client.Reserve(w.Context(), reserve(b, "o", 100)))
 		w.pay("p", "o")
 		// The store records the success and its fact, but applies nothing, as if the node had crashed.
-		key, report := jobs.PaymentKey{Tenant: "default", ID: "p"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
+		key, report := payments.Key{Tenant: "default", ID: "p"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
 		if _, err := w.store.Jobs.ReportPayment(w.Context(), key, report); err != nil {
 			w.Fatal(err)
 		}

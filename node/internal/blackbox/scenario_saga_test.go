@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/pause"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -43,7 +43,7 @@ func (w *world) service(s *participanttest.Service) string {
 
 // runner returns a saga runner.
 func (w *world) runner() *sagas.Runner {
-	return sagas.New(w.store.Jobs, w.exec, sink.NewCaller(sink.Deps{Private: true}), zerolog.Nop())
+	return sagas.New(w.store.Jobs, w.exec, outbound.NewCaller(outbound.Deps{Private: true}), zerolog.Nop())
 }
 
 // begin starts a saga from abbreviated step definitions, in which URL stands for the service's URL.

@@ -17,9 +17,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/regions"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -75,7 +75,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	if w.work, err = scan.NewWork(scan.DefaultWorkConfig(), w.store.Jobs, w.facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	pays := payments.New(w.store.Jobs, w.facts, chain.Orders, asker.New(sink.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
+	pays := payments.New(w.store.Jobs, w.facts, chain.Orders, asker.New(outbound.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
 	w.expiry.BeforeExpire(pays.ExtendHolds)
 	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Jobs, pays.PollDue, zerolog.Nop()); err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	leaving := make(chan struct{})
 	w.leave = sync.OnceFunc(func() { close(leaving) })
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)
-	w.drivers = relay.NewDrivers(sink.Deps{Private: true})
+	w.drivers = relay.NewDrivers(outbound.Deps{Private: true})
 	deps := rpc.Deps{
 		Executor: chain.Internal, Reader: w.store.Auditor(), Lists: w.store.Lists, Orders: w.store.Reconciler, Previewer: w.store, Limits: w.store.Limits, Cases: w.store.Cases, Regions: w.store.Regions, Maintainer: w.store.Auditor(), Log: zerolog.Nop(),
 		Queue: w.store.Jobs, Facts: w.facts, FactLists: w.store.Jobs, Sagas: w.sagas, SagaLists: w.store.Jobs, Approvals: w.store.Approvals,

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 )
 
@@ -29,7 +29,7 @@ var (
 // send sends a message to the product, which is at the given position.
 func (p *product) send(at *position, m message) response {
 	ctx := p.t.Context()
-	key := jobs.PaymentKey{Tenant: tenant, ID: paymentIDs[m.Payment]}
+	key := payments.Key{Tenant: tenant, ID: paymentIDs[m.Payment]}
 	switch m.Kind {
 	case model.Hold, model.Commit, model.CommitPaid, model.Release:
 		r := p.do(orderCommand(m))

@@ -9,6 +9,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // Each benchmark delivers 512 events with distinct keys to an in-process receiver that discards them.
@@ -33,7 +35,7 @@ func benchmark(b *testing.B, s Sink) {
 func BenchmarkWebhook(b *testing.B) {
 	srv := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { _, _ = io.Copy(io.Discard, r.Body) }))
 	defer srv.Close()
-	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k", Secret: secretOne}}}}, Deps{Private: true})
+	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k", Secret: secretOne}}}}, outbound.Deps{Private: true})
 	if err != nil {
 		b.Fatal(err)
 	}

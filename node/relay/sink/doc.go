@@ -1,7 +1,7 @@
 // Package sink delivers events to webhooks, NATS JetStream and Kafka. Sinks are configured at run time, and each
 // [Config] is stored with the tenant's data. Package rpc/receiver implements the receiving side of webhooks.
 //
-// A sink sends one event and returns the outcome: nil if delivered, *RejectedError if permanently rejected, and any
+// A sink sends one event and returns the outcome: nil if delivered, *outbound.RejectedError if permanently rejected, and any
 // other error to request a retry. The relay handles ordering, retries, parking and backoff uniformly for all sinks. A
 // response can be lost, so an event may arrive twice.
 //

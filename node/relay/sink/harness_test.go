@@ -16,6 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink/sinktest"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
@@ -123,7 +124,7 @@ func relay(t *testing.T, s Sink, events []*event.Event) (refused []*event.Event)
 		var left []*event.Event
 		parked := map[string]bool{}
 		for i, err := range deliver(t.Context(), s, events) {
-			var r *RejectedError
+			var r *outbound.RejectedError
 			if errors.As(err, &r) {
 				refused = append(refused, events[i])
 				parked[events[i].Key()] = true
@@ -140,8 +141,8 @@ func relay(t *testing.T, s Sink, events []*event.Event) (refused []*event.Event)
 func errorsOf(errs []error) string {
 	out := make([]string, len(errs))
 	for i, err := range errs {
-		var r *RejectedError
-		var tr *TransientError
+		var r *outbound.RejectedError
+		var tr *outbound.TransientError
 		switch {
 		case err == nil:
 			out[i] = "ok"
@@ -166,7 +167,7 @@ func hook(t *testing.T, h http.Handler, change func(*Webhook)) (Sink, func()) {
 	if change != nil {
 		change(w)
 	}
-	s, err := Open(Config{Kind: KindWebhook, Webhook: w}, Deps{Dial: srv.Dial})
+	s, err := Open(Config{Kind: KindWebhook, Webhook: w}, outbound.Deps{Dial: srv.Dial})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ type kafka struct {
 // batchShrink is the factor by which a rejected record's batch shrinks on each attempt.
 const batchShrink = 16
 
-func newKafka(k *Kafka, d Deps) (*kafka, error) {
+func newKafka(k *Kafka, d outbound.Deps) (*kafka, error) {
 	timeout := durationOr(k.Timeout, DefaultTimeout)
 	dial := d.Dialer()
 	if !k.Plaintext {
@@ -74,7 +74,7 @@ func newKafka(k *Kafka, d Deps) (*kafka, error) {
 func (k *kafka) Deliver(ctx context.Context, e *event.Event) error {
 	for units := int64(1); ; units = min(units*batchShrink, maxPending) {
 		err := k.produce(ctx, e, units)
-		if refused := (*RejectedError)(nil); !errors.As(err, &refused) || units == maxPending {
+		if refused := (*outbound.RejectedError)(nil); !errors.As(err, &refused) || units == maxPending {
 			return err
 		}
 	}
@@ -101,9 +101,9 @@ func kafkaError(err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, kerr.MessageTooLarge), errors.Is(err, kerr.RecordListTooLarge), errors.Is(err, kerr.InvalidRecord):
-		return &RejectedError{Reason: outbound.QuoteReason(err.Error())}
+		return &outbound.RejectedError{Reason: outbound.QuoteReason(err.Error())}
 	default:
-		return &TransientError{Err: fmt.Errorf("kafka: produce: %w", err)}
+		return &outbound.TransientError{Err: fmt.Errorf("kafka: produce: %w", err)}
 	}
 }
 
@@ -128,11 +128,11 @@ func (k *kafka) Ping(ctx context.Context) error {
 	req.Topics = append(req.Topics, t)
 	res, err := req.RequestWith(ctx, k.client)
 	if err != nil {
-		return &TransientError{Err: fmt.Errorf("kafka: %w", err)}
+		return &outbound.TransientError{Err: fmt.Errorf("kafka: %w", err)}
 	}
 	for _, t := range res.Topics {
 		if err := kerr.ErrorForCode(t.ErrorCode); err != nil {
-			return &TransientError{Err: fmt.Errorf("kafka: topic %s: %w", k.topic, err)}
+			return &outbound.TransientError{Err: fmt.Errorf("kafka: topic %s: %w", k.topic, err)}
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 const testTopic = "coffer.events"
@@ -36,7 +37,7 @@ func openKafka(t testing.TB, c *kfake.Cluster, change func(*Kafka)) Sink {
 	if change != nil {
 		change(k)
 	}
-	s, err := Open(Config{Kind: KindKafka, Kafka: k}, Deps{Private: true})
+	s, err := Open(Config{Kind: KindKafka, Kafka: k}, outbound.Deps{Private: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +129,7 @@ func TestKafkaBatchTooLarge(t *testing.T) {
 	_, _ = rand.NewChaCha8([32]byte{1}).Read(noise)
 	events[7].Entry.Cause = hex.EncodeToString(noise)
 	for i, err := range deliver(t.Context(), openKafka(t, c, nil), events) {
-		if refused := (*RejectedError)(nil); i == 7 && !errors.As(err, &refused) || i != 7 && err != nil {
+		if refused := (*outbound.RejectedError)(nil); i == 7 && !errors.As(err, &refused) || i != 7 && err != nil {
 			t.Fatalf("event %d: %v", i, err)
 		}
 	}

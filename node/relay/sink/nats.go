@@ -46,7 +46,7 @@ type natsSink struct {
 	attempt *attempt // connection attempt in progress, if any
 }
 
-func newNATS(n *NATS, d Deps) (*natsSink, error) {
+func newNATS(n *NATS, d outbound.Deps) (*natsSink, error) {
 	s := &natsSink{servers: strings.Join(n.Servers, ","), subject: n.Subject, tenant: cmp.Or(d.Tenant, "ping"), timeout: durationOr(n.Timeout, DefaultTimeout)}
 	if s.subject == "" {
 		s.subject = DefaultSubject
@@ -162,7 +162,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	defer cancel()
 	js, err := s.stream(ctx)
 	if err != nil {
-		return &TransientError{Err: err}
+		return &outbound.TransientError{Err: err}
 	}
 	msg, err := s.message(e)
 	if err != nil {
@@ -178,7 +178,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	case err := <-ack.Err():
 		return natsError(err, msg.Subject)
 	case <-ctx.Done():
-		return &TransientError{Err: fmt.Errorf("nats: no ack: %w", ctx.Err())}
+		return &outbound.TransientError{Err: fmt.Errorf("nats: no ack: %w", ctx.Err())}
 	}
 }
 
@@ -192,11 +192,11 @@ func natsError(err error, subject string) error {
 		return nil
 	case errors.Is(err, nats.ErrMaxPayload),
 		errors.As(err, &api) && api.APIError() != nil && api.APIError().ErrorCode == jetstream.JSErrCodeStreamMessageExceedsMaximum:
-		return &RejectedError{Reason: outbound.QuoteReason(err.Error())}
+		return &outbound.RejectedError{Reason: outbound.QuoteReason(err.Error())}
 	case errors.Is(err, jetstream.ErrNoStreamResponse), errors.Is(err, nats.ErrNoResponders):
-		return &TransientError{Err: noStream(subject, err)}
+		return &outbound.TransientError{Err: noStream(subject, err)}
 	default:
-		return &TransientError{Err: fmt.Errorf("nats: publish: %w", err)}
+		return &outbound.TransientError{Err: fmt.Errorf("nats: publish: %w", err)}
 	}
 }
 
@@ -263,15 +263,15 @@ func (s *natsSink) Ping(ctx context.Context) error {
 	defer cancel()
 	js, err := s.stream(ctx)
 	if err != nil {
-		return &TransientError{Err: err}
+		return &outbound.TransientError{Err: err}
 	}
 	subject := subjectOf(s.subject, s.tenant, PingType)
 	_, err = js.StreamNameBySubject(ctx, subject)
 	switch {
 	case errors.Is(err, jetstream.ErrStreamNotFound):
-		return &TransientError{Err: noStream(subject, err)}
+		return &outbound.TransientError{Err: noStream(subject, err)}
 	case err != nil:
-		return &TransientError{Err: fmt.Errorf("nats: stream of subject %s: %w", subject, err)}
+		return &outbound.TransientError{Err: fmt.Errorf("nats: stream of subject %s: %w", subject, err)}
 	}
 	return nil
 }

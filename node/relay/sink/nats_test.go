@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // natsServer runs an in-process JetStream server, on a new port or the given one.
@@ -81,7 +82,7 @@ func openNATS(t testing.TB, srv *server.Server, change func(*NATS)) *natsSink {
 	if change != nil {
 		change(n)
 	}
-	s, err := Open(Config{Kind: KindNATS, NATS: n}, Deps{Private: true})
+	s, err := Open(Config{Kind: KindNATS, NATS: n}, outbound.Deps{Private: true})
 	if err != nil {
 		t.Fatal(err)
 	}

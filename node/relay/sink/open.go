@@ -3,10 +3,12 @@ package sink
 import (
 	"fmt"
 	"time"
+
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // Open validates a configuration and returns its sink. It does not connect until the first Deliver or Ping.
-func Open(c Config, d Deps) (Sink, error) {
+func Open(c Config, d outbound.Deps) (Sink, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("sink: %w", err)
 	}

@@ -25,7 +25,7 @@ func TestOutOfTime(t *testing.T) {
 		{Kind: KindNATS, NATS: &NATS{Servers: []string{"nats://nats.example:4222"}}},
 		{Kind: KindKafka, Kafka: &Kafka{Brokers: []string{"kafka.example:9092"}, Topic: "t"}},
 	} {
-		s, err := Open(c, Deps{Dial: srv.Dial})
+		s, err := Open(c, outbound.Deps{Dial: srv.Dial})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestOutOfTime(t *testing.T) {
 			t.Errorf("%s: close: %v", c.Kind, err)
 		}
 	}
-	if _, err := Open(Config{Kind: "smtp"}, Deps{}); err == nil {
+	if _, err := Open(Config{Kind: "smtp"}, outbound.Deps{}); err == nil {
 		t.Error("a sink of an unknown kind was opened")
 	}
 }
@@ -46,7 +46,7 @@ func TestOutOfTime(t *testing.T) {
 func TestNATSConnectsInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dials := 0
-		s, err := Open(Config{Kind: KindNATS, NATS: &NATS{Servers: []string{"nats://a.example:4222", "nats://b.example:4222"}}}, Deps{
+		s, err := Open(Config{Kind: KindNATS, NATS: &NATS{Servers: []string{"nats://a.example:4222", "nats://b.example:4222"}}}, outbound.Deps{
 			Dial: func(ctx context.Context, _, _ string) (net.Conn, error) { dials++; <-ctx.Done(); return nil, ctx.Err() },
 		})
 		if err != nil {

@@ -37,9 +37,9 @@ func TestAnswersToCalls(t *testing.T) {
 		}, strings.Repeat("x", outbound.MaxResponseBytes)},
 	} {
 		srv := httptest.NewServer(tc.answer)
-		c := NewCaller(Deps{Private: true})
+		c := outbound.NewCaller(outbound.Deps{Private: true})
 		got, err := c.Call(t.Context(), srv.URL, key, "id", []byte("{}"))
-		var refused *RejectedError
+		var refused *outbound.RejectedError
 		switch {
 		case errors.As(err, &refused):
 			got = "no"
@@ -54,7 +54,7 @@ func TestAnswersToCalls(t *testing.T) {
 	}
 	own := httptest.NewServer(status(http.StatusOK))
 	defer own.Close()
-	if _, err := NewCaller(Deps{}).Call(t.Context(), own.URL, key, "id", nil); !errors.Is(err, ErrNotSent) || !errors.Is(err, outbound.ErrPrivate) {
+	if _, err := outbound.NewCaller(outbound.Deps{}).Call(t.Context(), own.URL, key, "id", nil); !errors.Is(err, outbound.ErrNotSent) || !errors.Is(err, outbound.ErrPrivate) {
 		t.Errorf("a private address: %v", err)
 	}
 }

@@ -87,7 +87,7 @@ func TestWebhookThroughAProxy(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := &fakeProxy{tls: certified.TLS, status: cmp.Or(tc.status, "200 OK")}
-			deps := Deps{Private: tc.private, Dial: p.dial, Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: "proxy.internal:3128", User: url.UserPassword("u", "pw")})}
+			deps := outbound.Deps{Private: tc.private, Dial: p.dial, Proxy: http.ProxyURL(&url.URL{Scheme: "http", Host: "proxy.internal:3128", User: url.UserPassword("u", "pw")})}
 			if tc.exempt {
 				deps.Proxy = http.ProxyURL(nil)
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -39,7 +40,7 @@ func TestRotationSignsWithEveryKey(t *testing.T) {
 	keys := []Key{fresh("new"), fresh("old")}
 	for known, want := range map[Key]bool{keys[0]: true, keys[1]: true, fresh("old"): false} {
 		url, _ := verifying(t, known)
-		s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: url, Insecure: true, Keys: keys}}, Deps{Private: true})
+		s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: url, Insecure: true, Keys: keys}}, outbound.Deps{Private: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +54,7 @@ func TestRotationSignsWithEveryKey(t *testing.T) {
 func TestWebhookIDSurvivesAHeader(t *testing.T) {
 	t.Parallel()
 	url, key := verifying(t, Key{ID: "k", Secret: secretOne})
-	c := NewCaller(Deps{Private: true})
+	c := outbound.NewCaller(outbound.Deps{Private: true})
 	defer c.Close()
 	for id, want := range map[string]string{
 		"pedido-São.1/pay/try":      "pedido-S%C3%A3o.1%2Fpay%2Ftry",

@@ -11,7 +11,7 @@ import (
 // Sink delivers events to one receiver. It is safe for concurrent use. It does not order events: the caller must wait
 // for a delivery before sending the same key's next event.
 type Sink interface {
-	// Deliver sends one event and returns nil once the receiver has acknowledged it. A *RejectedError permanently
+	// Deliver sends one event and returns nil once the receiver has acknowledged it. A *outbound.RejectedError permanently
 	// rejects this event. Any other error requests a retry, no sooner than RetryAfter. The event may have arrived
 	// despite an error.
 	Deliver(ctx context.Context, e *event.Event) error
@@ -49,28 +49,4 @@ type (
 	Deps = outbound.Deps
 	// RejectedError is a permanent delivery error: the receiver rejects the event.
 	RejectedError = outbound.RejectedError
-	// TransientError is a transient delivery error: a retry may succeed.
-	TransientError = outbound.TransientError
-	// Caller posts signed messages to tenant-supplied services.
-	Caller = outbound.Caller
 )
-
-const (
-	// MaxReason is the maximum stored length of a receiver's message, in bytes.
-	MaxReason = outbound.MaxReason
-	// MaxRetryAfter caps the delay that a receiver may request.
-	MaxRetryAfter = outbound.MaxRetryAfter
-)
-
-var (
-	// ErrGone is wrapped in a TransientError when the receiver wants no more events. The caller should stop sending.
-	ErrGone = outbound.ErrGone
-	// ErrNotSent means that a Caller's message never left this node.
-	ErrNotSent = outbound.ErrNotSent
-)
-
-// RetryAfter returns the retry delay that err requests, or 0.
-func RetryAfter(err error) time.Duration { return outbound.RetryAfter(err) }
-
-// NewCaller returns a Caller.
-func NewCaller(d Deps) *Caller { return outbound.NewCaller(d) }

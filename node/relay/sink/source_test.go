@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -85,7 +86,7 @@ func TestWebhookSource(t *testing.T) {
 	defer hook.Close()
 	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{
 		URL: hook.URL, Insecure: true, Timeout: Duration(time.Minute), Keys: []Key{{ID: "k", Secret: Secret(receiver.NewSecret())}},
-	}}, Deps{Private: true, Source: otherSource})
+	}}, outbound.Deps{Private: true, Source: otherSource})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,10 +22,10 @@ const PingType = "coffer.sink.ping.v1"
 // outcomes as follows:
 //
 //	2xx                                   delivered
-//	401 403 404 405 407 408 421 425 426   TransientError: retried later
-//	429, 3xx, 5xx, no response            TransientError: retried later
-//	410                                   TransientError with ErrGone: the relay pauses the sink
-//	other 4xx                             RejectedError
+//	401 403 404 405 407 408 421 425 426   outbound.TransientError: retried later
+//	429, 3xx, 5xx, no response            outbound.TransientError: retried later
+//	410                                   outbound.TransientError with outbound.ErrGone: the relay pauses the sink
+//	other 4xx                             outbound.RejectedError
 //
 // Redirects are not followed. A status cannot show whether one event or the whole receiver is failing; the relay
 // infers that from other deliveries.
@@ -39,7 +39,7 @@ type webhook struct {
 	now     func() time.Time
 }
 
-func newWebhook(w *Webhook, d Deps) (*webhook, error) {
+func newWebhook(w *Webhook, d outbound.Deps) (*webhook, error) {
 	keys := make([]receiver.Key, len(w.Keys))
 	for i, k := range w.Keys {
 		var err error

@@ -65,7 +65,7 @@ func TestWebhookFaults(t *testing.T) {
 	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{
 		URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k2", Secret: secretTwo}, {ID: "k1", Secret: secretOne}}, Concurrency: 4,
 		Timeout: Duration(MaxTimeout), // a timeout would add duplicates
-	}}, Deps{Private: true})
+	}}, outbound.Deps{Private: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func TestWebhookAnswers(t *testing.T) {
 		{status: 422, want: "refused held"},
 		{status: 425, after: "3", want: "trouble held", wait: 3 * time.Second},
 		{status: 429, after: "30", want: "trouble held", wait: 30 * time.Second},
-		{status: 429, after: "999999999", want: "trouble held", wait: MaxRetryAfter},
+		{status: 429, after: "999999999", want: "trouble held", wait: outbound.MaxRetryAfter},
 		{status: 429, after: "soon", want: "trouble held"},
 		{status: 500, want: "trouble held"},
 		{status: 503, after: "Sat, 01 Jan 2000 00:01:00 GMT", want: "trouble held", wait: time.Minute},
@@ -133,7 +133,7 @@ func TestWebhookAnswers(t *testing.T) {
 			if got := errorsOf(errs); got != c.want {
 				t.Errorf("status %d: %s, want %s (%v)", c.status, got, c.want, errs)
 			}
-			if got := RetryAfter(errs[0]); got != c.wait {
+			if got := outbound.RetryAfter(errs[0]); got != c.wait {
 				t.Errorf("status %d, Retry-After %s: wait %s, want %s", c.status, c.after, got, c.wait)
 			}
 			if errs[0] != nil && !strings.Contains(errs[0].Error(), c.message) {
@@ -244,7 +244,7 @@ func TestWebhookTLS(t *testing.T) {
 		tls  TLS
 		want string
 	}{{TLS{CA: ca}, "ok"}, {TLS{CA: ca, ServerName: "example.com"}, "ok"}, {TLS{}, "trouble"}, {TLS{CA: ca, ServerName: "other.example"}, "trouble"}} {
-		s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Keys: []Key{{ID: "k", Secret: secretOne}}, TLS: c.tls}}, Deps{Private: true})
+		s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Keys: []Key{{ID: "k", Secret: secretOne}}, TLS: c.tls}}, outbound.Deps{Private: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -258,7 +258,7 @@ func TestWebhookTLS(t *testing.T) {
 // Connection errors are stored, shown and logged, so they must omit the URL, which may contain a token.
 func TestWebhookErrorsHideTheURL(t *testing.T) {
 	for _, err := range []error{errors.New("connection refused"), context.DeadlineExceeded} {
-		s, e := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: "https://shop.example/hook/hush?token=hush", Keys: []Key{{ID: "k", Secret: secretOne}}}}, Deps{
+		s, e := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: "https://shop.example/hook/hush?token=hush", Keys: []Key{{ID: "k", Secret: secretOne}}}}, outbound.Deps{
 			Dial: func(context.Context, string, string) (net.Conn, error) { return nil, err },
 		})
 		if e != nil {
@@ -277,7 +277,7 @@ func TestWebhookErrorsHideTheURL(t *testing.T) {
 func TestPrivateAddresses(t *testing.T) {
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("it was reached") }))
 	defer srv.Close()
-	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k", Secret: secretOne}}}}, Deps{})
+	s, err := Open(Config{Kind: KindWebhook, Webhook: &Webhook{URL: srv.URL, Insecure: true, Keys: []Key{{ID: "k", Secret: secretOne}}}}, outbound.Deps{})
 	if err != nil {
 		t.Fatal(err)
 	}

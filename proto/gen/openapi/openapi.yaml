@@ -1137,12 +1137,6 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
-        attempt:
-          type: integer
-        benefit_key:
-          deprecated: true
-          description: benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and UNPAID_WORK cases. Use subject and GetCaseResponse.reservations instead.
-          type: string
         budget:
           type: string
         case_id:
@@ -1185,20 +1179,6 @@ components:
             - CASE_SEVERITY_NOTICE
             - CASE_SEVERITY_WARNING
             - CASE_SEVERITY_CRITICAL
-          type: string
-        state:
-          enum:
-            - RESERVATION_STATE_UNSPECIFIED
-            - RESERVATION_STATE_NONE
-            - RESERVATION_STATE_RESERVED
-            - RESERVATION_STATE_COMMITTED
-            - RESERVATION_STATE_PARTLY_REVERSED
-            - RESERVATION_STATE_REVERSED
-            - RESERVATION_STATE_RELEASED
-            - RESERVATION_STATE_EXPIRED
-            - RESERVATION_STATE_REJECTED
-            - RESERVATION_STATE_CANCELLED
-            - RESERVATION_STATE_VOID
           type: string
         subject:
           description: 'The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.'
@@ -2980,12 +2960,6 @@ components:
         retry_after_ms:
           description: The suggested delay before a retry, in milliseconds, or 0 if there is none.
           type: integer
-        retry_delay:
-          deprecated: true
-          description: The same delay as retry_after_ms. Use that field instead.
-          example: 900s
-          pattern: ^-?[0-9]+(\.[0-9]+)?s$
-          type: string
         spent:
           allOf:
             - $ref: '#/components/schemas/Outcome'
@@ -9857,11 +9831,6 @@ components:
       properties:
         kafka:
           $ref: '#/components/schemas/KafkaSink'
-        kind:
-          deprecated: true
-          description: 'The type of the configured receiver: webhook, nats or kafka. Optional in requests.'
-          maxLength: 32
-          type: string
         nats:
           $ref: '#/components/schemas/NatsSink'
         webhook:
@@ -12519,7 +12488,7 @@ paths:
   /coffer.v1.CouponService/RevokeCode:
     post:
       description: |-
-        RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit it. A shared code of a shared budget is revoked in all regions.
+        RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its amount and can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget is revoked in all regions.
 
         A usable code is never deleted.
       operationId: CouponRevokeCode
@@ -12956,7 +12925,7 @@ paths:
         - CreditService
   /coffer.v1.CreditService/ReplaceGiftCard:
     post:
-      description: ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+      description: ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the end stay.
       operationId: CreditReplaceGiftCard
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13566,31 +13535,6 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: ExplainOrder
-      tags:
-        - LedgerService
-  /coffer.v1.LedgerService/ListCases:
-    post:
-      deprecated: true
-      description: ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
-      operationId: LedgerListCases
-      parameters:
-        - $ref: '#/components/parameters/tenant'
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: '#/components/schemas/ListCasesRequest'
-        required: true
-      responses:
-        "200":
-          content:
-            application/json:
-              schema:
-                $ref: '#/components/schemas/ListCasesResponse'
-          description: The response.
-        default:
-          $ref: '#/components/responses/Error'
-      summary: ListCases
       tags:
         - LedgerService
   /coffer.v1.LedgerService/ListEntries:

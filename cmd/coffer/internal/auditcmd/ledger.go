@@ -20,7 +20,6 @@ type Ledger struct {
 	Entries ledgerEntries `cmd:"" help:"List the entries of a budget."`
 	Replay  ledgerReplay  `cmd:"" help:"Recompute balances from the entries and compare them with the stored balances."`
 	Verify  ledgerVerify  `cmd:"" help:"Recompute the hash chain of a budget."`
-	Cases   ledgerCases   `cmd:"" help:"Deprecated: use coffer case list." hidden:""`
 }
 
 type ledgerEntries struct {

@@ -57,12 +57,6 @@ func TestReleasedSurface(t *testing.T) {
 // breaks returns the incompatibilities with one entry of a snapshot.
 func (s surface) breaks(name string, released []string) (problems []string) {
 	parts, ok := s[name]
-	if setting, is := strings.CutPrefix(name, "setting "); is && !ok { // deprecated settings are accepted but not printed
-		cfg := node.DefaultConfig()
-		if cfg.LoadYAML([]byte(strings.ReplaceAll(setting, ".", ":\n  ")+":")) == nil {
-			return nil
-		}
-	}
 	if !ok {
 		return []string{"is gone"}
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/paste"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/codec"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -68,7 +67,7 @@ func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err
 		return nil, "", fmt.Errorf("read configuration: %w", err)
 	}
 	config = new(cofferv1.SinkConfig)
-	if err := protojson.Unmarshal(codec.SinkDurations(b), config); err != nil {
+	if err := protojson.Unmarshal(b, config); err != nil {
 		return nil, "", fmt.Errorf("the configuration in %s cannot be read: %w", s.Config, paste.Explain(err, b))
 	}
 	return config, "", nil

@@ -67,9 +67,6 @@ func (s *Serve) Run(c *cli.Context) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	for _, name := range cfg.IgnoredSettings() {
-		log.Warn().Str("setting", name).Msg("setting is deprecated and has no effect; remove it")
-	}
 	for _, name := range cfg.AmbiguousSettings() {
 		log.Warn().Str("setting", name).Msg("the point in this number is read as a decimal point; write it without a thousands separator")
 	}

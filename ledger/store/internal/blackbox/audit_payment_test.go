@@ -12,12 +12,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func paymentKey(id string) jobs.PaymentKey { return jobs.PaymentKey{Tenant: "t1", ID: id} }
+func paymentKey(id string) payments.Key { return payments.Key{Tenant: "t1", ID: id} }
 
 // pays starts a payment of order o and reports results.
 func (b *bench) pays(id, part string, results ...payment.Result) {

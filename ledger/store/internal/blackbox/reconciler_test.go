@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -39,7 +39,7 @@ func (s *shop) pay(order string, result payment.Result) {
 	if _, err := s.Jobs.StartPayment(s.ctx, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
-	if _, err := s.Jobs.ReportPayment(s.ctx, jobs.PaymentKey{Tenant: "t1", ID: order}, payment.Report{Result: result, Source: payment.ByCaller}); err != nil {
+	if _, err := s.Jobs.ReportPayment(s.ctx, payments.Key{Tenant: "t1", ID: order}, payment.Report{Result: result, Source: payment.ByCaller}); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/work"
@@ -76,7 +77,7 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	wantTails(1)
 	first, err := old.Jobs.Payment(ctx, paymentKey(ids[0]))
 	ok(err)
-	query := jobs.PaymentQuery{Status: first.Status()}
+	query := payments.Query{Status: first.Status()}
 	listed, token, err := old.Jobs.Payments(ctx, "t1", query, db.Page{Size: 7})
 	ok(err)
 

@@ -15,7 +15,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	factstore "github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/work"
@@ -96,7 +98,7 @@ func TestReadRoundsOfFactsAndCases(t *testing.T) {
 	for i := range facts { // 32 of one order, and one each of others
 		facts[i] = fact.Fact{ID: factID(fmt.Sprint(i)), Kind: fact.PaymentSucceeded, Order: fmt.Sprint("o", max(i, 31)), Ref: "p"}.Normalize()
 	}
-	var stored []jobs.Submitted
+	var stored []factstore.Submitted
 	submit := func() (_ int, err error) {
 		stored, err = b.Jobs.SubmitFacts(ctx, facts, fact.DefaultSchedule())
 		return len(stored), err
@@ -136,7 +138,7 @@ func TestReadRoundsOfPayments(t *testing.T) {
 	b.takes("holds", 50, 3, func() (int, error) { return length(b.Jobs.HoldsAwaitingPayment(ctx, holds)) })
 	b.takes("due", 50, 3, func() (int, error) { return length(b.Jobs.DuePayments(ctx, "t1", 100)) })
 	b.takes("list", 50, 2, func() (int, error) {
-		return pageLength(b.Jobs.Payments(ctx, "t1", jobs.PaymentQuery{Status: payment.Processing}, largestPage))
+		return pageLength(b.Jobs.Payments(ctx, "t1", payments.Query{Status: payment.Processing}, largestPage))
 	})
 	day := storetest.Start.Truncate(24 * time.Hour)
 	st := payment.Statement{Tenant: "t1", Channel: "acme", ID: "s", From: day.AddDate(0, 0, -1), To: day.AddDate(0, 3, 0)}

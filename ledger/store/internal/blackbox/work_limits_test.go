@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/work"
 )
@@ -71,7 +72,7 @@ func TestWorkLimits(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t)
-	b.Jobs.Limits = jobs.WorkLimits{OpenJobs: 3, Leases: 2}
+	b.Jobs.Limits = queues.Limits{OpenJobs: 3, Leases: 2}
 	got := b.enqueue(queued("a"), queued("b"), queued("a"), queued("c"), queued("d"))
 	for i := range 4 {
 		if got[i].Err != nil {

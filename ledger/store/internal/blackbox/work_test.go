@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/work"
@@ -22,7 +23,7 @@ func queued(id string) work.Request {
 	return work.Request{Key: jobKey(id), Payload: []byte("payload of " + id)}.Normalize()
 }
 
-func (b *bench) enqueue(reqs ...work.Request) []jobs.Enqueued {
+func (b *bench) enqueue(reqs ...work.Request) []queues.Enqueued {
 	b.Helper()
 	got, err := b.Jobs.Enqueue(context.Background(), reqs)
 	if err != nil {
@@ -48,7 +49,7 @@ func ids(jobs []work.Job) []string {
 	return out
 }
 
-func (b *bench) stats(p work.Place) jobs.QueueStats {
+func (b *bench) stats(p work.Place) queues.Stats {
 	b.Helper()
 	st, err := b.Jobs.Queue(context.Background(), p)
 	if err != nil {
@@ -73,7 +74,7 @@ func (b *bench) checkWork() {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if l, ok := jobs.LaneFor(j.State); ok {
+		if l, ok := schema.LaneFor(j.State); ok {
 			want[string(b.Keys.Due(l, j.Due, k))] = j.State.String()
 		}
 		if j.State == work.Dead {

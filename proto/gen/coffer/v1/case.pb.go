@@ -154,16 +154,7 @@ type Case struct {
 	// The command that resolves the cause and thereby closes the case. Empty if the case can be closed with CloseCase.
 	SettleCommand string `protobuf:"bytes,17,opt,name=settle_command,json=settleCommand,proto3" json:"settle_command,omitempty"`
 	// A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the case.
-	Digest string `protobuf:"bytes,18,opt,name=digest,proto3" json:"digest,omitempty"`
-	// benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and UNPAID_WORK
-	// cases. Use subject and GetCaseResponse.reservations instead.
-	//
-	// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-	BenefitKey string `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-	State         ReservationState `protobuf:"varint,7,opt,name=state,proto3,enum=coffer.v1.ReservationState" json:"state,omitempty"`
+	Digest        string `protobuf:"bytes,18,opt,name=digest,proto3" json:"digest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,30 +292,6 @@ func (x *Case) GetDigest() string {
 		return x.Digest
 	}
 	return ""
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-func (x *Case) GetBenefitKey() string {
-	if x != nil {
-		return x.BenefitKey
-	}
-	return ""
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-func (x *Case) GetAttempt() uint32 {
-	if x != nil {
-		return x.Attempt
-	}
-	return 0
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/case.proto.
-func (x *Case) GetState() ReservationState {
-	if x != nil {
-		return x.State
-	}
-	return ReservationState_RESERVATION_STATE_UNSPECIFIED
 }
 
 type ListCasesRequest struct {
@@ -1059,7 +1026,7 @@ var File_coffer_v1_case_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_case_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/case.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x17coffer/v1/payment.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfb\x04\n" +
+	"\x14coffer/v1/case.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x17coffer/v1/payment.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb0\x04\n" +
 	"\x04Case\x12\x17\n" +
 	"\acase_id\x18\x0e \x01(\tR\x06caseId\x12\x12\n" +
 	"\x04kind\x18\b \x01(\tR\x04kind\x123\n" +
@@ -1079,11 +1046,7 @@ const file_coffer_v1_case_proto_rawDesc = "" +
 	"resolution\x12\x1c\n" +
 	"\tdismissed\x18\x10 \x01(\bR\tdismissed\x12%\n" +
 	"\x0esettle_command\x18\x11 \x01(\tR\rsettleCommand\x12\x16\n" +
-	"\x06digest\x18\x12 \x01(\tR\x06digest\x12#\n" +
-	"\vbenefit_key\x18\x02 \x01(\tB\x02\x18\x01R\n" +
-	"benefitKey\x12\x1c\n" +
-	"\aattempt\x18\x03 \x01(\rB\x02\x18\x01R\aattempt\x125\n" +
-	"\x05state\x18\a \x01(\x0e2\x1b.coffer.v1.ReservationStateB\x02\x18\x01R\x05state\"\xf8\x02\n" +
+	"\x06digest\x18\x12 \x01(\tR\x06digestJ\x04\b\x02\x10\x03J\x04\b\x03\x10\x04J\x04\b\a\x10\bR\vbenefit_keyR\aattemptR\x05state\"\xf8\x02\n" +
 	"\x10ListCasesRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -1188,46 +1151,44 @@ var file_coffer_v1_case_proto_goTypes = []any{
 	(*RestoreEventsRequest)(nil),  // 13: coffer.v1.RestoreEventsRequest
 	(*RestoreEventsResponse)(nil), // 14: coffer.v1.RestoreEventsResponse
 	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(ReservationState)(0),         // 16: coffer.v1.ReservationState
-	(*Command)(nil),               // 17: coffer.v1.Command
-	(*Reservation)(nil),           // 18: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 19: coffer.v1.TimelineEvent
-	(*Payment)(nil),               // 20: coffer.v1.Payment
+	(*Command)(nil),               // 16: coffer.v1.Command
+	(*Reservation)(nil),           // 17: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 18: coffer.v1.TimelineEvent
+	(*Payment)(nil),               // 19: coffer.v1.Payment
 }
 var file_coffer_v1_case_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.Case.severity:type_name -> coffer.v1.CaseSeverity
 	15, // 1: coffer.v1.Case.open_time:type_name -> google.protobuf.Timestamp
 	15, // 2: coffer.v1.Case.close_time:type_name -> google.protobuf.Timestamp
-	16, // 3: coffer.v1.Case.state:type_name -> coffer.v1.ReservationState
-	0,  // 4: coffer.v1.ListCasesRequest.state:type_name -> coffer.v1.CaseState
-	1,  // 5: coffer.v1.ListCasesRequest.severity:type_name -> coffer.v1.CaseSeverity
-	15, // 6: coffer.v1.ListCasesRequest.open_before:type_name -> google.protobuf.Timestamp
-	2,  // 7: coffer.v1.ListCasesResponse.cases:type_name -> coffer.v1.Case
-	2,  // 8: coffer.v1.GetCaseResponse.case:type_name -> coffer.v1.Case
-	6,  // 9: coffer.v1.GetCaseResponse.similar:type_name -> coffer.v1.CaseEnding
-	17, // 10: coffer.v1.GetCaseResponse.repair:type_name -> coffer.v1.Command
-	18, // 11: coffer.v1.GetCaseResponse.reservations:type_name -> coffer.v1.Reservation
-	19, // 12: coffer.v1.GetCaseResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	20, // 13: coffer.v1.GetCaseResponse.payments:type_name -> coffer.v1.Payment
-	7,  // 14: coffer.v1.ExportCaseResponse.case:type_name -> coffer.v1.GetCaseResponse
-	10, // 15: coffer.v1.ExportCaseResponse.rows:type_name -> coffer.v1.StoredRow
-	2,  // 16: coffer.v1.CloseCaseResponse.case:type_name -> coffer.v1.Case
-	2,  // 17: coffer.v1.RestoreEventsResponse.case:type_name -> coffer.v1.Case
-	3,  // 18: coffer.v1.CaseService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	5,  // 19: coffer.v1.CaseService.GetCase:input_type -> coffer.v1.GetCaseRequest
-	8,  // 20: coffer.v1.CaseService.ExportCase:input_type -> coffer.v1.ExportCaseRequest
-	11, // 21: coffer.v1.CaseService.CloseCase:input_type -> coffer.v1.CloseCaseRequest
-	13, // 22: coffer.v1.CaseService.RestoreEvents:input_type -> coffer.v1.RestoreEventsRequest
-	4,  // 23: coffer.v1.CaseService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	7,  // 24: coffer.v1.CaseService.GetCase:output_type -> coffer.v1.GetCaseResponse
-	9,  // 25: coffer.v1.CaseService.ExportCase:output_type -> coffer.v1.ExportCaseResponse
-	12, // 26: coffer.v1.CaseService.CloseCase:output_type -> coffer.v1.CloseCaseResponse
-	14, // 27: coffer.v1.CaseService.RestoreEvents:output_type -> coffer.v1.RestoreEventsResponse
-	23, // [23:28] is the sub-list for method output_type
-	18, // [18:23] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	0,  // 3: coffer.v1.ListCasesRequest.state:type_name -> coffer.v1.CaseState
+	1,  // 4: coffer.v1.ListCasesRequest.severity:type_name -> coffer.v1.CaseSeverity
+	15, // 5: coffer.v1.ListCasesRequest.open_before:type_name -> google.protobuf.Timestamp
+	2,  // 6: coffer.v1.ListCasesResponse.cases:type_name -> coffer.v1.Case
+	2,  // 7: coffer.v1.GetCaseResponse.case:type_name -> coffer.v1.Case
+	6,  // 8: coffer.v1.GetCaseResponse.similar:type_name -> coffer.v1.CaseEnding
+	16, // 9: coffer.v1.GetCaseResponse.repair:type_name -> coffer.v1.Command
+	17, // 10: coffer.v1.GetCaseResponse.reservations:type_name -> coffer.v1.Reservation
+	18, // 11: coffer.v1.GetCaseResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	19, // 12: coffer.v1.GetCaseResponse.payments:type_name -> coffer.v1.Payment
+	7,  // 13: coffer.v1.ExportCaseResponse.case:type_name -> coffer.v1.GetCaseResponse
+	10, // 14: coffer.v1.ExportCaseResponse.rows:type_name -> coffer.v1.StoredRow
+	2,  // 15: coffer.v1.CloseCaseResponse.case:type_name -> coffer.v1.Case
+	2,  // 16: coffer.v1.RestoreEventsResponse.case:type_name -> coffer.v1.Case
+	3,  // 17: coffer.v1.CaseService.ListCases:input_type -> coffer.v1.ListCasesRequest
+	5,  // 18: coffer.v1.CaseService.GetCase:input_type -> coffer.v1.GetCaseRequest
+	8,  // 19: coffer.v1.CaseService.ExportCase:input_type -> coffer.v1.ExportCaseRequest
+	11, // 20: coffer.v1.CaseService.CloseCase:input_type -> coffer.v1.CloseCaseRequest
+	13, // 21: coffer.v1.CaseService.RestoreEvents:input_type -> coffer.v1.RestoreEventsRequest
+	4,  // 22: coffer.v1.CaseService.ListCases:output_type -> coffer.v1.ListCasesResponse
+	7,  // 23: coffer.v1.CaseService.GetCase:output_type -> coffer.v1.GetCaseResponse
+	9,  // 24: coffer.v1.CaseService.ExportCase:output_type -> coffer.v1.ExportCaseResponse
+	12, // 25: coffer.v1.CaseService.CloseCase:output_type -> coffer.v1.CloseCaseResponse
+	14, // 26: coffer.v1.CaseService.RestoreEvents:output_type -> coffer.v1.RestoreEventsResponse
+	22, // [22:27] is the sub-list for method output_type
+	17, // [17:22] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_case_proto_init() }

@@ -849,112 +849,6 @@ func (x *ForwardCommandsResponse) GetContended() []uint32 {
 	return nil
 }
 
-// Deprecated: Marked as deprecated in coffer/v1/cluster.proto.
-type ForwardRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
-	Commands      []byte                 `protobuf:"bytes,2,opt,name=commands,proto3" json:"commands,omitempty"`
-	ToRun         uint64                 `protobuf:"varint,3,opt,name=to_run,json=toRun,proto3" json:"to_run,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ForwardRequest) Reset() {
-	*x = ForwardRequest{}
-	mi := &file_coffer_v1_cluster_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ForwardRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ForwardRequest) ProtoMessage() {}
-
-func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cluster_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
-func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *ForwardRequest) GetFrom() string {
-	if x != nil {
-		return x.From
-	}
-	return ""
-}
-
-func (x *ForwardRequest) GetCommands() []byte {
-	if x != nil {
-		return x.Commands
-	}
-	return nil
-}
-
-func (x *ForwardRequest) GetToRun() uint64 {
-	if x != nil {
-		return x.ToRun
-	}
-	return 0
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/cluster.proto.
-type ForwardResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Replies       []byte                 `protobuf:"bytes,1,opt,name=replies,proto3" json:"replies,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ForwardResponse) Reset() {
-	*x = ForwardResponse{}
-	mi := &file_coffer_v1_cluster_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ForwardResponse) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ForwardResponse) ProtoMessage() {}
-
-func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cluster_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
-func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cluster_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *ForwardResponse) GetReplies() []byte {
-	if x != nil {
-		return x.Replies
-	}
-	return nil
-}
-
 var File_coffer_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cluster_proto_rawDesc = "" +
@@ -1040,16 +934,9 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x17ForwardCommandsResponse\x122\n" +
 	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\x121\n" +
 	"\apending\x18\x02 \x03(\v2\x17.coffer.v1.PendingStepsR\apending\x12\x1c\n" +
-	"\tcontended\x18\x03 \x03(\rR\tcontended\"[\n" +
-	"\x0eForwardRequest\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\tR\x04from\x12\x1a\n" +
-	"\bcommands\x18\x02 \x01(\fR\bcommands\x12\x15\n" +
-	"\x06to_run\x18\x03 \x01(\x04R\x05toRun:\x02\x18\x01\"/\n" +
-	"\x0fForwardResponse\x12\x18\n" +
-	"\areplies\x18\x01 \x01(\fR\areplies:\x02\x18\x012\xb1\x01\n" +
+	"\tcontended\x18\x03 \x03(\rR\tcontended2j\n" +
 	"\x0eClusterService\x12X\n" +
-	"\x0fForwardCommands\x12!.coffer.v1.ForwardCommandsRequest\x1a\".coffer.v1.ForwardCommandsResponse\x12E\n" +
-	"\aForward\x12\x19.coffer.v1.ForwardRequest\x1a\x1a.coffer.v1.ForwardResponse\"\x03\x88\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\x0fForwardCommands\x12!.coffer.v1.ForwardCommandsRequest\x1a\".coffer.v1.ForwardCommandsResponseB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_cluster_proto_rawDescOnce sync.Once
@@ -1063,7 +950,7 @@ func file_coffer_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_cluster_proto_rawDescData
 }
 
-var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
+var file_coffer_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*ForwardCommandsRequest)(nil),  // 0: coffer.v1.ForwardCommandsRequest
 	(*ForwardedCommand)(nil),        // 1: coffer.v1.ForwardedCommand
@@ -1073,40 +960,36 @@ var file_coffer_v1_cluster_proto_goTypes = []any{
 	(*OrderStepCredit)(nil),         // 5: coffer.v1.OrderStepCredit
 	(*PendingSteps)(nil),            // 6: coffer.v1.PendingSteps
 	(*ForwardCommandsResponse)(nil), // 7: coffer.v1.ForwardCommandsResponse
-	(*ForwardRequest)(nil),          // 8: coffer.v1.ForwardRequest
-	(*ForwardResponse)(nil),         // 9: coffer.v1.ForwardResponse
-	nil,                             // 10: coffer.v1.OrderProgress.CodeIdsEntry
-	nil,                             // 11: coffer.v1.OrderProgress.TermsEntry
-	(*Command)(nil),                 // 12: coffer.v1.Command
-	(*ReleaseRequest)(nil),          // 13: coffer.v1.ReleaseRequest
-	(*GrantRequest)(nil),            // 14: coffer.v1.GrantRequest
-	(*BenefitError)(nil),            // 15: coffer.v1.BenefitError
-	(*timestamppb.Timestamp)(nil),   // 16: google.protobuf.Timestamp
-	(*CommandResult)(nil),           // 17: coffer.v1.CommandResult
+	nil,                             // 8: coffer.v1.OrderProgress.CodeIdsEntry
+	nil,                             // 9: coffer.v1.OrderProgress.TermsEntry
+	(*Command)(nil),                 // 10: coffer.v1.Command
+	(*ReleaseRequest)(nil),          // 11: coffer.v1.ReleaseRequest
+	(*GrantRequest)(nil),            // 12: coffer.v1.GrantRequest
+	(*BenefitError)(nil),            // 13: coffer.v1.BenefitError
+	(*timestamppb.Timestamp)(nil),   // 14: google.protobuf.Timestamp
+	(*CommandResult)(nil),           // 15: coffer.v1.CommandResult
 }
 var file_coffer_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.ForwardCommandsRequest.commands:type_name -> coffer.v1.ForwardedCommand
-	12, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
-	13, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
+	10, // 1: coffer.v1.ForwardedCommand.client:type_name -> coffer.v1.Command
+	11, // 2: coffer.v1.ForwardedCommand.expire:type_name -> coffer.v1.ReleaseRequest
 	2,  // 3: coffer.v1.ForwardedCommand.progress:type_name -> coffer.v1.OrderProgress
 	4,  // 4: coffer.v1.ForwardedCommand.step:type_name -> coffer.v1.OrderStep
-	14, // 5: coffer.v1.ForwardedCommand.grant:type_name -> coffer.v1.GrantRequest
-	15, // 6: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
-	10, // 7: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
-	11, // 8: coffer.v1.OrderProgress.terms:type_name -> coffer.v1.OrderProgress.TermsEntry
+	12, // 5: coffer.v1.ForwardedCommand.grant:type_name -> coffer.v1.GrantRequest
+	13, // 6: coffer.v1.OrderProgress.errors:type_name -> coffer.v1.BenefitError
+	8,  // 7: coffer.v1.OrderProgress.code_ids:type_name -> coffer.v1.OrderProgress.CodeIdsEntry
+	9,  // 8: coffer.v1.OrderProgress.terms:type_name -> coffer.v1.OrderProgress.TermsEntry
 	3,  // 9: coffer.v1.OrderProgress.buckets:type_name -> coffer.v1.OrderBucket
-	16, // 10: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
+	14, // 10: coffer.v1.OrderStep.expire_time:type_name -> google.protobuf.Timestamp
 	5,  // 11: coffer.v1.OrderStep.credits:type_name -> coffer.v1.OrderStepCredit
-	16, // 12: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
+	14, // 12: coffer.v1.OrderStepCredit.window_time:type_name -> google.protobuf.Timestamp
 	1,  // 13: coffer.v1.PendingSteps.steps:type_name -> coffer.v1.ForwardedCommand
-	17, // 14: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
+	15, // 14: coffer.v1.ForwardCommandsResponse.results:type_name -> coffer.v1.CommandResult
 	6,  // 15: coffer.v1.ForwardCommandsResponse.pending:type_name -> coffer.v1.PendingSteps
 	0,  // 16: coffer.v1.ClusterService.ForwardCommands:input_type -> coffer.v1.ForwardCommandsRequest
-	8,  // 17: coffer.v1.ClusterService.Forward:input_type -> coffer.v1.ForwardRequest
-	7,  // 18: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
-	9,  // 19: coffer.v1.ClusterService.Forward:output_type -> coffer.v1.ForwardResponse
-	18, // [18:20] is the sub-list for method output_type
-	16, // [16:18] is the sub-list for method input_type
+	7,  // 17: coffer.v1.ClusterService.ForwardCommands:output_type -> coffer.v1.ForwardCommandsResponse
+	17, // [17:18] is the sub-list for method output_type
+	16, // [16:17] is the sub-list for method input_type
 	16, // [16:16] is the sub-list for extension type_name
 	16, // [16:16] is the sub-list for extension extendee
 	0,  // [0:16] is the sub-list for field type_name
@@ -1130,7 +1013,7 @@ func file_coffer_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cluster_proto_rawDesc), len(file_coffer_v1_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   12,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -839,11 +839,7 @@ type SinkConfig struct {
 	//	*SinkConfig_Webhook
 	//	*SinkConfig_Nats
 	//	*SinkConfig_Kafka
-	Receiver isSinkConfig_Receiver `protobuf_oneof:"receiver"`
-	// The type of the configured receiver: webhook, nats or kafka. Optional in requests.
-	//
-	// Deprecated: Marked as deprecated in coffer/v1/event.proto.
-	Kind          string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
+	Receiver      isSinkConfig_Receiver `protobuf_oneof:"receiver"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -910,14 +906,6 @@ func (x *SinkConfig) GetKafka() *KafkaSink {
 		}
 	}
 	return nil
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/event.proto.
-func (x *SinkConfig) GetKind() string {
-	if x != nil {
-		return x.Kind
-	}
-	return ""
 }
 
 type isSinkConfig_Receiver interface {
@@ -3289,14 +3277,13 @@ const file_coffer_v1_event_proto_rawDesc = "" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.coffer.v1.HeartbeatH\x00R\theartbeatB\t\n" +
 	"\amessage\"%\n" +
 	"\tHeartbeat\x12\x18\n" +
-	"\acursors\x18\x01 \x03(\tR\acursors\"\xcb\x01\n" +
+	"\acursors\x18\x01 \x03(\tR\acursors\"\xb8\x01\n" +
 	"\n" +
 	"SinkConfig\x122\n" +
 	"\awebhook\x18\x01 \x01(\v2\x16.coffer.v1.WebhookSinkH\x00R\awebhook\x12)\n" +
 	"\x04nats\x18\x02 \x01(\v2\x13.coffer.v1.NatsSinkH\x00R\x04nats\x12,\n" +
-	"\x05kafka\x18\x03 \x01(\v2\x14.coffer.v1.KafkaSinkH\x00R\x05kafka\x12\x1d\n" +
-	"\x04kind\x18\x04 \x01(\tB\t\xbaH\x04r\x02( \x18\x01R\x04kindB\x11\n" +
-	"\breceiver\x12\x05\xbaH\x02\b\x01\"\xb5\x02\n" +
+	"\x05kafka\x18\x03 \x01(\v2\x14.coffer.v1.KafkaSinkH\x00R\x05kafkaB\x11\n" +
+	"\breceiver\x12\x05\xbaH\x02\b\x01J\x04\b\x04\x10\x05R\x04kind\"\xb5\x02\n" +
 	"\vWebhookSink\x12\x1a\n" +
 	"\x03url\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x03url\x12\x1a\n" +
 	"\binsecure\x18\x02 \x01(\bR\binsecure\x123\n" +

@@ -1888,7 +1888,7 @@ var File_coffer_v1_ledger_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/ledger.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x14coffer/v1/case.proto\x1a\x14coffer/v1/fact.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xba\x01\n" +
+	"\x16coffer/v1/ledger.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x14coffer/v1/fact.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xba\x01\n" +
 	"\x12ListEntriesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -2057,7 +2057,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\x17CODE_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CODE_ANSWER_UNKNOWN\x10\x01\x12\x16\n" +
 	"\x12CODE_ANSWER_USABLE\x10\x02\x12\x15\n" +
-	"\x11CODE_ANSWER_ENDED\x10\x032\x81\x05\n" +
+	"\x11CODE_ANSWER_ENDED\x10\x032\xb1\x04\n" +
 	"\rLedgerService\x12Q\n" +
 	"\vListEntries\x12\x1d.coffer.v1.ListEntriesRequest\x1a\x1e.coffer.v1.ListEntriesResponse\"\x03\x90\x02\x01\x12B\n" +
 	"\x06Replay\x12\x18.coffer.v1.ReplayRequest\x1a\x19.coffer.v1.ReplayResponse\"\x03\x90\x02\x01\x12T\n" +
@@ -2065,8 +2065,7 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"\fListRefusals\x12\x1e.coffer.v1.ListRefusalsRequest\x1a\x1f.coffer.v1.ListRefusalsResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\vVerifyChain\x12\x1d.coffer.v1.VerifyChainRequest\x1a\x1e.coffer.v1.VerifyChainResponse\"\x03\x90\x02\x01\x12F\n" +
 	"\tReconcile\x12\x1b.coffer.v1.ReconcileRequest\x1a\x1c.coffer.v1.ReconcileResponse\x12B\n" +
-	"\x06Locate\x12\x18.coffer.v1.LocateRequest\x1a\x19.coffer.v1.LocateResponse\"\x03\x90\x02\x01\x12N\n" +
-	"\tListCases\x12\x1b.coffer.v1.ListCasesRequest\x1a\x1c.coffer.v1.ListCasesResponse\"\x06\x88\x02\x01\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\x06Locate\x12\x18.coffer.v1.LocateRequest\x1a\x19.coffer.v1.LocateResponse\"\x03\x90\x02\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_ledger_proto_rawDescOnce sync.Once
@@ -2116,8 +2115,6 @@ var file_coffer_v1_ledger_proto_goTypes = []any{
 	(*TimelineEvent)(nil),         // 30: coffer.v1.TimelineEvent
 	(*durationpb.Duration)(nil),   // 31: google.protobuf.Duration
 	(*NewFact)(nil),               // 32: coffer.v1.NewFact
-	(*ListCasesRequest)(nil),      // 33: coffer.v1.ListCasesRequest
-	(*ListCasesResponse)(nil),     // 34: coffer.v1.ListCasesResponse
 }
 var file_coffer_v1_ledger_proto_depIdxs = []int32{
 	26, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
@@ -2154,17 +2151,15 @@ var file_coffer_v1_ledger_proto_depIdxs = []int32{
 	13, // 31: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
 	16, // 32: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
 	21, // 33: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
-	33, // 34: coffer.v1.LedgerService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	3,  // 35: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
-	6,  // 36: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
-	8,  // 37: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
-	11, // 38: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
-	15, // 39: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
-	20, // 40: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
-	23, // 41: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
-	34, // 42: coffer.v1.LedgerService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	35, // [35:43] is the sub-list for method output_type
-	27, // [27:35] is the sub-list for method input_type
+	3,  // 34: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
+	6,  // 35: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
+	8,  // 36: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
+	11, // 37: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
+	15, // 38: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
+	20, // 39: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
+	23, // 40: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
+	34, // [34:41] is the sub-list for method output_type
+	27, // [27:34] is the sub-list for method input_type
 	27, // [27:27] is the sub-list for extension type_name
 	27, // [27:27] is the sub-list for extension extendee
 	0,  // [0:27] is the sub-list for field type_name
@@ -2175,7 +2170,6 @@ func file_coffer_v1_ledger_proto_init() {
 	if File_coffer_v1_ledger_proto != nil {
 		return
 	}
-	file_coffer_v1_case_proto_init()
 	file_coffer_v1_fact_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_ledger_proto_msgTypes[0].OneofWrappers = []any{}

@@ -9,7 +9,6 @@ package cofferv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -1999,10 +1998,6 @@ type ErrorDetail struct {
 	// For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are those
 	// of the first.
 	Benefits []*BenefitError `protobuf:"bytes,21,rep,name=benefits,proto3" json:"benefits,omitempty"`
-	// The same delay as retry_after_ms. Use that field instead.
-	//
-	// Deprecated: Marked as deprecated in coffer/v1/types.proto.
-	RetryDelay *durationpb.Duration `protobuf:"bytes,12,opt,name=retry_delay,json=retryDelay,proto3" json:"retry_delay,omitempty"`
 	// The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another reason,
 	// the order belongs here, and cannot use what that region has.
 	Region string `protobuf:"bytes,22,opt,name=region,proto3" json:"region,omitempty"`
@@ -2178,14 +2173,6 @@ func (x *ErrorDetail) GetCodeReason() string {
 func (x *ErrorDetail) GetBenefits() []*BenefitError {
 	if x != nil {
 		return x.Benefits
-	}
-	return nil
-}
-
-// Deprecated: Marked as deprecated in coffer/v1/types.proto.
-func (x *ErrorDetail) GetRetryDelay() *durationpb.Duration {
-	if x != nil {
-		return x.RetryDelay
 	}
 	return nil
 }
@@ -2404,7 +2391,7 @@ var File_coffer_v1_types_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_types_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/types.proto\x12\tcoffer.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcd\x01\n" +
+	"\x15coffer/v1/types.proto\x12\tcoffer.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcd\x01\n" +
 	"\bBalances\x12!\n" +
 	"\ffunded_minor\x18\x01 \x01(\x03R\vfundedMinor\x12'\n" +
 	"\x0favailable_minor\x18\x02 \x01(\x03R\x0eavailableMinor\x12%\n" +
@@ -2556,7 +2543,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\x87\x06\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\xda\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2580,11 +2567,9 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\bcurrency\x18\x13 \x01(\tR\bcurrency\x12\x1f\n" +
 	"\vcode_reason\x18\x14 \x01(\tR\n" +
 	"codeReason\x123\n" +
-	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12>\n" +
-	"\vretry_delay\x18\f \x01(\v2\x19.google.protobuf.DurationB\x02\x18\x01R\n" +
-	"retryDelay\x12\x16\n" +
+	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12\x16\n" +
 	"\x06region\x18\x16 \x01(\tR\x06region\x12#\n" +
-	"\rpaid_revision\x18\x17 \x01(\x04R\fpaidRevision\"_\n" +
+	"\rpaid_revision\x18\x17 \x01(\x04R\fpaidRevisionJ\x04\b\f\x10\rR\vretry_delay\"_\n" +
 	"\fBenefitError\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12.\n" +
@@ -2732,7 +2717,6 @@ var file_coffer_v1_types_proto_goTypes = []any{
 	nil,                           // 23: coffer.v1.Reservation.AttributesEntry
 	nil,                           // 24: coffer.v1.LimitUsage.AttributesEntry
 	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 26: google.protobuf.Duration
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
@@ -2764,15 +2748,14 @@ var file_coffer_v1_types_proto_depIdxs = []int32{
 	7,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
 	21, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
 	20, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
-	26, // 29: coffer.v1.ErrorDetail.retry_delay:type_name -> google.protobuf.Duration
-	19, // 30: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
-	24, // 31: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	25, // 32: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	19, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	24, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	25, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_types_proto_init() }

@@ -1067,7 +1067,8 @@ class CreditService(AsyncService):
         code: str | None = None,
         reason: str | None = None,
     ) -> messages.ReplaceGiftCardResponse:
-        """ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+        """ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The
+        balance and the end stay.
 
         wallet: The card's wallet.
 
@@ -3738,8 +3739,9 @@ class CouponService(AsyncService):
         code: str | None = None,
         reason: str | None = None,
     ) -> messages.RevokeCodeResponse:
-        """RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can
-        commit it. A shared code of a shared budget is revoked in all regions.
+        """RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its
+        amount and can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget
+        is revoked in all regions.
 
         A usable code is never deleted.
 

@@ -1590,8 +1590,6 @@ class SinkConfig(TypedDict, total=False):
     webhook: WebhookSink
     nats: NatsSink
     kafka: KafkaSink
-    #: The type of the configured receiver: webhook, nats or kafka. Optional in requests.
-    kind: str
 
 
 SinkState = Literal[
@@ -2454,8 +2452,6 @@ class ErrorDetail(TypedDict):
     #: For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are
     #: those of the first.
     benefits: List[BenefitError]
-    #: The same delay as retry_after_ms. Use that field instead.
-    retry_delay: NotRequired[str]
     #: The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another
     #: reason, the order belongs here, and cannot use what that region has.
     region: str
@@ -4118,11 +4114,6 @@ class Case(TypedDict):
     #: A fingerprint of the case's current content. Pass it to CloseCase to detect changes made since you read the
     #: case.
     digest: str
-    #: benefit_key, attempt and state (the attempt's current state) are set only in lists, for LATE_COMMIT and
-    #: UNPAID_WORK cases. Use subject and GetCaseResponse.reservations instead.
-    benefit_key: str
-    attempt: int
-    state: ReservationState
 
 
 class ListCasesResponse(TypedDict):

@@ -64,7 +64,6 @@ READ_ONLY: frozenset[str] = frozenset({
     "LedgerService/ListRefusals",
     "LedgerService/VerifyChain",
     "LedgerService/Locate",
-    "LedgerService/ListCases",
     "CustomerService/ExportCustomer",
     "CustomerService/GetErasure",
     "ImportService/ListImportTargets",
@@ -1252,7 +1251,8 @@ class CreditService(Service):
         code: str | None = None,
         reason: str | None = None,
     ) -> messages.ReplaceGiftCardResponse:
-        """ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+        """ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The
+        balance and the end stay.
 
         wallet: The card's wallet.
 
@@ -3923,8 +3923,9 @@ class CouponService(Service):
         code: str | None = None,
         reason: str | None = None,
     ) -> messages.RevokeCodeResponse:
-        """RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can
-        commit it. A shared code of a shared budget is revoked in all regions.
+        """RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its
+        amount and can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget
+        is revoked in all regions.
 
         A usable code is never deleted.
 

@@ -27,8 +27,6 @@ const (
 	// ClusterServiceForwardCommandsProcedure is the procedure name of the ClusterService's
 	// ForwardCommands RPC.
 	ClusterServiceForwardCommandsProcedure = "/coffer.v1.ClusterService/ForwardCommands"
-	// ClusterServiceForwardProcedure is the procedure name of the ClusterService's Forward RPC.
-	ClusterServiceForwardProcedure = "/coffer.v1.ClusterService/Forward"
 )
 
 var (
@@ -39,13 +37,6 @@ var (
 			Procedure:  ClusterServiceForwardCommandsProcedure,
 		}
 	})
-	clusterServiceForwardSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType: connect.StreamTypeUnary,
-			Schema:     v1.File_coffer_v1_cluster_proto.Services().ByName("ClusterService").Methods().ByName("Forward"),
-			Procedure:  ClusterServiceForwardProcedure,
-		}
-	})
 )
 
 // ClusterServiceClient is a client for the coffer.v1.ClusterService service.
@@ -54,10 +45,6 @@ type ClusterServiceClient interface {
 	// does not know the method or any field of a command, and the caller then runs the commands itself. This lets nodes
 	// of different versions run side by side.
 	ForwardCommands(context.Context, *v1.ForwardCommandsRequest) (*v1.ForwardCommandsResponse, error)
-	// Forward always fails with UNIMPLEMENTED, so its caller runs the commands itself. Use ForwardCommands.
-	//
-	// Deprecated: do not use.
-	Forward(context.Context, *v1.ForwardRequest) (*v1.ForwardResponse, error)
 }
 
 // NewClusterServiceClient constructs a client for the coffer.v1.ClusterService service. Multiple
@@ -72,10 +59,6 @@ type ClusterServiceHandler interface {
 	// does not know the method or any field of a command, and the caller then runs the commands itself. This lets nodes
 	// of different versions run side by side.
 	ForwardCommands(context.Context, *v1.ForwardCommandsRequest) (*v1.ForwardCommandsResponse, error)
-	// Forward always fails with UNIMPLEMENTED, so its caller runs the commands itself. Use ForwardCommands.
-	//
-	// Deprecated: do not use.
-	Forward(context.Context, *v1.ForwardRequest) (*v1.ForwardResponse, error)
 }
 
 // RegisterClusterServiceHandler registers svc as the coffer.v1.ClusterService implementation on
@@ -84,7 +67,6 @@ func RegisterClusterServiceHandler(server *connect.Server, svc ClusterServiceHan
 	adapter := clusterServiceHandler{svc: svc}
 	server.Register(
 		connect.Method{Spec: clusterServiceForwardCommandsSpec(), Handler: adapter.forwardCommands},
-		connect.Method{Spec: clusterServiceForwardSpec(), Handler: adapter.forward},
 	)
 }
 
@@ -93,10 +75,6 @@ type UnimplementedClusterServiceHandler struct{}
 
 func (UnimplementedClusterServiceHandler) ForwardCommands(context.Context, *v1.ForwardCommandsRequest) (*v1.ForwardCommandsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ClusterService.ForwardCommands is not implemented")
-}
-
-func (UnimplementedClusterServiceHandler) Forward(context.Context, *v1.ForwardRequest) (*v1.ForwardResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ClusterService.Forward is not implemented")
 }
 
 type clusterServiceClient struct {
@@ -111,14 +89,6 @@ func (c *clusterServiceClient) ForwardCommands(ctx context.Context, req *v1.Forw
 	return &res, nil
 }
 
-func (c *clusterServiceClient) Forward(ctx context.Context, req *v1.ForwardRequest) (*v1.ForwardResponse, error) {
-	var res v1.ForwardResponse
-	if err := c.client.CallUnary(ctx, clusterServiceForwardSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
 type clusterServiceHandler struct{ svc ClusterServiceHandler }
 
 func (h clusterServiceHandler) forwardCommands(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
@@ -127,18 +97,6 @@ func (h clusterServiceHandler) forwardCommands(ctx context.Context, _ connect.Sp
 		return err
 	}
 	res, err := h.svc.ForwardCommands(ctx, &req)
-	if err != nil {
-		return err
-	}
-	return stream.Send(res)
-}
-
-func (h clusterServiceHandler) forward(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
-	var req v1.ForwardRequest
-	if err := stream.Receive(&req); err != nil {
-		return err
-	}
-	res, err := h.svc.Forward(ctx, &req)
 	if err != nil {
 		return err
 	}

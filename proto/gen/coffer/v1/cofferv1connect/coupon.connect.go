@@ -264,8 +264,9 @@ type CouponServiceClient interface {
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
 	// GetCodeStock counts a budget's codes.
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
-	// RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
-	// it. A shared code of a shared budget is revoked in all regions.
+	// RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its amount and
+	// can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget is revoked in all
+	// regions.
 	//
 	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)
@@ -344,8 +345,9 @@ type CouponServiceHandler interface {
 	ClaimCodes(context.Context, *v1.ClaimCodesRequest) (*v1.ClaimCodesResponse, error)
 	// GetCodeStock counts a budget's codes.
 	GetCodeStock(context.Context, *v1.GetCodeStockRequest) (*v1.GetCodeStockResponse, error)
-	// RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
-	// it. A shared code of a shared budget is revoked in all regions.
+	// RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its amount and
+	// can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget is revoked in all
+	// regions.
 	//
 	// A usable code is never deleted.
 	RevokeCode(context.Context, *v1.RevokeCodeRequest) (*v1.RevokeCodeResponse, error)

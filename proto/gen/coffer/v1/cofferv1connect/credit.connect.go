@@ -321,7 +321,8 @@ type CreditServiceClient interface {
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
 	// longer keep their end, unless all of them do and none is void.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
-	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+	// ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
+	// end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
@@ -451,7 +452,8 @@ type CreditServiceHandler interface {
 	// ExtendGiftCard changes the end of a gift card. If the card has ended, its expired credits return. Grants that last
 	// longer keep their end, unless all of them do and none is void.
 	ExtendGiftCard(context.Context, *v1.ExtendGiftCardRequest) (*v1.ExtendGiftCardResponse, error)
-	// ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+	// ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
+	// end stay.
 	ReplaceGiftCard(context.Context, *v1.ReplaceGiftCardRequest) (*v1.ReplaceGiftCardResponse, error)
 	// GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)

@@ -38,8 +38,6 @@ const (
 	LedgerServiceReconcileProcedure = "/coffer.v1.LedgerService/Reconcile"
 	// LedgerServiceLocateProcedure is the procedure name of the LedgerService's Locate RPC.
 	LedgerServiceLocateProcedure = "/coffer.v1.LedgerService/Locate"
-	// LedgerServiceListCasesProcedure is the procedure name of the LedgerService's ListCases RPC.
-	LedgerServiceListCasesProcedure = "/coffer.v1.LedgerService/ListCases"
 )
 
 var (
@@ -98,14 +96,6 @@ var (
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
-	ledgerServiceListCasesSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType:       connect.StreamTypeUnary,
-			Schema:           v1.File_coffer_v1_ledger_proto.Services().ByName("LedgerService").Methods().ByName("ListCases"),
-			Procedure:        LedgerServiceListCasesProcedure,
-			IdempotencyLevel: connect.IdempotencyNoSideEffects,
-		}
-	})
 )
 
 // LedgerServiceClient is a client for the coffer.v1.LedgerService service.
@@ -160,10 +150,6 @@ type LedgerServiceClient interface {
 	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
 	// CARD_SOLD_TWICE case opens once they can reach each other.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
-	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
-	//
-	// Deprecated: do not use.
-	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)
 }
 
 // NewLedgerServiceClient constructs a client for the coffer.v1.LedgerService service. Multiple
@@ -224,10 +210,6 @@ type LedgerServiceHandler interface {
 	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
 	// CARD_SOLD_TWICE case opens once they can reach each other.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
-	// ListCases lists only cases for late commits and unpaid work. Use CaseService.ListCases, which lists all kinds.
-	//
-	// Deprecated: do not use.
-	ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error)
 }
 
 // RegisterLedgerServiceHandler registers svc as the coffer.v1.LedgerService implementation on
@@ -242,7 +224,6 @@ func RegisterLedgerServiceHandler(server *connect.Server, svc LedgerServiceHandl
 		connect.Method{Spec: ledgerServiceVerifyChainSpec(), Handler: adapter.verifyChain},
 		connect.Method{Spec: ledgerServiceReconcileSpec(), Handler: adapter.reconcile},
 		connect.Method{Spec: ledgerServiceLocateSpec(), Handler: adapter.locate},
-		connect.Method{Spec: ledgerServiceListCasesSpec(), Handler: adapter.listCases},
 	)
 }
 
@@ -275,10 +256,6 @@ func (UnimplementedLedgerServiceHandler) Reconcile(context.Context, *v1.Reconcil
 
 func (UnimplementedLedgerServiceHandler) Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.Locate is not implemented")
-}
-
-func (UnimplementedLedgerServiceHandler) ListCases(context.Context, *v1.ListCasesRequest) (*v1.ListCasesResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.LedgerService.ListCases is not implemented")
 }
 
 type ledgerServiceClient struct {
@@ -336,14 +313,6 @@ func (c *ledgerServiceClient) Reconcile(ctx context.Context, req *v1.ReconcileRe
 func (c *ledgerServiceClient) Locate(ctx context.Context, req *v1.LocateRequest) (*v1.LocateResponse, error) {
 	var res v1.LocateResponse
 	if err := c.client.CallUnary(ctx, ledgerServiceLocateSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
-func (c *ledgerServiceClient) ListCases(ctx context.Context, req *v1.ListCasesRequest) (*v1.ListCasesResponse, error) {
-	var res v1.ListCasesResponse
-	if err := c.client.CallUnary(ctx, ledgerServiceListCasesSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -429,18 +398,6 @@ func (h ledgerServiceHandler) locate(ctx context.Context, _ connect.Spec, stream
 		return err
 	}
 	res, err := h.svc.Locate(ctx, &req)
-	if err != nil {
-		return err
-	}
-	return stream.Send(res)
-}
-
-func (h ledgerServiceHandler) listCases(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
-	var req v1.ListCasesRequest
-	if err := stream.Receive(&req); err != nil {
-		return err
-	}
-	res, err := h.svc.ListCases(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,0 @@
-package demo
-
-// Trouble describes the injected faults.
-//
-// Deprecated: Use [Failover].
-type Trouble = Failover
