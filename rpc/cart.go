@@ -33,7 +33,6 @@ type cartService struct {
 	offers  offerMemory
 
 	recordRefusal func(*ledger.Command, *ledger.Rejection) // may be nil
-	requireLive   func(context.Context) error              // may be nil
 }
 
 // databaseOwner is a CodeChecker that knows the store's format.
@@ -54,7 +53,6 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 		offers:  offerMemory{source: optional[automaticReader](deps.CodeChecker)},
 
 		recordRefusal: refusalRecorder(deps),
-		requireLive:   deps.RequireLive,
 	}
 }
 
@@ -76,13 +74,6 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 
 // serveCart does the work of a HoldCart that has entered its gate.
 func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) (*cofferv1.HoldCartResponse, error) {
-	// A store in standby refuses even a resent call, because it would give the number of a lost revision to another cart.
-	if s.requireLive != nil {
-		if err := s.requireLive(ctx); err != nil {
-			return nil, explainResentCart(ctx, err)
-		}
-	}
-
 	// Pricing reads nothing itself, so it must first learn the automatic campaigns, the balance of the wallet and the terms
 	// of the codes.
 	offers, err := s.findOffers(ctx, m, cart)

@@ -88,21 +88,6 @@ func (g restoreGuard) isResent(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// explainResentCart replaces the refusal of a store in standby, which asks for the mark that a resent cart already has.
-func explainResentCart(ctx context.Context, err error) error {
-	var r *ledger.Rejection
-	isStandby := errors.As(err, &r) && r.Code == ledger.Unavailable && r.Cause == nil
-	if !isStandby || callerFrom(ctx).waitsForLive {
-		return err
-	}
-
-	return &ledger.Rejection{
-		Code:    ledger.Unavailable,
-		Message: "the store was restored, and a cart cannot be resent",
-		Instead: "resend the hold that you stored from the cart's response, with HoldOrder or coffer order hold",
-	}
-}
-
 // standbyExecutor is the wrapper that marks new spending with NeedsLive, including the commands that the caller approves.
 // It neither waits nor refuses. The store refuses a marked command while it is in standby; see restoreGuard for why.
 type standbyExecutor struct{ next Executor }
@@ -111,9 +96,37 @@ type standbyExecutor struct{ next Executor }
 func (e standbyExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	waits := callerFrom(ctx).waitsForLive
 	for i := range cmds {
-		cmds[i].NeedsLive = waits && isNewSpending(&cmds[i])
+		// Even a resent cart waits, because it could give the number of a lost revision to other contents.
+		cmds[i].NeedsLive = isCart(&cmds[i]) || waits && isNewSpending(&cmds[i])
 	}
-	return e.next.DoAll(ctx, cmds)
+
+	replies := e.next.DoAll(ctx, cmds)
+	for i := range replies {
+		if !waits && cmds[i].NeedsLive {
+			replies[i].Err = explainResentCart(replies[i].Err)
+		}
+	}
+	return replies
+}
+
+// isCart reports whether c is the hold of a HoldCart, which leaves the number of its revision to the store.
+func isCart(c *ledger.Command) bool {
+	return c.Op == ledger.OpHoldOrder && c.Cart != nil && c.Cart.FromCart && c.Cart.Revision == 0
+}
+
+// explainResentCart replaces the refusal of a store in standby, which asks for the mark that a resent cart already has.
+func explainResentCart(err error) error {
+	var r *ledger.Rejection
+	isStandby := errors.As(err, &r) && r.Code == ledger.Unavailable && r.Cause == nil
+	if !isStandby {
+		return err
+	}
+
+	return &ledger.Rejection{
+		Code:    ledger.Unavailable,
+		Message: "the store was restored, and a cart cannot be resent",
+		Instead: "resend the hold that you stored from the cart's response, with HoldOrder or coffer order hold",
+	}
 }
 
 // isNewSpending reports whether c asks for funds that are not held for it. Reports of what has already happened, such as
