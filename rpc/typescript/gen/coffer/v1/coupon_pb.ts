@@ -2111,8 +2111,9 @@ export const CouponService: GenService<{
     output: typeof GetCodeStockResponseSchema;
   },
   /**
-   * RevokeCode ends a code, even one that an order holds or has spent. Such an order keeps its amount and can commit
-   * it. A shared code of a shared budget is revoked in all regions.
+   * RevokeCode ends a code, even one that an order holds or has spent. An order that holds a coupon keeps its amount and
+   * can commit it. A gift card pays nothing more, and its holds end. A shared code of a shared budget is revoked in all
+   * regions.
    *
    * A usable code is never deleted.
    *

@@ -3377,7 +3377,8 @@ export const CreditService: GenService<{
     output: typeof ExtendGiftCardResponseSchema;
   },
   /**
-   * ReplaceGiftCard revokes the codes of a gift card and gives it a new one. The balance and the end stay.
+   * ReplaceGiftCard revokes the codes of a gift card, ends their holds, and gives the card a new code. The balance and the
+   * end stay.
    *
    * @generated from rpc coffer.v1.CreditService.ReplaceGiftCard
    */
