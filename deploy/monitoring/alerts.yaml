@@ -286,7 +286,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: The store is a restored copy in standby and makes no outbound calls.
+          summary: The store is a restored copy in standby, refuses new spending and makes no outbound calls.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#cofferstorequiet
 
       - alert: CofferNoFaultTolerance
