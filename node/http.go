@@ -14,14 +14,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc"
 )
 
-// server is an HTTP server with a connection limit.
-type server struct {
+// httpServer is an HTTP server with a connection limit.
+type httpServer struct {
 	*keepalive.Server
 	connections *limitListener
 }
 
 // server returns a server for HTTP/1.1 and HTTP/2, with or without TLS.
-func (n *Node) server(h http.Handler, connections *limitListener) (*server, error) {
+func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, error) {
 	connections.requiresToken = n.cfg.Tokens != ""
 	encrypts := n.cfg.TLS.On()
 
@@ -45,7 +45,7 @@ func (n *Node) server(h http.Handler, connections *limitListener) (*server, erro
 
 	// During a run of small commands, package keepalive takes an HTTP/1.1 connection from net/http. It calls the same handler.
 	fastPath := keepalive.Config{Eligible: isTrustedCommand, Handler: h, BodyTimeout: bodyTimeout}
-	s := &server{Server: keepalive.New(standard, fastPath), connections: connections}
+	s := &httpServer{Server: keepalive.New(standard, fastPath), connections: connections}
 	if !encrypts {
 		return s, nil
 	}
@@ -76,7 +76,7 @@ func (n *Node) serverTLS() (*tls.Config, error) {
 }
 
 // serveHTTP serves requests until the server is closed.
-func (n *Node) serveHTTP(s *server, ln net.Listener) (err error) {
+func (n *Node) serveHTTP(s *httpServer, ln net.Listener) (err error) {
 	ln = s.connections.wrap(ln)
 
 	if s.TLSConfig != nil {

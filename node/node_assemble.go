@@ -93,8 +93,8 @@ type components struct {
 	tokens           *tokenWatcher  // nil if authentication is off
 	provider         *oidc.Provider // nil if people log in with tokens
 	api              *rpc.Server
-	http             *server
-	operatorServer   *server // nil if operator_listen is unset
+	http             *httpServer
+	operatorServer   *httpServer // nil if operator_listen is unset
 	operatorListener net.Listener
 }
 

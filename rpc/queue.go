@@ -49,13 +49,13 @@ type queueService struct {
 	draining <-chan struct{}
 }
 
-func queueIDOf(ctx context.Context, queue string) (work.Place, *ledger.Rejection) {
-	p := work.Place{Tenant: tenantOf(ctx), Queue: queue}
+func queueIDOf(ctx context.Context, name string) (work.Place, *ledger.Rejection) {
+	p := work.Place{Tenant: tenantOf(ctx), Queue: name}
 	return p, p.Validate()
 }
 
-func jobKeyOf(ctx context.Context, queue, job string) (work.Key, *ledger.Rejection) {
-	k := work.Key{Tenant: tenantOf(ctx), Queue: queue, ID: job}
+func jobKeyOf(ctx context.Context, name, job string) (work.Key, *ledger.Rejection) {
+	k := work.Key{Tenant: tenantOf(ctx), Queue: name, ID: job}
 	return k, k.Validate()
 }
 

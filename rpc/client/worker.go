@@ -59,8 +59,8 @@ type WorkerConfig struct {
 }
 
 // DefaultWorkerConfig returns a configuration that processes one task at a time.
-func DefaultWorkerConfig(queue, name string) WorkerConfig {
-	return WorkerConfig{Queue: queue, Name: name, Concurrency: 1, Lease: work.DefaultLease, JobTime: 15 * time.Minute, Grace: 10 * time.Second}
+func DefaultWorkerConfig(queueName, name string) WorkerConfig {
+	return WorkerConfig{Queue: queueName, Name: name, Concurrency: 1, Lease: work.DefaultLease, JobTime: 15 * time.Minute, Grace: 10 * time.Second}
 }
 
 // Validate returns an error that lists every invalid field.

@@ -49,9 +49,9 @@ var FactStates = enumMap[cofferv1.FactState, fact.State]{
 }
 
 // NewJobOf converts and validates a task to enqueue.
-func NewJobOf(queue work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
+func NewJobOf(place work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
 	r := work.Request{
-		Key: work.Key{Tenant: queue.Tenant, Queue: queue.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
+		Key: work.Key{Tenant: place.Tenant, Queue: place.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
 		Policy: work.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: work.Charge{Job: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
 	}
 	var rej *ledger.Rejection

@@ -178,14 +178,14 @@ func TestDeadLettersHaveOneCase(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)
 	ctx := context.Background()
-	queue := work.Place{Tenant: "t1", Queue: "mail"}
+	mail := work.Place{Tenant: "t1", Queue: "mail"}
 	for i := range 3 {
 		r := work.Request{Key: work.Key{Tenant: "t1", Queue: "mail", ID: fmt.Sprint(i)}}.Normalize()
 		if _, err := s.Jobs.Enqueue(ctx, []work.Request{r}); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
-	leased, err := s.Jobs.Lease(ctx, queue, 3, time.Minute, "w")
+	leased, err := s.Jobs.Lease(ctx, mail, 3, time.Minute, "w")
 	if err != nil || len(leased) != 3 {
 		t.Fatal(leased, err)
 	}

@@ -103,12 +103,12 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	old.Clock.Advance(time.Hour)
 	for _, id := range ids {
 		old.Clock.Advance(time.Millisecond)
-		due, err := s.Jobs.DuePayments(ctx, "t1", 1)
+		payments, err := s.Jobs.DuePayments(ctx, "t1", 1)
 		ok(err)
 		owners, err := s.Jobs.DueOwners(ctx, jobs.LanePayments, work.Place{}, 8)
 		ok(err)
-		if len(due) != 1 || due[0].ID != id || len(owners) != 1 || !owners[0].Due.Equal(due[0].Due) {
-			t.Fatalf("want payment %s next; due are %v, of %v", id, due, owners)
+		if len(payments) != 1 || payments[0].ID != id || len(owners) != 1 || !owners[0].Due.Equal(payments[0].Due) {
+			t.Fatalf("want payment %s next; due are %v, of %v", id, payments, owners)
 		}
 		_, err = old.Jobs.ReportPayment(ctx, paymentKey(id), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
 		ok(err)
