@@ -61,7 +61,7 @@ main_paths() {
     FencedCommand EventsAreTheEntries QueueLife PaymentOfALostCommit LimitAlertsThatWaitForSpending
   only ./shard ThousandCallersOfOneKey ExactBudgetSpendsItsLastUnit CommandsOnOneOrderRunInTheirOrder TwoNodesOnOneBucket \
     LinearizableOnASharedStore
-  only ./rpc ReserveOverEveryProtocol ExecuteAnswersEachCommandInOrder LostAnswerIsSentAgainWithTheSameKey AuditStream
+  only ./rpc/server ReserveOverEveryProtocol ExecuteAnswersEachCommandInOrder LostAnswerIsSentAgainWithTheSameKey AuditStream
   only ./node CartsAcrossNodes ChangedDiscountAppliesOnEveryNode
   only ./node/internal/blackbox TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
     FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe RefusalsOfACartLookAlike PaidOrdersAreListed \

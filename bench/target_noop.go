@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // noop is an executor and reader that accepts every command and stores nothing. It measures the RPC stack alone, with
@@ -24,9 +24,9 @@ func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if deps.ServeAPI == nil {
 		return nil, errors.New("Deps.ServeAPI is not set")
 	}
-	api, err := rpc.NewServer(rpc.DefaultConfig(), rpc.Deps{
-		Executor: noop{}, Reader: noop{}, Lists: noop{}, Previewer: struct{ rpc.Previewer }{}, Maintainer: struct{ rpc.Maintainer }{}, Log: zerolog.Nop(),
-		Status: func(context.Context) rpc.Status { return rpc.Status{} },
+	api, err := server.NewServer(server.DefaultConfig(), server.Deps{
+		Executor: noop{}, Reader: noop{}, Lists: noop{}, Previewer: struct{ server.Previewer }{}, Maintainer: struct{ server.Maintainer }{}, Log: zerolog.Nop(),
+		Status: func(context.Context) server.Status { return server.Status{} },
 	})
 	if err != nil {
 		return nil, err

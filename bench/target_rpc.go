@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // remote is a Target that calls a Coffer server through the Go client.

@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/members"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // mutualTLS returns the TLS configuration between nodes. Both sides present a certificate from the cluster CA.
@@ -79,18 +79,18 @@ func (n *Node) joinPeers(p *components) (err error) {
 const embeddedKind = "embedded"
 
 // peerClient returns a client for calls to other nodes.
-func (n *Node) peerClient() (*rpc.PeerClient, error) {
+func (n *Node) peerClient() (*server.PeerClient, error) {
 	switch {
 	case n.deps.PeerTransport != nil:
-		return rpc.NewPeerClientWithTransport(n.cfg.NodeID, n.deps.PeerTransport), nil
+		return server.NewPeerClientWithTransport(n.cfg.NodeID, n.deps.PeerTransport), nil
 	case n.cfg.Cluster.CAFile != "":
 		t, err := n.cfg.mutualTLS(n.log)
 		if err != nil {
 			return nil, err
 		}
-		return rpc.NewPeerClient(n.cfg.NodeID, t), nil
+		return server.NewPeerClient(n.cfg.NodeID, t), nil
 	}
-	return rpc.NewPeerClient(n.cfg.NodeID, nil), nil
+	return server.NewPeerClient(n.cfg.NodeID, nil), nil
 }
 
 // claimNodeID fails if another process on the same store uses this node's id.
@@ -132,11 +132,11 @@ func withHostname(s string) string {
 }
 
 // peerService returns the server's dependencies for forwarded commands, or nil if forwarding is off.
-func (n *Node) peerService(p *components) *rpc.Peers {
+func (n *Node) peerService(p *components) *server.Peers {
 	if p.peers == nil {
 		return nil
 	}
-	peers := &rpc.Peers{Here: p.exec.Local(), Run: p.members.RunID()}
+	peers := &server.Peers{Here: p.exec.Local(), Run: p.members.RunID()}
 	if n.cfg.Cluster.CAFile != "" {
 		// The TLS handshake has already verified any client certificate.
 		peers.Allow = func(r *http.Request) bool {
@@ -187,16 +187,16 @@ type clusterView struct {
 }
 
 // Cluster returns the leader, the nodes and the store's format.
-func (v clusterView) Cluster(ctx context.Context) (rpc.ClusterStatus, error) {
+func (v clusterView) Cluster(ctx context.Context) (server.ClusterStatus, error) {
 	l, err := v.p.ledger.Cluster.Leader(ctx)
 	if err != nil {
-		return rpc.ClusterStatus{}, err
+		return server.ClusterStatus{}, err
 	}
 	formats, err := v.p.ledger.Cluster.FormatStatus(ctx)
 	if err != nil {
-		return rpc.ClusterStatus{}, err
+		return server.ClusterStatus{}, err
 	}
-	st := rpc.ClusterStatus{
+	st := server.ClusterStatus{
 		NodeID: v.n.cfg.NodeID, Term: l.Term, Leader: l.Node, OldestOverdue: v.p.expiry.Status(ctx).OldestOverdue,
 		Format: formats.Format, FormatSteps: formats.Steps, Voters: v.n.cfg.Cluster.voters(),
 	}
@@ -248,19 +248,19 @@ func (v clusterView) forwardingNodes() []members.NodeStatus {
 	return slices.DeleteFunc(v.p.members.Nodes(), func(s members.NodeStatus) bool { return len(s.Sees) == 0 })
 }
 
-func toClusterNode(s members.NodeStatus) rpc.ClusterNode {
-	return rpc.ClusterNode{
+func toClusterNode(s members.NodeStatus) server.ClusterNode {
+	return server.ClusterNode{
 		NodeID: s.Node, Address: s.Address, Live: s.Live, Draining: s.Draining, LeadsTerm: s.Term, Buckets: s.Buckets, LastSeen: s.Since,
 		Withdrawn: health.HasWithdrawn(s.Member),
 	}
 }
 
 // Drain sets or clears a node's drain flag. The node sees the change at its next heartbeat.
-func (v clusterView) Drain(ctx context.Context, node string, undo bool) (rpc.ClusterNode, error) {
+func (v clusterView) Drain(ctx context.Context, node string, undo bool) (server.ClusterNode, error) {
 	for _, s := range v.forwardingNodes() {
 		if s.Node == node {
 			return toClusterNode(s), v.p.ledger.Cluster.MarkDrain(ctx, node, !undo)
 		}
 	}
-	return rpc.ClusterNode{}, rpc.NodeMissing(node)
+	return server.ClusterNode{}, server.NodeMissing(node)
 }

@@ -19,9 +19,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/node/election"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestClusterConfig(t *testing.T) {
@@ -253,7 +253,7 @@ func TestForwardOverTLS(t *testing.T) {
 			}
 			cmds := []ledger.Command{{Op: ledger.OpRelease, Key: ledger.OrderKey{Tenant: "default", Order: "o1", Benefit: "b"}}}
 			// This client trusts the server and has a valid token, but no certificate.
-			stranger := rpc.NewPeerClientWithTransport("n2", withHeader{tr, "Authorization", "Bearer " + token})
+			stranger := server.NewPeerClientWithTransport("n2", withHeader{tr, "Authorization", "Bearer " + token})
 			if got, err := stranger.Forward(t.Context(), urls[0], nodes[0].members.RunID(), cmds); err == nil {
 				t.Errorf("a client without a certificate forwards: %+v", got)
 			}

@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/intake"
 )
@@ -80,14 +80,14 @@ type Config struct {
 	// Scanners holds the settings common to all background scanners.
 	Scanners Scanners `yaml:"scanners"`
 	// Regions configures budgets that are shared with other regions.
-	Regions  Regions    `yaml:"regions"`
-	HTTP     HTTP       `yaml:"http"`
-	API      rpc.Config `yaml:"api"`
-	Log      Log        `yaml:"log"`
-	Tracing  Tracing    `yaml:"tracing"`
-	Shutdown Shutdown   `yaml:"shutdown"`
-	Cluster  Cluster    `yaml:"cluster"`
-	Debug    Debug      `yaml:"debug"`
+	Regions  Regions       `yaml:"regions"`
+	HTTP     HTTP          `yaml:"http"`
+	API      server.Config `yaml:"api"`
+	Log      Log           `yaml:"log"`
+	Tracing  Tracing       `yaml:"tracing"`
+	Shutdown Shutdown      `yaml:"shutdown"`
+	Cluster  Cluster       `yaml:"cluster"`
+	Debug    Debug         `yaml:"debug"`
 
 	// ambiguous names the loaded settings that call for a warning, separated by spaces.
 	ambiguous string
@@ -184,7 +184,7 @@ func DefaultConfig() Config {
 			MaxStreams:        1024,
 			ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
 		},
-		API:      rpc.DefaultConfig(),
+		API:      server.DefaultConfig(),
 		Log:      Log{Level: "info", Format: "auto"},
 		Tracing:  Tracing{OneIn: 100},
 		Shutdown: Shutdown{Timeout: 20 * time.Second},

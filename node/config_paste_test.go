@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestPastedYAMLNamesItsFault(t *testing.T) {

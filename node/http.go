@@ -11,7 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/node/internal/keepalive"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // httpServer is an HTTP server with a connection limit.
@@ -105,7 +105,7 @@ func isTrustedCommand(r *http.Request) bool {
 	if conn.shouldReconnect() {
 		return false
 	}
-	return rpc.IsPlainCommand(r) || rpc.IsPlainCheck(r)
+	return server.IsPlainCommand(r) || server.IsPlainCheck(r)
 }
 
 // logWriter logs net/http's errors, mostly client disconnects, at debug level.

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/node/console"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // handler returns the handler for all of the node's endpoints: the API, the console and the diagnostics.
@@ -19,7 +19,7 @@ func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, e
 	if err != nil {
 		return nil, err
 	}
-	if p.api, err = rpc.NewServer(n.cfg.API, deps); err != nil {
+	if p.api, err = server.NewServer(n.cfg.API, deps); err != nil {
 		return nil, err
 	}
 
@@ -40,14 +40,14 @@ func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, e
 }
 
 // apiDeps connects the API to the node's components, in the groups of rpc.Deps.
-func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (rpc.Deps, error) {
+func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, error) {
 	provider, err := n.newProvider(p)
 	if err != nil {
-		return rpc.Deps{}, err
+		return server.Deps{}, err
 	}
 
 	database := p.ledger.DB()
-	deps := rpc.Deps{
+	deps := server.Deps{
 		Executor:  p.clients,
 		Reader:    p.ledger.Auditor(),
 		Lists:     p.ledger.Lists,
@@ -99,7 +99,7 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (rpc.Deps, error
 		Sessions: p.ledger.Cluster,
 		Called:   recordAuth,
 
-		Status:     func(ctx context.Context) rpc.Status { return n.status(ctx, p) },
+		Status:     func(ctx context.Context) server.Status { return n.status(ctx, p) },
 		Ready:      func() bool { return n.ready(context.Background(), p) == nil },
 		Leaving:    n.drainStarted,
 		Maintainer: drainableMaintainer{Maintainer: p.ledger.Auditor(), drainStarted: n.drainStarted},
@@ -126,10 +126,10 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (rpc.Deps, error
 }
 
 // status returns the node status shown to operators.
-func (n *Node) status(ctx context.Context, p *components) rpc.Status {
+func (n *Node) status(ctx context.Context, p *components) server.Status {
 	expiry := p.expiry.Status(ctx)
 
-	return rpc.Status{
+	return server.Status{
 		Version:        n.deps.Version,
 		NodeID:         n.cfg.NodeID,
 		Store:          n.deps.StoreKind,
@@ -143,7 +143,7 @@ func (n *Node) status(ctx context.Context, p *components) rpc.Status {
 // drainableMaintainer cancels long-running ledger operations when the node drains. Other calls are not canceled; the
 // drain waits for them to finish.
 type drainableMaintainer struct {
-	rpc.Maintainer
+	server.Maintainer
 	drainStarted <-chan struct{}
 }
 

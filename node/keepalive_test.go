@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // A connection that has sent a long run of commands is still authenticated, counted and drained like any other.

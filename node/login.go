@@ -5,7 +5,7 @@ import (
 	"sync"
 
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // OIDC configures login through an OpenID Connect provider.

@@ -13,21 +13,21 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
 // meteredExecutor is the wrapper that times commands, and counts their replies by operation and outcome. It is the
 // innermost one, so each phase and step of a whole order counts.
 type meteredExecutor struct {
-	next     rpc.Executor
+	next     server.Executor
 	commands *prometheus.CounterVec
 	seconds  prometheus.Histogram
 	// applied caches the counters of the most common outcome, indexed by operation.
 	applied [math.MaxUint8 + 1]prometheus.Counter
 }
 
-func newMeteredExecutor(next rpc.Executor) *meteredExecutor {
+func newMeteredExecutor(next server.Executor) *meteredExecutor {
 	m := &meteredExecutor{
 		next: next,
 		commands: prometheus.NewCounterVec(prometheus.CounterOpts{

@@ -25,7 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/intake"
@@ -83,16 +83,16 @@ type components struct {
 
 	// The cluster
 	leader       election.Elector
-	members      *members.Members // nil for a single-process store
-	peers        *rpc.PeerClient  // nil if forwarding is off
-	followers    *assign.Runner   // runs the scanners that nodes share; nil if members is
-	health       *health.Monitor  // compares the node with its peers; measures nothing if members is nil
-	certificates certs.Checker    // has the problems of all nodes' certificates
+	members      *members.Members   // nil for a single-process store
+	peers        *server.PeerClient // nil if forwarding is off
+	followers    *assign.Runner     // runs the scanners that nodes share; nil if members is
+	health       *health.Monitor    // compares the node with its peers; measures nothing if members is nil
+	certificates certs.Checker      // has the problems of all nodes' certificates
 
 	// The API
 	tokens           *tokenWatcher  // nil if authentication is off
 	provider         *oidc.Provider // nil if people log in with tokens
-	api              *rpc.Server
+	api              *server.Server
 	http             *httpServer
 	operatorServer   *httpServer // nil if operator_listen is unset
 	operatorListener net.Listener

@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/regions"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // Regions configures calls to other regions. The list of regions is kept in the store (coffer region add).
@@ -49,7 +49,7 @@ func (c Config) validateRegions(problems *configErrors) {
 }
 
 // newRegionScanners creates the scanners for budgets that are shared with other regions.
-func (n *Node) newRegionScanners(p *components, exec rpc.Executor) (err error) {
+func (n *Node) newRegionScanners(p *components, exec server.Executor) (err error) {
 	var t *tls.Config
 	if n.cfg.Regions.CAFile != "" {
 		if t, err = n.cfg.TLS.load(n.log); err != nil {

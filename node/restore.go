@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // errStandby warns operators that the store is a restored copy in standby.
@@ -17,7 +17,7 @@ var errStandby = errors.New("the store is a restored copy in standby (quiet): it
 
 // snapshot returns a function that takes an online snapshot in the configured directory, or nil if the engine does
 // not support snapshots.
-func (n *Node) snapshot(engine kv.Store) rpc.Snapshot {
+func (n *Node) snapshot(engine kv.Store) server.Snapshot {
 	e, ok := engine.(snapshotter)
 	if !ok {
 		return nil

@@ -15,12 +15,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
-func (n *Node) newScanners(p *components, exec rpc.Executor) (err error) {
+func (n *Node) newScanners(p *components, exec server.Executor) (err error) {
 	p.payments = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
 	p.expiry.BeforeExpire(p.payments.ExtendHolds)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())

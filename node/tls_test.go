@@ -22,8 +22,8 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // certificate creates a self-signed certificate for 127.0.0.1.
@@ -115,7 +115,7 @@ func TestStoreFails(t *testing.T) {
 
 // slowMaintainer blocks until it is canceled.
 type slowMaintainer struct {
-	rpc.Maintainer
+	server.Maintainer
 	began chan struct{}
 }
 

@@ -13,8 +13,8 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // tokensPollInterval is how often the tokens file is read. A change takes effect on the second poll that sees it.
@@ -119,7 +119,7 @@ func (t *tokenWatcher) poll() {
 }
 
 // tokenSource returns the server's token source, or nil if authentication is off.
-func (p *components) tokenSource() rpc.Tokens {
+func (p *components) tokenSource() server.Tokens {
 	if p.tokens == nil {
 		return nil
 	}

@@ -75,7 +75,7 @@ func (n *Node) startTracing(ctx context.Context) (end func(context.Context), err
 			attribute.String("service.instance.id", n.cfg.NodeID),
 		)),
 	)
-	n.tracer = provider.Tracer("github.com/coffer-ledger/coffer/rpc")
+	n.tracer = provider.Tracer("github.com/coffer-ledger/coffer/rpc/server")
 	return func(ctx context.Context) {
 		defer n.unfinished.begin("tracing")()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), spanFlushTimeout)

@@ -1,5 +1,5 @@
 // Package discount checks, stores and describes what a campaign or a code takes off a cart. It is pure, and package
-// rpc/internal/pricing applies the result.
+// rpc/server/internal/pricing applies the result.
 //
 // A discount has three forms. The API has a message. A campaign stores the message as text. A code may have a payload
 // instead, which is older, and can express only a percentage, an amount or free shipping, with a minimum and a cap.

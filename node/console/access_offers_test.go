@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/node/console"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // No link leads a role to a page or an action that it is then denied.

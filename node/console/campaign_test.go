@@ -9,8 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // sale is the preview of a campaign with a budget of 100 BRL, 2 uses and the code SAVE20 for 20%.
@@ -143,7 +143,7 @@ func TestRolesAreRefused(t *testing.T) {
 		b := newBrowser(t, at)
 		form := b.login(w.tokens[role.String()], "").field("form")
 		for action, procedure := range console.Actions() {
-			if permitted, _ := rpc.PermittedRoles(procedure); permitted&role == 0 {
+			if permitted, _ := server.PermittedRoles(procedure); permitted&role == 0 {
 				if status := b.send(action, "form", form, "id", "x").status; status != http.StatusForbidden {
 					t.Errorf("%s posts %s: status %d", role, action, status)
 				}

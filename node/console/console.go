@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 //go:embed pages assets
@@ -26,7 +26,7 @@ var files embed.FS
 
 // Console serves the pages. It is safe for concurrent use.
 type Console struct {
-	server *rpc.Server
+	server *server.Server
 	// tenant is the default tenant.
 	tenant string
 	log    zerolog.Logger
@@ -55,7 +55,7 @@ type Console struct {
 }
 
 // New returns a console for server, with the given default tenant.
-func New(server *rpc.Server, tenant string, log zerolog.Logger) (*Console, error) {
+func New(server *server.Server, tenant string, log zerolog.Logger) (*Console, error) {
 	c := &Console{server: server, tenant: tenant, log: log, assets: map[string]asset{}}
 	if err := c.loadAssets(); err != nil {
 		return nil, err

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // Crawling all links behind a proxy with a path prefix reaches every page and action. Each exists, is small and is

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // A form submitted twice, even concurrently, takes effect once. A form issued to another browser is rejected.

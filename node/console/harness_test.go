@@ -33,9 +33,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/intake"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -56,7 +56,7 @@ type world struct {
 	codeID string                      // of the personal code that populate creates
 
 	provider access.Provider // of the next node; may be nil
-	locator  rpc.Locator     // likewise
+	locator  server.Locator  // likewise
 }
 
 // newWorld creates a store, and one token per role with the role as its id.
@@ -101,13 +101,13 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	exec, facts := chain.Shard, chain.Facts
 	t.Cleanup(func() { _ = exec.Drain(context.Background()) })
 	w.record, w.facts = chain.Record, facts
-	deps := rpc.Deps{
+	deps := server.Deps{
 		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
 		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Jobs, Facts: facts, FactLists: w.Jobs,
 		Sagas: sagas.New(w.Jobs, exec, outbound.NewCaller(outbound.Deps{}), zerolog.Nop()), SagaLists: w.Jobs, Approvals: w.Approvals,
 		Payments: payments.New(w.Jobs, facts, exec, asker.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Jobs, Reports: w.Reports(),
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(outbound.Deps{Private: true}),
-		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) rpc.Status { return rpc.Status{Version: "v0", NodeID: "n1"} },
+		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) server.Status { return server.Status{Version: "v0", NodeID: "n1"} },
 	}
 	deps.RefusedInCart, deps.FlushCalls = chain.Record.RefusedInCart, chain.Record.FlushOrder
 	deps.Keys, deps.Provider = w.DB(), w.provider
@@ -115,9 +115,9 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	if w.set != nil {
 		deps.Tokens = w.set.Load
 	}
-	cfg := rpc.DefaultConfig()
+	cfg := server.DefaultConfig()
 	cfg.DefaultTenant = tenant
-	api, err := rpc.NewServer(cfg, deps)
+	api, err := server.NewServer(cfg, deps)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // foreignWallets finds every missing wallet in region eu.
-type foreignWallets struct{ rpc.Locator }
+type foreignWallets struct{ server.Locator }
 
 func (foreignWallets) Redirect(_ context.Context, cmds []ledger.Command, replies []ledger.Reply) {
 	for i := range cmds {

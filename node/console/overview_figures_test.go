@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 const day = 24 * time.Hour

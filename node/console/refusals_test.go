@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestPreviewedRefusalHasItsStatus(t *testing.T) {
@@ -72,7 +72,7 @@ func TestUnconfirmedRegionsAreNamed(t *testing.T) {
 }
 
 // silentRegion simulates an unresponsive region named us.
-type silentRegion struct{ rpc.Sharing }
+type silentRegion struct{ server.Sharing }
 
 func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
 	return nil, []string{"us"}, nil

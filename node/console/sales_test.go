@@ -6,7 +6,7 @@ import (
 	"time"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // newSalesOffice sells for 100.00 at 23:00 UTC, and two hours later for 50.01 with two campaigns and 70.00 with none.

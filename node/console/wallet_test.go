@@ -10,7 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // useWallet gives the wallet "team" a trial of 900, a pack of 5,000 and 24 days of held and settled work, which costs 3

@@ -10,5 +10,5 @@
 // Fault injection is wired through node.Deps only. No configuration file, environment variable or flag of a
 // production node can enable it.
 //
-// The package imports ledger, the sinks of node/relay, rpc/client, rpc/convert and the generated API code.
+// The package imports ledger, the sinks of node/relay, rpc/client, rpc/server/convert and the generated API code.
 package faults

@@ -1,6 +1,6 @@
 // Package regions calls the ledgers of other regions to transfer funds of shared budgets and to fetch their shares.
 // Regions authenticate to each other with tokens of the role "region". It imports ledger, ledger/region, rpc/client
-// and rpc/convert.
+// and rpc/server/convert.
 //
 // Funds, each code's uses and each global limit are divided separately. A refused order or check of a code counts as
 // demand for five minutes. An order counts once, however often it tries, and only if the regions together could pay for
@@ -28,7 +28,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // Regions calls other regions. It is safe for concurrent use.

@@ -11,7 +11,7 @@
 // name the region of a misdirected command, make new carts wait during an overload, name the caller in each command,
 // stop repairs that are no longer needed, and mark the spending that a store in standby refuses.
 //
-// Pricing is no wrapper. The handler of HoldCart prices a cart with rpc/internal/pricing, and the chain gets a HoldOrder.
+// Pricing is no wrapper. The handler of HoldCart prices a cart with rpc/server/internal/pricing, and the chain gets a HoldOrder.
 package executors
 
 import (

@@ -1,5 +1,5 @@
 // Package evidence exports the evidence for a case to a directory and verifies it offline. It imports ledger,
-// ledger/store/audit, schema and views, proto/gen, rpc/client and rpc/convert.
+// ledger/store/audit, schema and views, proto/gen, rpc/client and rpc/server/convert.
 //
 //	case.json         the GetCase response: the case and its order's reservations, timeline and payments
 //	ledger-1.jsonl    one file per bucket involved: the bucket's row, then its ledger blocks, one row per line

@@ -18,7 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // Report is the result of verifying an export.

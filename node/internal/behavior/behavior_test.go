@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
 )
 
@@ -54,10 +54,10 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 		s.must(nil, err)
 		defer func() { s.must(nil, chain.Shard.Drain(context.Background())) }()
 
-		server, err := rpc.NewServer(rpc.DefaultConfig(), rpc.Deps{
+		server, err := server.NewServer(server.DefaultConfig(), server.Deps{
 			Executor: chain.Clients, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 			Coupons: st.Coupons, CodeChecker: st, Privacy: st.Privacy,
-			Status: func(context.Context) rpc.Status { return rpc.Status{} },
+			Status: func(context.Context) server.Status { return server.Status{} },
 		})
 		s.must(nil, err)
 

@@ -15,9 +15,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/record"
 )
@@ -28,7 +28,7 @@ type helpDesk struct {
 	record *record.Record
 }
 
-func newHelpDesk(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) helpDesk {
+func newHelpDesk(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) helpDesk {
 	t.Helper()
 	chain, err := executors.New(executors.DefaultConfig(), st.Store, zerolog.Nop())
 	if err != nil {
@@ -36,7 +36,7 @@ func newHelpDesk(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) h
 	}
 	t.Cleanup(func() { _ = chain.Shard.Drain(context.Background()) })
 
-	change = append(change, func(d *rpc.Deps) {
+	change = append(change, func(d *server.Deps) {
 		d.Executor, d.Refusals = chain.Clients, st.Calls
 		d.RefusedCheck, d.RefusedInCart, d.FlushCalls = chain.Record.RefusedCheck, chain.Record.RefusedInCart, chain.Record.FlushOrder
 	})
@@ -223,7 +223,7 @@ func TestOneRowForEachCodeAndExactReason(t *testing.T) {
 func TestRefusalsNameNoPersonAndNoSecret(t *testing.T) {
 	t.Parallel()
 	o := openOffice(t)
-	w := newHelpDesk(t, o.store, func(d *rpc.Deps) { d.Tokens = func() *access.Set { return o.known } })
+	w := newHelpDesk(t, o.store, func(d *server.Deps) { d.Tokens = func() *access.Set { return o.known } })
 	o.world = w.world
 	w.client = o.as("ops")
 

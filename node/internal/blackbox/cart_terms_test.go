@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // countedChecks is a store that counts its checks of codes.
@@ -38,10 +38,10 @@ type twinShop struct {
 func newTwinShop(t *testing.T, remembers bool) *twinShop {
 	s, st := &twinShop{}, storetest.New(t)
 	for i, peer := range []*storetest.Store{st, st.OpenPeer(st.Engine, store.Options{Writer: "n2"})} {
-		s.nodes[i] = newWorld(t, peer, func(deps *rpc.Deps) {
+		s.nodes[i] = newWorld(t, peer, func(deps *server.Deps) {
 			deps.CodeChecker = countedChecks{peer.Store, &s.checks}
 			if !remembers { // the node cannot tell that its peers would confirm the terms
-				deps.CodeChecker = struct{ rpc.CodeChecker }{deps.CodeChecker}
+				deps.CodeChecker = struct{ server.CodeChecker }{deps.CodeChecker}
 			}
 		})
 	}

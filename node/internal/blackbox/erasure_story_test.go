@@ -23,7 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/files"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
 )
 
@@ -61,7 +61,7 @@ func newShopOfAna(t *testing.T) shopOfAna {
 	}
 	t.Cleanup(func() { _ = chain.Shard.Drain(context.Background()) })
 	w.flushCalls = chain.Record.Flush
-	w.world = newWorld(t, st, func(d *rpc.Deps) { d.Executor, d.Refusals = chain.Clients, st.Calls })
+	w.world = newWorld(t, st, func(d *server.Deps) { d.Executor, d.Refusals = chain.Clients, st.Calls })
 	w.client = w.client.ForTenant("t1")
 	exception := func(name, value string, most int64) []*cofferv1.LimitException {
 		return []*cofferv1.LimitException{{Attributes: map[string]string{name: value}, Max: most}}

@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestChangesNameTheirActor(t *testing.T) {
@@ -47,7 +47,7 @@ func TestChangesNameTheirActor(t *testing.T) {
 func TestCartStepsNameTheirActor(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
-	o.world = newWorld(t, o.store, func(d *rpc.Deps) {
+	o.world = newWorld(t, o.store, func(d *server.Deps) {
 		d.Tokens = func() *access.Set { return o.known }
 	})
 	o.client = o.as("ops")

@@ -18,9 +18,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // office is a world with named users, in which refunds above 100.00 need approval.
@@ -75,7 +75,7 @@ func openOffice(t *testing.T) *office {
 // node starts one of the office's nodes on st.
 func (o *office) node(t *testing.T, st *storetest.Store) *world {
 	t.Helper()
-	return newWorld(t, st, func(d *rpc.Deps) { d.Tokens = func() *access.Set { return o.known } })
+	return newWorld(t, st, func(d *server.Deps) { d.Tokens = func() *access.Set { return o.known } })
 }
 
 // as returns a client for the token with the given id.

@@ -24,8 +24,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/files"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // archiveWorld is a world that archives old orders to a directory.
@@ -55,7 +55,7 @@ func newYears(t *testing.T) *archiveWorld {
 func (w *archiveWorld) start(t *testing.T) {
 	t.Helper()
 	st := w.base.OpenPeer(w.base.Engine, store.Options{Archive: w.kept})
-	w.world = newWorld(t, st, func(d *rpc.Deps) {
+	w.world = newWorld(t, st, func(d *server.Deps) {
 		var err error
 		cfg := scan.DefaultArchiveConfig()
 		cfg.MinEntries = 2

@@ -18,9 +18,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestIssueGivesEachCustomerOneCode(t *testing.T) {
@@ -166,7 +166,7 @@ func TestRolesSeeOnlyTheCodesTheyNeed(t *testing.T) {
 			token, sum, _ := access.New("t")
 			entry := access.Entry{ID: "t", Tenant: "default", Roles: role, Sum: sum}
 			set := answered(access.Parse([]byte("tokens:\n" + entry.YAML(2))))(w)
-			guarded := newWorld(w.T, w.store, func(d *rpc.Deps) { d.Tokens = func() *access.Set { return set } })
+			guarded := newWorld(w.T, w.store, func(d *server.Deps) { d.Tokens = func() *access.Set { return set } })
 			c := client.New(guarded.url, client.WithToken(token))
 			w.Cleanup(c.Close)
 			listed := answered(c.ListCodes(w.Context(), &cofferv1.ListCodesRequest{Budget: "SPRING"}))(w).GetCoupons()

@@ -9,8 +9,8 @@ import (
 	calllog "github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 func TestLateCommitNamesARevokedCode(t *testing.T) {
@@ -47,7 +47,7 @@ func TestExplainShowsAPendingFact(t *testing.T) {
 func TestServiceRoleIsNotToldWhyACodeWasRefused(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
-	o.world = newWorld(t, o.store, func(d *rpc.Deps) {
+	o.world = newWorld(t, o.store, func(d *server.Deps) {
 		d.Tokens, d.Refusals = func() *access.Set { return o.known }, o.store.Calls
 	})
 	o.client = o.as("ops")

@@ -18,8 +18,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/regions"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 const foreignCard = "CARD-7Q4M-2X9K"
@@ -51,7 +51,7 @@ func askingRegions(t *testing.T) (eu, us *askingRegion) {
 	open := func(name string) *askingRegion {
 		st := storetest.New(t)
 		r := &askingRegion{remote: regions.New("", nil, false)}
-		r.world = newWorld(t, st, func(deps *rpc.Deps) { deps.Locator = locate.New(st.Store, r) })
+		r.world = newWorld(t, st, func(deps *server.Deps) { deps.Locator = locate.New(st.Store, r) })
 		r.succeeds(r.client.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL", Policy: &cofferv1.BudgetPolicy{Region: name}}))
 		r.fund("SPRING", 1000)
 		return r

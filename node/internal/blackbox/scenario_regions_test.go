@@ -21,8 +21,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/regions"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 // testRegion is a node with its own store, whose scanners run only when the test calls them.
@@ -98,7 +98,7 @@ func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []
 	for i, name := range names {
 		engine, prefix := testengine.Open(t)
 		l := &testRegion{name: name, clock: clock, cut: &atomic.Bool{}}
-		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *rpc.Deps) {
+		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *server.Deps) {
 			deps.Sharing = l
 			deps.Hear = func(ctx context.Context, id ledger.BudgetID, region string) error {
 				return l.shares.Refresh(ctx, id, region)

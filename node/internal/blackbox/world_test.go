@@ -23,8 +23,8 @@ import (
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/intake"
@@ -61,7 +61,7 @@ func onEngine(t *testing.T, scenario func(w *world)) {
 	})
 }
 
-func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *world {
+func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *world {
 	t.Helper()
 	w := &world{T: t, store: st}
 	chain, err := executors.New(executors.DefaultConfig(), st.Store, zerolog.Nop())
@@ -89,18 +89,18 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*rpc.Deps)) *wor
 	w.leave = sync.OnceFunc(func() { close(leaving) })
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)
 	w.drivers = relay.NewDrivers(outbound.Deps{Private: true})
-	deps := rpc.Deps{
+	deps := server.Deps{
 		Executor: chain.Internal, Reader: w.store.Auditor(), Lists: w.store.Lists, Orders: w.store.Reconciler, Previewer: w.store, Limits: w.store.Limits, Cases: w.store.Cases, Regions: w.store.Regions, Maintainer: w.store.Auditor(), Log: zerolog.Nop(),
 		Queue: w.store.Jobs, Facts: w.facts, FactLists: w.store.Jobs, Sagas: w.sagas, SagaLists: w.store.Jobs, Approvals: w.store.Approvals,
 		Coupons: w.store.Coupons, CodeChecker: w.store, Imports: w.store.Store, Payments: pays, PaymentStore: w.store.Jobs, Reports: w.store.Reports(), Leaving: leaving,
 		Events: w.store.Outbox, EventSignals: w.signals, EventAttributes: w.store.Outbox.AddAttributes, Sinks: w.store.Outbox, SinkDrivers: w.drivers, Privacy: w.store.Privacy,
 		Keys: w.store.DB(), Locator: locate.New(st.Store, regions.New("", nil, false)),
-		Status: func(context.Context) rpc.Status { return rpc.Status{} },
+		Status: func(context.Context) server.Status { return server.Status{} },
 	}
 	for _, c := range change {
 		c(&deps)
 	}
-	handler, err := rpc.NewServer(rpc.DefaultConfig(), deps)
+	handler, err := server.NewServer(server.DefaultConfig(), deps)
 	if err != nil {
 		t.Fatal(err)
 	}

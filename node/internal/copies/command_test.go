@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // ops returns the named operations. A name may also be a group: BENEFITS, CHARGES, ORDERS or BUDGETS.
@@ -166,7 +166,7 @@ type commandCopy struct {
 
 var commandCopies = map[string]commandCopy{
 	"forwarding": {
-		code:    "rpc/convert/forward.go and forward_order.go",
+		code:    "rpc/server/convert/forward.go and forward_order.go",
 		applies: func(op ledger.Op) bool { return !op.OnBudget() },
 		keeps:   roundTrip(forwarded),
 		omits: []omission{
@@ -282,7 +282,7 @@ func TestGrantIsForwarded(t *testing.T) {
 
 	lost, err := keeps.lost(skip, func(c *ledger.Command) { c.Op, c.Terms.PaidBy = ledger.OpFund, order.Order })
 	if err != nil || len(lost) > 0 {
-		t.Errorf("rpc/convert/forward_grant.go loses %v: %v", lost, err)
+		t.Errorf("rpc/server/convert/forward_grant.go loses %v: %v", lost, err)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	gooidc "github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // flow returns the settings of the authorization code flow. They leave out the scope offline_access, since only the

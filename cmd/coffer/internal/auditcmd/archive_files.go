@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/node/files"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // archiveFlag holds the location of an archive.

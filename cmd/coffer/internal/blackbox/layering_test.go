@@ -15,7 +15,7 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/convert shard shard/executors shard/orders
+bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/server/convert shard shard/executors shard/orders
 bench/drill: bench/internal/cpucap bench/internal/selfsigned proto/gen rpc/client
 bench/fdbserver: bench/internal/cputime bench/internal/loopback
 bench/internal/cpucap:
@@ -28,16 +28,16 @@ bench/tigerbeetle: bench ledger
 cmd: cmd/coffer/internal/app
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
-cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/convert
+cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
 cmd/coffer/ingest: rpc/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
-cmd/coffer/internal: internal/discount internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/access rpc/client rpc/codec rpc/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/internal: internal/discount internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
-cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/access rpc/client rpc/importer
+cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/server/access rpc/client rpc/importer
 cmd/coffer/internal/display: internal/discount cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
 cmd/coffer/internal/history: cmd/coffer/storage ledger/kv ledger/store/db node proto/gen rpc/client
 cmd/coffer/internal/procs:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/access rpc/client rpc/convert rpc/receiver
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
@@ -124,42 +124,42 @@ ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive 
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
 ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
 ledger/work: ledger
-node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/server/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: internal/discount internal/campaign ledger ledger/approval ledger/store/schema rpc/access rpc/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
-node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/convert
+node/console: internal/discount internal/campaign ledger ledger/approval ledger/store/schema rpc/server/access rpc/server/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/server/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
 node/internal/backup: ledger/kv
 node/internal/certs:
 node/internal/health: ledger/kv ledger/store/schema
-node/internal/locate: ledger ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/region ledger/store ledger/store/db ledger/store/schema proto/gen rpc/convert
-node/internal/oidc: ledger rpc/access
+node/internal/locate: ledger ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/region ledger/store ledger/store/db ledger/store/schema proto/gen rpc/server/convert
+node/internal/oidc: ledger rpc/server/access
 node/internal/outbound: rpc/receiver
-node/regions: ledger ledger/region proto/gen rpc/client rpc/convert
+node/regions: ledger ledger/region proto/gen rpc/client rpc/server/convert
 node/relay: ledger ledger/event ledger/store/... node/internal/health node/internal/outbound node/relay/sink
 node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/access rpc/bulk rpc/client rpc/codec rpc/convert rpc/internal/apikeys rpc/internal/pricing rpc/internal/redial rpc/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
-rpc/access: ledger
+rpc: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/server/access rpc/bulk rpc/client rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/pricing rpc/internal/redial rpc/server/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
+rpc/server/access: ledger
 rpc/bulk: ledger proto/gen
 rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: proto/gen rpc/client
-rpc/codec: ledger proto/gen rpc/client rpc/internal/fastjson shard/admission
-rpc/convert: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
+rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
+rpc/server/convert: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
 rpc/importer: ledger ledger/coupon ledger/money proto/gen rpc/table
 rpc/inbox:
 rpc/inbox/inboxtest:
-rpc/internal/pricing: internal/discount ledger ledger/money ledger/coupon proto/gen
+rpc/server/internal/pricing: internal/discount ledger ledger/money ledger/coupon proto/gen
 rpc/internal/redial:
-rpc/internal/shedding: ledger
-rpc/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/access
+rpc/server/internal/shedding: ledger
+rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/server/access
 rpc/internal/spreadsheet:
 rpc/internal/workbook:
-rpc/internal/fastjson:
+rpc/server/internal/fastjson:
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/long"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // newToken creates a token in file and returns it.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // The token file keeps its owner when another user adds a token, so that the node can still read it.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/node/files"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // quotedCommand matches a parenthesized command, such as "(coffer case list)", in the advice for an error.

@@ -17,9 +17,9 @@ import (
 	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
-	"github.com/coffer-ledger/coffer/rpc/access"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
@@ -55,7 +55,7 @@ func ledgerLimits(src constReader) []limitGroup {
 		{"Commands in a batch (`Execute`)", count(client.MaxBatch)},
 		{"Size of a request after decompression (the default of `api.max_message_bytes`)", size(int64(node.DefaultConfig().API.MaxMessageBytes))},
 		{"Size of a request's headers", size(src.constant("node", "maxHeaderBytes"))},
-		{"Nested messages in a request", count(src.constant("rpc/codec", "maxMessages"))},
+		{"Nested messages in a request", count(src.constant("rpc/server/codec", "maxMessages"))},
 		{"Rows in a page of a list", count(db.MaxPageSize)},
 		{"Length of an id, such as a tenant, order, benefit or idempotency key", size(ledger.MaxIDBytes)},
 	}}, {"Budgets and reservations", []limit{
@@ -189,7 +189,7 @@ func operationLimits(src constReader) []limitGroup {
 		{"Size of a layout file", size(src.constant("cmd/coffer/ingest", "maxLayoutBytes"))},
 		{"Size of a configuration file", size(src.constant("node", "maxConfigBytes"))},
 		{"Size of a tokens file", size(access.MaxFileBytes)},
-		{"Tokens in a tokens file", count(src.constant("rpc/access", "maxTokens"))},
+		{"Tokens in a tokens file", count(src.constant("rpc/server/access", "maxTokens"))},
 	}}, {"Clusters and regions", []limit{
 		{"Nodes of a store", count(storeschema.MaxMembers)},
 		{"Voting nodes in `cluster.peers`", count(election.MaxPeers)},

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 var rolePurposes = map[string]string{
@@ -46,7 +46,7 @@ func writeRoles(p *page) {
 			p.paragraph("## " + currentService)
 			p.table("Call", "Roles", "API keys")
 		}
-		roles, allTenants := rpc.PermittedRoles(path)
+		roles, allTenants := server.PermittedRoles(path)
 		if roles == 0 {
 			p.fail(fmt.Errorf("%s has no permission", path))
 		}
@@ -55,7 +55,7 @@ func writeRoles(p *page) {
 			text += "; the token must be for all tenants"
 		}
 		keys := "unrestricted"
-		if permitted, restricted := rpc.PermittedKeys(path); restricted {
+		if permitted, restricted := server.PermittedKeys(path); restricted {
 			keys = "all"
 		} else if !permitted || allTenants {
 			keys = "none"

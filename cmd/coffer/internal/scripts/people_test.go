@@ -4,8 +4,8 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/coffer-ledger/coffer/rpc"
-	"github.com/coffer-ledger/coffer/rpc/access"
+	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // people are those who can send a command with the word "as". Each is an operator and an approver, but for one.
@@ -15,12 +15,12 @@ const proposer = "pat"
 
 // staff is a server that requires tokens, over the same store as the anonymous one.
 type staff struct {
-	api *rpc.Server
+	api *server.Server
 	// tokens holds the token of each of people.
 	tokens map[string]string
 }
 
-func openStaff(config rpc.Config, deps rpc.Deps) (*staff, error) {
+func openStaff(config server.Config, deps server.Deps) (*staff, error) {
 	s, file := &staff{tokens: map[string]string{}}, "tokens:\n"
 	for _, name := range people {
 		token, sum, err := access.New(name)
@@ -46,7 +46,7 @@ func openStaff(config rpc.Config, deps rpc.Deps) (*staff, error) {
 	}
 
 	deps.Tokens = func() *access.Set { return set }
-	s.api, err = rpc.NewServer(config, deps)
+	s.api, err = server.NewServer(config, deps)
 	return s, err
 }
 

@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/files"
 	"github.com/coffer-ledger/coffer/node/scan"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
@@ -40,7 +40,7 @@ type services struct {
 	engine memkv.Store
 	store  *store.Store
 	chain  executors.Chain
-	api    *rpc.Server
+	api    *server.Server
 	client *connect.Client
 	// staff returns the server for commands that a person sends, which few scripts need.
 	staff func() (*staff, error)
@@ -89,20 +89,20 @@ func (s *services) open(format uint64) (err error) {
 
 func (s *services) openAPI(registered *payments.Payments) (err error) {
 	st := s.store
-	config := rpc.DefaultConfig()
+	config := server.DefaultConfig()
 	config.DefaultTenant, config.Reflection = tenant, false
 
-	deps := rpc.Deps{
+	deps := server.Deps{
 		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
 		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
 		Coupons: st.Coupons, CodeChecker: swappedStore{st, s}, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
-		Status:    func(context.Context) rpc.Status { return rpc.Status{} },
+		Status:    func(context.Context) server.Status { return server.Status{} },
 		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
 	}
 	s.staff = sync.OnceValues(func() (*staff, error) { return openStaff(config, deps) })
 
-	s.api, err = rpc.NewServer(config, deps)
+	s.api, err = server.NewServer(config, deps)
 	if err == nil {
 		s.client = s.api.InProcess()
 	}

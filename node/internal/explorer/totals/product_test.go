@@ -23,7 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -107,12 +107,12 @@ func (p *product) open() *connect.Client {
 	p.must(err)
 	p.expiry.BeforeExpire(registered.ExtendHolds)
 
-	apiConfig := rpc.DefaultConfig()
+	apiConfig := server.DefaultConfig()
 	apiConfig.DefaultTenant, apiConfig.Reflection = tenant, false
-	server, err := rpc.NewServer(apiConfig, rpc.Deps{
+	server, err := server.NewServer(apiConfig, server.Deps{
 		Executor: p.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Cases: st.Cases, Orders: st.Reconciler, Facts: p.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs,
-		Coupons: st.Coupons, CodeChecker: st, Status: func(context.Context) rpc.Status { return rpc.Status{} }, Log: log,
+		Coupons: st.Coupons, CodeChecker: st, Status: func(context.Context) server.Status { return server.Status{} }, Log: log,
 		RecordsResent: st.DB().RecordsResent, RequireLive: func(ctx context.Context) error { return st.DB().Read(ctx, st.DB().RequireLive) },
 	})
 	p.must(err)

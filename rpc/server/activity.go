@@ -1,0 +1,175 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
+	"github.com/coffer-ledger/coffer/ledger/store/reports"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+// outcomeTimeout bounds the write of an activity's outcome, which continues even if the caller disconnects.
+const outcomeTimeout = 5 * time.Second
+
+// isAdministrative reports whether calls of a procedure are recorded in the activity log. These are the calls that
+// change a tenant's settings, or repair or export its data. Ledger commands are excluded because their entries already
+// record the actor.
+func isAdministrative(procedure string) bool {
+	p := permissions[procedure]
+	switch procedure {
+	case cofferv1connect.CouponServiceCreateCodeProcedure, cofferv1connect.SagaServiceCompensateSagaProcedure,
+		cofferv1connect.ReportServiceExportProcedure, cofferv1connect.CaseServiceExportCaseProcedure:
+		return true
+	case cofferv1connect.CreditServiceSellGiftCardProcedure, cofferv1connect.CreditServiceReplaceGiftCardProcedure:
+		return true // they return a whole code
+	case cofferv1connect.LedgerServiceReconcileProcedure:
+		return false
+	}
+	return !p.allTenants && p.roles&^(access.Proposer|access.Approver|jobRoles) == operatorOnly && !slices.Contains(commandProcedures, procedure)
+}
+
+// holdsCodes reports whether a message can contain a code. path holds the messages that contain it.
+func holdsCodes(m protoreflect.MessageDescriptor, path ...protoreflect.FullName) bool {
+	if m == nil || slices.Contains(path, m.FullName()) {
+		return false
+	}
+	for i := range m.Fields().Len() {
+		if holdsCodes(m.Fields().Get(i).Message(), append(path, m.FullName())...) {
+			return true
+		}
+	}
+	return m.Name() == "Coupon"
+}
+
+// interceptor returns the interceptor that records administrative calls, and responses with whole codes.
+func (l *activityLog) interceptor() connect.ServerInterceptor {
+	administrative, showsCodes := map[string]bool{}, map[string]bool{}
+	for procedure := range permissions {
+		administrative[procedure] = isAdministrative(procedure)
+		showsCodes[procedure] = holdsCodes(methodOf(procedure).Output())
+	}
+	return func(next connect.ServerFunc) connect.ServerFunc {
+		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+			if administrative[spec.Procedure] {
+				return l.serveRecorded(ctx, spec, stream, next)
+			}
+			if procedure := spec.Procedure; showsCodes[procedure] {
+				stream = &observedStream{ServerStream: stream, sending: func(response any) error {
+					return l.recordCodes(ctx, procedure, response)
+				}}
+			}
+			return next(ctx, spec, stream)
+		}
+	}
+}
+
+// serveRecorded records who makes a call. The record is written before the call runs, so no change goes unrecorded, and
+// is completed with the outcome afterwards.
+func (l *activityLog) serveRecorded(
+	ctx context.Context, spec connect.Spec, stream connect.ServerStream, next connect.ServerFunc,
+) error {
+	var row *report.Activity
+	by, fields := callerFrom(ctx), subject{}
+	stream = &observedStream{ServerStream: stream, received: func(request any) error {
+		if m, ok := request.(proto.Message); ok {
+			fields.addMessage("", m.ProtoReflect(), new(maxSubjectBytes))
+		}
+		row = l.newRow(by.activity(spec.Procedure, report.Unfinished), fields)
+		return l.store.Record(ctx, row)
+	}}
+	err := next(context.WithValue(ctx, subjectKey{}, fields), spec, stream)
+	if row == nil {
+		return err
+	}
+	by.recorded = true
+	row.Subject, row.Outcome = fields.String(), report.Succeeded
+	if err != nil {
+		row.Outcome = string(convert.RejectionOf(err).Code)
+	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
+	defer cancel()
+	if err := l.store.Record(last, row); err != nil {
+		l.log.Warn().Err(err).Str("procedure", spec.Procedure).Msg("cannot record the outcome of an administrative call")
+	}
+	return err
+}
+
+func (by *caller) activity(action, outcome string) report.Activity {
+	return report.Activity{Tenant: by.tenant, Actor: by.Person, Action: action, Outcome: outcome}
+}
+
+// recordCodes records the secret codes that a response shows, before it is sent. Calls that hand customers their own
+// codes are only counted, so that they take no further round trip.
+func (l *activityLog) recordCodes(ctx context.Context, procedure string, response any) error {
+	by := callerFrom(ctx)
+	a := by.activity(procedure, report.Succeeded)
+	if permissions[procedure].roles&auditorRole == 0 { // a command, such as a claim
+		l.count(a, nil)
+		return nil
+	}
+	var ids []string
+	for f, v := range setFields(response) {
+		if f.Message() == nil {
+			continue
+		}
+		c, _ := v.Message().Interface().(*cofferv1.Coupon)
+		if c.GetCode() != "" && !c.GetMasked() && c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED {
+			ids = append(ids, c.GetCodeId())
+		}
+	}
+	switch {
+	case len(ids) == 0:
+		return nil
+	case by.roles&(access.Operator|codeReaders) == 0:
+		l.count(a, nil)
+		return nil
+	}
+	n := len(ids)
+	if n > maxListedItems { // a page of a list is identified by its ends
+		ids = []string{ids[0], "…", ids[n-1]}
+	}
+	return l.recordFirst(ctx, a, subject{"whole_codes": strconv.Itoa(n), "code_id": strings.Join(ids, " ")})
+}
+
+// exportsWholeCodes reports whether the caller may export the text of codes, and records if so.
+func exportsWholeCodes(ctx context.Context) bool {
+	whole := hasRoleOrIsOperator(ctx, codeReaders)
+	if whole {
+		addToActivity(ctx, "whole_codes", "all")
+	}
+	return whole
+}
+
+type activityRow struct {
+	Time    int64  `parquet:"time,timestamp(millisecond)"`
+	Actor   string `parquet:"actor,dict"`
+	Action  string `parquet:"action,dict"`
+	Subject string `parquet:"subject,json,optional"`
+	Outcome string `parquet:"outcome,dict"`
+}
+
+func (s *reportService) activityRows(ctx context.Context, q reports.Query, write func(*activityRow) error) error {
+	if q.Filtered() {
+		return &ledger.Rejection{Code: ledger.InvalidArgument, Message: "activity cannot be selected by budget, funder or kind", Instead: "select only a period"}
+	}
+	if s.activity != nil {
+		if err := s.activity.flush(ctx); err != nil {
+			return err
+		}
+	}
+	return s.reports.Activities(ctx, q.Tenant, q.Period, func(a *report.Activity) error {
+		return write(&activityRow{Time: a.Time.UnixMilli(), Actor: a.Actor, Action: a.Action, Subject: a.Subject, Outcome: a.Outcome})
+	})
+}

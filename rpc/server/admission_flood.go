@@ -1,0 +1,53 @@
+package server
+
+import (
+	"context"
+	"sync"
+
+	"connectrpc.com/connect/v2"
+
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
+)
+
+// In a flood, refusals take the processor from sales. This file makes them cheap: most need neither their request to be
+// decoded, nor their error to be encoded.
+
+// newWork lists the calls that are new work whatever their message says. Reserve is not among them, because its budget's
+// policy may turn a refusal into a success without the benefit. Nor is Charge, whose work may be delivered.
+var newWork = map[string]shedding.Kind{
+	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.Hold,
+	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.Hold,
+	cofferv1connect.CreditServiceHoldProcedure:           shedding.Hold,
+	cofferv1connect.CouponServiceCheckCodeProcedure:      shedding.Check,
+}
+
+// interceptor refuses new work before its message is read, if its tenant's gate would refuse it for a flood.
+func (g *cartGates) interceptor(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		kind, isNew := newWork[spec.Procedure]
+		if isNew && !claimsResent(ctx) && g.of(tenantOf(ctx)).RefusesFlood(kind) {
+			g.shed[kind].Inc()
+			return shedding.Flooded
+		}
+		return next(ctx, spec, stream)
+	}
+}
+
+// claimsResent reports whether a call has the mark of a resent one. restoreGuard checks it later.
+func claimsResent(ctx context.Context) bool {
+	info, ok := connect.CallInfoForServerContext(ctx)
+	return ok && info.RequestHeader().Get(client.ResentHeader) == "true"
+}
+
+// floodedOnWire is the wire error of shedding.Flooded.
+var floodedOnWire = sync.OnceValue(func() *connect.Error {
+	wire := convert.WireError(context.Background(), shedding.Flooded)
+
+	// Connect would derive a JSON form of the detail for each response. Binary clients ignore that form, and package codec
+	// writes it anew for the others.
+	wire.Details()[0].Debug = []byte("{}")
+	return wire
+})

@@ -1,0 +1,67 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
+)
+
+const (
+	// aliasInterval is how long a node assumes that the store has the aliases that it sent. A store may lack them after a
+	// restore, or if its format was too old.
+	aliasInterval = time.Minute
+	// maxRecentAliases bounds the people for whom a node remembers that.
+	maxRecentAliases = 10_000
+)
+
+// aliasStore is an Approvals that can count several names as one person.
+type aliasStore interface {
+	AddAliases(ctx context.Context, person string, names []string) error
+}
+
+var _ aliasStore = (*approvals.Approvals)(nil)
+
+// aliasRecorder stores a person's names before they act, without a transaction for each call with a JWT.
+type aliasRecorder struct {
+	hasApprovals bool
+	store        aliasStore // nil if the server has no approvals, or they keep no aliases
+
+	mu     sync.Mutex
+	recent capped.Map[string, sentAliases]
+}
+
+type sentAliases struct {
+	names []string
+	at    time.Time
+}
+
+func (r *aliasRecorder) record(ctx context.Context, id access.Identity) error {
+	if len(id.Aliases) == 0 || !r.hasApprovals {
+		return nil
+	}
+
+	r.mu.Lock()
+	last := r.recent[id.Person]
+	r.mu.Unlock()
+	if slices.Equal(last.names, id.Aliases) && time.Since(last.at) < aliasInterval {
+		return nil
+	}
+
+	if r.store == nil {
+		return errors.New("the store of approvals keeps no aliases")
+	}
+	if err := r.store.AddAliases(ctx, id.Person, id.Aliases); err != nil {
+		return err
+	}
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.recent.Put(id.Person, sentAliases{id.Aliases, time.Now()}, maxRecentAliases)
+	return nil
+}

@@ -1,0 +1,63 @@
+package server
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/shard"
+)
+
+// Loads reports this node's load on each bucket of a budget, by bucket index. shard.Executor implements it.
+type Loads interface {
+	Loads(id ledger.BudgetID) map[uint16]shard.BucketLoad
+}
+
+func (s *budgetService) ReshardBudget(ctx context.Context, m *cofferv1.ReshardBudgetRequest) (*cofferv1.ReshardBudgetResponse, error) {
+	b, replayed, err := s.runExternal(ctx, convert.ReshardOf(tenantOf(ctx), m))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ReshardBudgetResponse{Budget: b, Replayed: replayed}, nil
+}
+
+func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRequest) (*cofferv1.GetBucketsResponse, error) {
+	id := ledger.ParseBudget(tenantOf(ctx), m.GetBudget())
+	if r := checkBudget(id); r != nil {
+		return nil, r
+	}
+	v, err := s.reads.Budget(ctx, id)
+	if err != nil {
+		return nil, err
+	}
+	var loads map[uint16]shard.BucketLoad
+	if s.loads != nil {
+		loads = s.loads.Loads(id)
+	}
+	return bucketStatuses(v, loads), nil
+}
+
+func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
+	res := &cofferv1.GetBucketsResponse{Budget: convert.BudgetOf(&v.Budget, v.Total), Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
+	balances := convert.BucketsOf(v)
+	var activeBalances []int64
+	for i := range v.Buckets {
+		b := &v.Buckets[i]
+		l := loads[b.ID.Index]
+		st := &cofferv1.BucketStatus{
+			Balances: balances[i], RatePerSecond: l.Rate, Queued: uint32(l.Queued),
+			Commands: l.Commands, Batches: l.Batches, Conflicts: l.Conflicts, Retries: l.Retries,
+		}
+		if v.Total.Available > 0 {
+			st.Share = float64(b.Available) / float64(v.Total.Available)
+		}
+		if int(b.ID.Index) < v.Budget.Buckets() {
+			activeBalances = append(activeBalances, b.Available)
+		}
+		res.Buckets[i] = st
+	}
+	res.Skew = shard.Skew(activeBalances)
+	return res
+}

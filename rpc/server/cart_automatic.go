@@ -1,0 +1,213 @@
+package server
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/internal/discount"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+)
+
+const (
+	// maxOfferAge is how long a node uses what it has learned of an automatic campaign: its terms, or that it is sold out.
+	maxOfferAge = time.Second
+	// maxOfferTenants bounds an offerMemory, which is cleared when it is full.
+	maxOfferTenants = 4096
+)
+
+// automaticReader is a CodeChecker that knows the automatic campaigns.
+type automaticReader interface {
+	Now() time.Time
+	AutomaticCampaigns(ctx context.Context, tenant string) ([]*ledger.Budget, error)
+	AutomaticChanges(tenant string) uint64
+}
+
+var _ automaticReader = (*store.Store)(nil)
+
+// offer is an automatic campaign. Its funds, its limits and a freeze are decided in the hold.
+type offer struct {
+	id           ledger.BudgetID
+	currency     string
+	starts, ends time.Time
+	terms        *cofferv1.Discount
+
+	// ceiling, if not 0, is an amount that the campaign has rejected at the time rejected.
+	ceiling  int64
+	rejected time.Time
+}
+
+// findOffers returns the automatic campaigns that a cart may get.
+func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) ([]offer, error) {
+	if !m.GetAutomatic() {
+		return nil, nil
+	}
+
+	offers, err := s.offers.running(ctx, tenantOf(ctx))
+	if err != nil {
+		return nil, err
+	}
+	offers = slices.DeleteFunc(offers, func(o offer) bool { return o.currency != m.GetCurrency() || !cart.Admits(o.id.String(), o.terms) })
+
+	if !slices.ContainsFunc(offers, func(o offer) bool { return o.ceiling != 0 }) {
+		return offers, nil
+	}
+	return offers, s.exemptHolder(ctx, m.GetOrderId(), offers)
+}
+
+// exemptHolder removes the ceiling of each campaign that the order holds. A campaign of 20.74 looks sold out because this
+// order holds 20.00 of it, and a reload must not cost the shopper those 20.00.
+func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers []offer) error {
+	var held []ledger.OrderBenefit
+	if s.orders != nil {
+		summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), orderID)
+		if isFailure(err) {
+			return err
+		}
+		if err != nil { // the order is new
+			return nil //nolint:nilerr // the hold repeats any other rejection
+		}
+		held = summary.Order.Benefits
+	}
+
+	for i := range offers {
+		holds := func(b ledger.OrderBenefit) bool { return b.Leg.Held > 0 && b.Leg.Bucket.Budget == offers[i].id }
+		if s.orders == nil || slices.ContainsFunc(held, holds) {
+			offers[i].ceiling = 0
+		}
+	}
+	return nil
+}
+
+func addOffers(cart *pricing.Cart, offers []offer) {
+	for _, o := range offers {
+		cart.AddAutomatic(o.id.String(), o.terms, o.ceiling)
+	}
+}
+
+// offerMemory keeps the automatic campaigns of each active tenant for a second. It is safe for concurrent use.
+type offerMemory struct {
+	source automaticReader // nil if the server has no automatic campaigns
+
+	mu      sync.Mutex
+	tenants capped.Map[string, *offerRead]
+}
+
+// offerRead is one read of a tenant's automatic campaigns, which all carts of that second share.
+type offerRead struct {
+	began   time.Time
+	changes uint64
+	// done is closed once offers or err is set. The memory's lock guards the ceilings.
+	done   chan struct{}
+	offers []offer
+	err    error
+}
+
+// isRecent reports whether something that was learned at the time then still counts. A clock may step back.
+func isRecent(then, now time.Time) bool { return now.Sub(then).Abs() < maxOfferAge }
+
+// running returns copies of the tenant's offers that are within their schedule.
+func (s *offerMemory) running(ctx context.Context, tenant string) (running []offer, _ error) {
+	if s.source == nil {
+		return nil, ledger.Invalid("automatic", "true", "false", "is not supported by this server")
+	}
+
+	now := s.source.Now()
+	read := s.recentRead(ctx, tenant, now)
+	select {
+	case <-read.done:
+	case <-ctx.Done():
+		return nil, &ledger.Rejection{Code: ledger.Unavailable, Message: "the automatic campaigns were not read in time", Cause: ctx.Err()}
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, o := range read.offers {
+		if !isRecent(o.rejected, now) {
+			o.ceiling = 0
+		}
+		if !now.Before(o.starts) && (o.ends.IsZero() || now.Before(o.ends)) {
+			running = append(running, o)
+		}
+	}
+	return running, read.err
+}
+
+// recentRead returns a read that has begun within the last second, and after this node's last change.
+func (s *offerMemory) recentRead(ctx context.Context, tenant string, now time.Time) *offerRead {
+	changes := s.source.AutomaticChanges(tenant)
+
+	s.mu.Lock()
+	last := s.tenants[tenant]
+	if last != nil && isRecent(last.began, now) && last.changes >= changes {
+		s.mu.Unlock()
+		return last
+	}
+
+	read := &offerRead{began: now, changes: changes, done: make(chan struct{})}
+	s.tenants.Put(tenant, read, maxOfferTenants)
+	s.mu.Unlock()
+
+	// Other carts wait for this read, so it goes on if its own caller leaves. The store bounds its time.
+	defer close(read.done)
+	campaigns, err := s.source.AutomaticCampaigns(context.WithoutCancel(ctx), tenant)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	read.offers, read.err = offersOf(campaigns), err
+	if err != nil && s.tenants[tenant] == read {
+		delete(s.tenants, tenant)
+	}
+
+	// New funds on this node end a suspension, but the passing of a read does not.
+	if last != nil && last.changes == changes {
+		keepCeilings(read.offers, last.offers)
+	}
+	return read
+}
+
+func offersOf(campaigns []*ledger.Budget) (offers []offer) {
+	for _, c := range campaigns {
+		if terms := discount.OfCampaign(&c.Policy); terms != nil {
+			offers = append(offers, offer{id: c.ID, currency: c.Currency, starts: c.Policy.Starts, ends: c.Policy.Ends, terms: terms})
+		}
+	}
+	return offers
+}
+
+func keepCeilings(offers, earlier []offer) {
+	for i := range offers {
+		if n := slices.IndexFunc(earlier, func(o offer) bool { return o.id == offers[i].id }); n >= 0 {
+			offers[i].ceiling, offers[i].rejected = earlier[n].ceiling, earlier[n].rejected
+		}
+	}
+}
+
+// suspend stops offering an amount of a campaign, or more, for a second. Otherwise a campaign with 0.74 left would cost each
+// cart a rejected hold. The next rejection after that second still tells other regions of the demand.
+func (s *offerMemory) suspend(tenant, campaign string, ceiling int64) {
+	now, id := s.source.Now(), ledger.ParseBudget(tenant, campaign)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	read := s.tenants[tenant]
+	if read == nil {
+		return
+	}
+
+	for i := range read.offers {
+		o := &read.offers[i]
+		isSuspended := o.ceiling != 0 && o.ceiling <= ceiling && isRecent(o.rejected, now)
+		if o.id == id && !isSuspended {
+			o.ceiling, o.rejected = ceiling, now
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package server
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+)
+
+// unheldCodeKey stands for the benefit key of a code that was refused before any hold.
+const unheldCodeKey = "code"
+
+// cartRefusals collects what the holds of one HoldCart were refused, so that support staff see each refusal once, however
+// many holds the call has sent.
+type cartRefusals struct {
+	record   func(*ledger.Command, *ledger.Rejection) // may be nil
+	rejected []rejectedBenefit
+}
+
+// refusalRecorder returns the function that records the refusals of carts, or nil. A program that sets only RefusedCheck
+// gets them there.
+func refusalRecorder(deps *Deps) func(*ledger.Command, *ledger.Rejection) {
+	if deps.RefusedInCart != nil || deps.RefusedCheck == nil {
+		return deps.RefusedInCart
+	}
+
+	return func(c *ledger.Command, r *ledger.Rejection) {
+		deps.RefusedCheck(store.CodeQuery{Tenant: c.Key.Tenant, Order: c.Key.Order, Budget: c.Budget, Code: c.Code, Attributes: c.Attributes}, r)
+	}
+}
+
+// rejectedBenefit is a benefit as a reserve, with its latest rejection.
+type rejectedBenefit struct {
+	reserve ledger.Command
+	cause   *ledger.Rejection
+}
+
+// note remembers the benefits that have rejected a hold.
+func (f *cartRefusals) note(hold *ledger.Command, r *ledger.Rejection) {
+	for _, b := range rejectedBenefits(hold, r) {
+		isSame := func(old rejectedBenefit) bool {
+			return old.reserve.Key == b.reserve.Key && old.reserve.Code == b.reserve.Code
+		}
+		f.rejected = append(slices.DeleteFunc(f.rejected, isSame), b)
+	}
+}
+
+func rejectedBenefits(hold *ledger.Command, r *ledger.Rejection) (all []rejectedBenefit) {
+	for _, refusal := range r.Refusals {
+		if i := benefitIndex(hold, refusal.Benefit); i >= 0 {
+			all = append(all, rejectedBenefit{hold.Cart.Benefits[i].Reserve(hold), refusal.Rejection})
+		}
+	}
+	return all
+}
+
+func benefitIndex(hold *ledger.Command, key string) int {
+	return slices.IndexFunc(hold.Cart.Benefits, func(b ledger.CartBenefit) bool { return b.Key == key })
+}
+
+// recordLeftOut records what is missing from the hold that the order has accepted.
+func (f *cartRefusals) recordLeftOut(hold *ledger.Command, priced *pricing.Priced) {
+	if f.record == nil {
+		return
+	}
+
+	for _, code := range priced.RefusedCodes() {
+		f.record(f.reserveOf(hold, &code), rejectionOfCode(&code))
+	}
+
+	// Discounts and store credit. One that has only moved on to its next key was not refused.
+	for _, b := range f.rejected {
+		isLeftOut := benefitIndex(hold, b.reserve.Key.Benefit) < 0 && b.cause.Code != ledger.OperationLimit
+		if b.reserve.Code == "" && isLeftOut {
+			f.record(&b.reserve, b.cause)
+		}
+	}
+}
+
+// recordFailure records the benefits that have made the whole call fail, unless their rejection will pass.
+func (f *cartRefusals) recordFailure(hold *ledger.Command, r *ledger.Rejection) {
+	if f.record == nil || ledger.IsUnconfirmed(r) {
+		return
+	}
+
+	lasting := []ledger.Class{ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState}
+	for _, b := range rejectedBenefits(hold, r) {
+		if slices.Contains(lasting, b.cause.Code.Info().Class) {
+			f.record(&b.reserve, b.cause)
+		}
+	}
+}
+
+// reserveOf returns a refused code as it was sent in a hold, or else as a reserve without an amount.
+func (f *cartRefusals) reserveOf(hold *ledger.Command, code *pricing.RefusedCode) *ledger.Command {
+	for i := range f.rejected {
+		if reserve := &f.rejected[i].reserve; reserve.Code == code.Code {
+			return reserve
+		}
+	}
+
+	unheld := ledger.CartBenefit{Key: unheldCodeKey, Code: code.Code}
+	if code.Budget != "" {
+		unheld.Budget = ledger.ParseBudget(hold.Key.Tenant, code.Budget)
+	}
+	return new(unheld.Reserve(hold))
+}
+
+// rejectionOfCode gives the refusals of pricing the form of the ledger's, whose exact reasons only staff may read.
+func rejectionOfCode(code *pricing.RefusedCode) *ledger.Rejection {
+	switch {
+	case code.Reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
+		return ledger.RefuseCode(ledger.CodeNeedsCustomer)
+	case code.Cause != nil:
+		return code.Cause
+	case code.Reason == cofferv1.RefusalReason_REFUSAL_REASON_INVALID:
+		return ledger.RefuseCode(ledger.CodeUnknown)
+	}
+
+	reason := strings.TrimPrefix(code.Reason.String(), "REFUSAL_REASON_")
+	return &ledger.Rejection{Code: ledger.CodeRefused, CodeReason: ledger.CodeReason(reason), Message: code.Why}
+}

@@ -1,0 +1,202 @@
+package server
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+type couponService struct {
+	checks  codeChecks
+	store   *store.Store
+	codes   *coupons.Store
+	metrics *metrics
+	rules   rules
+	carts   *cartGates
+	sharing sharing
+	regions locator
+	refused func(store.CodeQuery, *ledger.Rejection) // may be nil
+}
+
+// hasRoleOrIsOperator reports whether the caller is an operator or has one of the given roles. If authentication is
+// off, it returns true.
+func hasRoleOrIsOperator(ctx context.Context, roles access.Roles) bool {
+	granted := callerFrom(ctx).roles
+	return granted == 0 || granted&(access.Operator|roles) != 0
+}
+
+// parseBudgetName parses and validates the name of one of the caller's budgets.
+func parseBudgetName(ctx context.Context, name string) (ledger.BudgetID, *ledger.Rejection) {
+	id := ledger.ParseBudget(tenantOf(ctx), name)
+	return id, checkBudget(id)
+}
+
+func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRequest) (*cofferv1.CreateCodeResponse, error) {
+	req, r := convert.CodeRequestOf(tenantOf(ctx), m)
+	if r = cmp.Or(checkBudget(req.Budget), r); r != nil {
+		return nil, r
+	}
+	if !hasRoleOrIsOperator(ctx, codeReaders) {
+		// A service may not choose the code's text, because a CODE_EXISTS rejection would reveal which codes exist.
+		if req.Kind = cmp.Or(req.Kind, coupon.GiftCard); req.Text != "" || req.Kind != coupon.GiftCard {
+			return nil, roleDenied(ctx, "may create only gift cards with generated codes", access.Operator)
+		}
+		req.Creator = callerFrom(ctx).Person
+	}
+	v, replayed, err := s.codes.Create(withAliases(ctx), req)
+	if err != nil {
+		return nil, err
+	}
+	addCodeToActivity(ctx, v.ID)
+
+	res := &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}
+	if v.AllRegions || v.Kind == coupon.Shared && v.Uses == 0 {
+		err = s.shareNewCode(ctx, &v.Code, res)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+func roleDenied(ctx context.Context, message string, allowed access.Roles) *ledger.Rejection {
+	return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "role", Value: callerFrom(ctx).roles.String(), Limit: allowed.String(), Message: message}
+}
+
+// codeID returns the ID of the code that a request identifies by ID or by text. Only operators and codeFinders may look
+// up a code by text: such lookups are not throttled and could be used to guess codes.
+func (s *couponService) codeID(ctx context.Context, id, text string) (string, error) {
+	switch {
+	case id != "" && text != "":
+		return "", &ledger.Rejection{Code: ledger.InvalidArgument, Field: "code", Message: "cannot be combined with code_id"}
+	case id != "" && !coupon.IsID(id): // it may be a code's text, so it goes no further
+		return "", &ledger.Rejection{Code: ledger.CodeNotFound, Field: "code_id", Message: "is not the ID of a code"}
+	case id != "":
+		return id, nil
+	case !hasRoleOrIsOperator(ctx, codeFinders):
+		return "", roleDenied(ctx, "may look up a code only by its ID", access.Operator|codeFinders)
+	}
+	return s.codes.LatestID(ctx, tenantOf(ctx), text)
+}
+
+func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest) (*cofferv1.GetCodeResponse, error) {
+	id, err := s.codeID(ctx, m.GetCodeId(), m.GetCode())
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.codes.Get(ctx, tenantOf(ctx), id)
+	if err != nil {
+		return nil, err
+	}
+	usage, err := s.customerUsage(ctx, v, m.GetCustomer())
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeResponse{Usage: usage, Coupon: convert.CouponMessage(v, hasRoleOrIsOperator(ctx, codeReaders))}, nil
+}
+
+func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
+	id, err := s.codeID(ctx, m.GetCodeId(), m.GetCode())
+	if err != nil {
+		return nil, err
+	}
+	addCodeToActivity(ctx, id)
+	masker, err := s.codes.Masker(ctx, tenantOf(ctx), m.GetReason())
+	if err != nil {
+		return nil, err
+	}
+	v, replayed, err := s.store.RevokeCode(ctx, tenantOf(ctx), id, masker.Replace(m.GetReason()))
+	if err != nil {
+		return nil, err
+	}
+	regions, err := s.sharing.confirmRevocation(ctx, &v.Code)
+	if err != nil {
+		return nil, err
+	}
+	revoked := convert.CouponMessage(v, hasRoleOrIsOperator(ctx, codeReaders))
+	return &cofferv1.RevokeCodeResponse{Coupon: revoked, Replayed: replayed, Regions: regions}, nil
+}
+
+func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequest) (*cofferv1.ListCodesResponse, error) {
+	budget, r := parseBudgetName(ctx, m.GetBudget())
+	if r != nil {
+		return nil, r
+	}
+	all, next, err := s.codes.List(ctx, budget, m.GetBatchId(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, codeReaders)), NextPageToken: next}, nil
+}
+
+func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
+	all, next, err := s.codes.ListHeld(ctx, tenantOf(ctx), m.GetCustomer(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, serviceRole)), NextPageToken: next}, nil
+}
+
+// inCodeState returns a filter that accepts the codes in the given state, or all codes if the state is unspecified.
+func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
+	return func(v *coupons.View) bool {
+		return state == cofferv1.CodeState_CODE_STATE_UNSPECIFIED || convert.CodeState(v) == state
+	}
+}
+
+func couponMessages(all []coupons.View, reveal bool) []*cofferv1.Coupon {
+	messages := make([]*cofferv1.Coupon, len(all))
+	for i := range all {
+		messages[i] = convert.CouponMessage(&all[i], reveal)
+	}
+	return messages
+}
+
+func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {
+	return claimResponse(s.codes.Claim(ctx, convert.ClaimOf(tenantOf(ctx), m))[0])
+}
+
+func (s *couponService) ClaimCodes(ctx context.Context, m *cofferv1.ClaimCodesRequest) (*cofferv1.ClaimCodesResponse, error) {
+	tenant, reqs := tenantOf(ctx), make([]coupon.ClaimRequest, len(m.GetClaims()))
+	for i, claim := range m.GetClaims() {
+		reqs[i] = convert.ClaimOf(tenant, claim)
+	}
+	results := make([]*cofferv1.ClaimResult, len(reqs))
+	for i, claimed := range s.codes.Claim(ctx, reqs...) {
+		res, err := claimResponse(claimed)
+		results[i] = &cofferv1.ClaimResult{Result: &cofferv1.ClaimResult_Claim{Claim: res}}
+		if err != nil {
+			r := convert.RejectionOf(err)
+			s.metrics.rejected(r)
+			results[i].Result = &cofferv1.ClaimResult_Error{Error: convert.CommandError(r)}
+		}
+	}
+	return &cofferv1.ClaimCodesResponse{Results: results}, nil
+}
+
+func claimResponse(c coupons.Claimed) (*cofferv1.ClaimCodeResponse, error) {
+	if c.Err != nil {
+		return nil, c.Err
+	}
+	return &cofferv1.ClaimCodeResponse{Coupon: convert.CouponMessage(c.View, true), Replayed: c.Replayed}, nil
+}
+
+func (s *couponService) GetCodeStock(ctx context.Context, m *cofferv1.GetCodeStockRequest) (*cofferv1.GetCodeStockResponse, error) {
+	budget, r := parseBudgetName(ctx, m.GetBudget())
+	if r != nil {
+		return nil, r
+	}
+	n, err := s.codes.Stock(ctx, budget)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeStockResponse{InStock: n.InStock, Active: n.Active, Expired: n.Expired, Revoked: n.Revoked, Claimed: n.Claimed}, nil
+}

@@ -1,0 +1,212 @@
+package server
+
+import (
+	"context"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+// creditService serves wallets and charges. Internally, a wallet is a budget and a charge is an order.
+type creditService struct {
+	exec    Executor
+	reads   Reader
+	wallets walletFinder
+	cards   *store.Store // nil if the server sells no gift cards
+	metrics *metrics
+	regions locator
+
+	// The optional methods of reads. Each is nil if they are missing.
+	subsets  subsetReader
+	queries  statementQueries
+	byCharge jobStatements
+	totals   storedTotals
+}
+
+func newCreditService(deps *Deps, exec Executor, m *metrics) *creditService {
+	return &creditService{
+		exec:    exec,
+		reads:   deps.Reader,
+		wallets: newWalletFinder(deps),
+		cards:   deps.Imports,
+		metrics: m,
+		regions: locator{deps.Locator},
+
+		subsets:  optional[subsetReader](deps.Reader),
+		queries:  optional[statementQueries](deps.Reader),
+		byCharge: optional[jobStatements](deps.Reader),
+		totals:   optional[storedTotals](deps.Reader),
+	}
+}
+
+// runChargeCommand runs a command on a charge and returns its outcome.
+func (s *creditService) runChargeCommand(ctx context.Context, c ledger.Command) (*cofferv1.Outcome, error) {
+	return executeForOutcome(ctx, s.exec, s.metrics, c)
+}
+
+// runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
+func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
+	res, err := execute(ctx, s.exec, c)
+	if err != nil {
+		return nil, res, err
+	}
+	if res.Definition == nil {
+		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
+	}
+	stored := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
+	current := stored.Current(s.reads.Now())
+	current.Wallet = res.Wallet
+	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), &current), res, nil
+}
+
+func walletOf(v *views.Budget) *cofferv1.Wallet {
+	m := convert.WalletOf(&v.Budget, v.Total, v.Grants)
+	if len(v.Buckets) == 0 {
+		return m
+	}
+	return convert.WithPlans(m, &v.Buckets[0])
+}
+
+func packsOf(v *views.Budget) (packs []*cofferv1.WalletPack) {
+	if len(v.Buckets) == 0 || v.Buckets[0].Lots == nil {
+		return nil
+	}
+
+	wallet := v.Buckets[0].Lots
+	for i := range wallet.Lots {
+		if l := &wallet.Lots[i]; l.Price != nil && l.Unspent > 0 {
+			packs = append(packs, &cofferv1.WalletPack{
+				Grant: l.Grant, AmountMinor: l.Price.Credits, LeftMinor: l.Unspent, StartTime: convert.Timestamp(l.Created),
+				PriceMinor: l.Price.Amount, PriceCurrency: wallet.Books.Currency,
+			})
+		}
+	}
+
+	slices.SortStableFunc(packs, func(a, b *cofferv1.WalletPack) int {
+		return a.GetStartTime().AsTime().Compare(b.GetStartTime().AsTime())
+	})
+	return packs
+}
+
+func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWalletRequest) (*cofferv1.CreateWalletResponse, error) {
+	c, r := convert.CreateWalletOf(tenantOf(ctx), m)
+	if r != nil {
+		return nil, r
+	}
+	w, res, err := s.runWalletCommand(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.CreateWalletResponse{Wallet: w, Replayed: res.Replayed}, nil
+}
+
+func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
+	find := s.wallets.findWallet
+	if m.GetOfCustomer() {
+		find = s.wallets.findStoreCredit
+	}
+
+	v, err := find(ctx, m.GetWallet())
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.GetWalletResponse{Wallet: walletOf(v)}
+	res.Wallet.Packs = packsOf(v)
+	if m.GetIncludeLifetime() {
+		res.Lifetime, err = s.lifetime(ctx, v)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
+	wallets, next, err := listBudgets(ctx, s.reads, s.subsets, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	res := &cofferv1.ListWalletsResponse{Wallets: make([]*cofferv1.Wallet, len(wallets)), NextPageToken: next}
+	for i := range wallets {
+		res.Wallets[i] = walletOf(&wallets[i])
+	}
+	return res, nil
+}
+
+func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
+	o, err := s.runChargeCommand(ctx, convert.ChargeOf(tenantOf(ctx), m))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ChargeResponse{Outcome: o}, nil
+}
+
+func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (*cofferv1.RefundResponse, error) {
+	c, r := convert.RefundOf(tenantOf(ctx), m)
+	if r != nil {
+		return nil, r
+	}
+	o, err := s.runChargeCommand(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.RefundResponse{Outcome: o}, nil
+}
+
+func (s *creditService) Reclaim(ctx context.Context, m *cofferv1.CreditServiceReclaimRequest) (*cofferv1.CreditServiceReclaimResponse, error) {
+	o, err := s.runChargeCommand(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.CreditServiceReclaimResponse{Outcome: o}, nil
+}
+
+func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cofferv1.HoldResponse, error) {
+	c, r := convert.HoldOf(tenantOf(ctx), m)
+	if r != nil {
+		return nil, r
+	}
+	o, err := s.runChargeCommand(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.HoldResponse{Outcome: o}, nil
+}
+
+func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
+	o, err := s.runChargeCommand(ctx, convert.SettleOf(tenantOf(ctx), m))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.SettleResponse{Outcome: o}, nil
+}
+
+func (s *creditService) ReleaseHold(ctx context.Context, m *cofferv1.ReleaseHoldRequest) (*cofferv1.ReleaseHoldResponse, error) {
+	o, err := s.runChargeCommand(ctx, convert.ReleaseHoldOf(tenantOf(ctx), m))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ReleaseHoldResponse{Outcome: o}, nil
+}
+
+func (s *creditService) GetJob(ctx context.Context, m *cofferv1.GetJobRequest) (*cofferv1.GetJobResponse, error) {
+	key := ledger.JobKey(tenantOf(ctx), m.GetJobId())
+	if r := checkKey(key); r != nil {
+		return nil, r
+	}
+	row, err := s.reads.Job(ctx, key.Tenant, key.Order)
+	if err != nil {
+		return nil, err
+	}
+	explanation, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetJobResponse{Attempts: convert.JobsOf(s.reads.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
+}

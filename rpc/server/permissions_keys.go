@@ -1,0 +1,225 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
+)
+
+// personalProcedures are denied to API keys. A key that approved would be a second vote for whoever holds it, and one
+// that made keys could outlive its revocation.
+var personalProcedures = []string{
+	cofferv1connect.ApprovalServiceApproveProcedure,
+	cofferv1connect.KeyServiceCreateKeyProcedure,
+	cofferv1connect.KeyServiceRotateKeyProcedure,
+	cofferv1connect.KeyServiceRevokeKeyProcedure,
+}
+
+// budgetProcedures are the only calls of a restricted key. Each concerns no budgets but those that its request names.
+// Calls on orders, charges and payments are missing, because their IDs are shared by the whole tenant.
+var budgetProcedures = map[string]bool{
+	cofferv1connect.BudgetServiceCreateBudgetProcedure:      true,
+	cofferv1connect.BudgetServiceGetBudgetProcedure:         true,
+	cofferv1connect.BudgetServiceListBudgetsProcedure:       true,
+	cofferv1connect.BudgetServiceFundBudgetProcedure:        true,
+	cofferv1connect.BudgetServiceDefundBudgetProcedure:      true,
+	cofferv1connect.BudgetServiceFreezeBudgetProcedure:      true,
+	cofferv1connect.BudgetServiceUnfreezeBudgetProcedure:    true,
+	cofferv1connect.BudgetServiceCloseBudgetProcedure:       true,
+	cofferv1connect.BudgetServiceUpdateBudgetProcedure:      true,
+	cofferv1connect.BudgetServiceListBudgetChangesProcedure: true,
+	cofferv1connect.BudgetServiceReshardBudgetProcedure:     true,
+	cofferv1connect.BudgetServiceGetBucketsProcedure:        true,
+	cofferv1connect.BudgetServiceGetSpendingProcedure:       true,
+
+	cofferv1connect.ReservationServiceListReservationsProcedure: true,
+	cofferv1connect.ReservationServicePreviewProcedure:          true,
+
+	cofferv1connect.CouponServiceCreateCodeProcedure:         true,
+	cofferv1connect.CouponServiceGetCodeProcedure:            true,
+	cofferv1connect.CouponServiceListCodesProcedure:          true,
+	cofferv1connect.CouponServiceClaimCodeProcedure:          true,
+	cofferv1connect.CouponServiceClaimCodesProcedure:         true,
+	cofferv1connect.CouponServiceGetCodeStockProcedure:       true,
+	cofferv1connect.CouponServiceUpdateCodeProcedure:         true,
+	cofferv1connect.CouponServiceUpdateCodeBatchProcedure:    true,
+	cofferv1connect.CouponServiceGetCodeRedemptionsProcedure: true,
+	cofferv1connect.CouponServiceRevokeCodeProcedure:         true,
+	cofferv1connect.CouponServiceGenerateCodesProcedure:      true,
+	cofferv1connect.CouponServiceImportCodesProcedure:        true,
+	cofferv1connect.CouponServiceIssueCodesProcedure:         true,
+	cofferv1connect.CouponServiceGetCodeBatchProcedure:       true,
+	cofferv1connect.CouponServiceListCodeBatchesProcedure:    true,
+	cofferv1connect.CouponServiceCancelCodeBatchProcedure:    true,
+
+	cofferv1connect.CreditServiceCreateWalletProcedure: true,
+	cofferv1connect.CreditServiceGetWalletProcedure:    true,
+	cofferv1connect.CreditServiceListWalletsProcedure:  true,
+	cofferv1connect.CreditServiceGrantProcedure:        true,
+	cofferv1connect.CreditServiceVoidGrantProcedure:    true,
+	cofferv1connect.CreditServiceUndoVoidProcedure:     true,
+	cofferv1connect.CreditServiceUpdateGrantProcedure:  true,
+	cofferv1connect.CreditServiceSetPlanProcedure:      true,
+	cofferv1connect.CreditServiceEndPlanProcedure:      true,
+	cofferv1connect.CreditServiceUpdateWalletProcedure: true,
+	cofferv1connect.CreditServiceStatementProcedure:    true,
+
+	cofferv1connect.LedgerServiceListEntriesProcedure:  true,
+	cofferv1connect.LedgerServiceReplayProcedure:       true,
+	cofferv1connect.LedgerServiceVerifyChainProcedure:  true,
+	cofferv1connect.LedgerServiceListRefusalsProcedure: true,
+
+	cofferv1connect.ReportServiceGetReportProcedure: true,
+	cofferv1connect.ReportServiceExportProcedure:    true,
+
+	cofferv1connect.ApprovalServiceGetApprovalProcedure: true,
+}
+
+// PermittedKeys reports whether an API key with the right role may call a procedure, and whether it also may if it is
+// restricted to some budgets.
+func PermittedKeys(procedure string) (keys, restricted bool) {
+	return !slices.Contains(personalProcedures, procedure), budgetProcedures[procedure]
+}
+
+func keyDenied(k *apikeys.Key, message string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.PermissionDenied, Field: "key", Value: k.Name, Message: message,
+		Instead: "use another credential; coffer key list shows what each key covers",
+	}
+}
+
+// checkRestriction rejects a request unless it names some budgets, all of which the key covers.
+func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, request any) error {
+	budgets, err := g.budgetsOf(ctx, request)
+	if err != nil {
+		return err
+	}
+	switch m := request.(type) {
+	case *cofferv1.ListBudgetsRequest, *cofferv1.ListWalletsRequest:
+		return nil // see listBudgets
+	case *cofferv1.GetReportRequest:
+		budgets = reportedBudgets(k, &m.Scope)
+	case *cofferv1.ExportRequest:
+		if m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_SALES {
+			return keyDenied(k, "may not read whole orders")
+		}
+		budgets = reportedBudgets(k, &m.Scope)
+	case *cofferv1.StatementRequest:
+		if m.GetTotalBy() != "" { // see checkResponse
+			return keyDenied(k, "may not read the attributes of charges and orders")
+		}
+	case *cofferv1.ListRefusalsRequest:
+		if m.GetCustomer() != "" {
+			return keyDenied(k, "may not list a customer's refusals")
+		}
+	}
+	if len(budgets) == 0 || slices.ContainsFunc(budgets, func(id ledger.BudgetID) bool { return !k.Covers(id) }) {
+		return keyDenied(k, fmt.Sprintf("is restricted to the budgets %q and the funders %q", k.Budgets, k.Funders))
+	}
+	for f := range setFields(request) {
+		if f.FullName() == "coffer.v1.GrantRequest.order_id" {
+			return keyDenied(k, "may not settle what an order owes")
+		}
+		if f.FullName() == "coffer.v1.Discount.automatic" {
+			return keyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
+		}
+		if f.Name() == "limits" || isUncheckedRequest(f.Message()) {
+			return keyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
+		}
+	}
+	return nil
+}
+
+// isUncheckedRequest reports whether a nested message, as in a preview, is the request of a call that restricted keys may
+// not make. m may be nil.
+func isUncheckedRequest(m protoreflect.MessageDescriptor) bool {
+	if m == nil {
+		return false
+	}
+	if _, isRequest := rolesByRequest()[m.FullName()]; !isRequest {
+		return false
+	}
+	for procedure := range budgetProcedures {
+		if methodOf(procedure).Input().FullName() == m.FullName() {
+			return false
+		}
+	}
+	return true
+}
+
+// reportedBudgets returns the budget or the funder of a report. It defaults to the key's only one.
+func reportedBudgets(k *apikeys.Key, scope **cofferv1.ReportScope) []ledger.BudgetID {
+	if *scope == nil {
+		*scope = &cofferv1.ReportScope{}
+	}
+	switch s, all := *scope, coveredBy(k); {
+	case s.GetBudget() != "":
+		return []ledger.BudgetID{ledger.ParseBudget(k.Tenant, s.GetBudget())}
+	case slices.Contains(k.Funders, s.GetFunder()):
+		return []ledger.BudgetID{{Tenant: k.Tenant, Funder: s.GetFunder()}}
+	case s.GetFunder() != "" || len(all) > 1:
+		return nil
+	case all[0].IsZero():
+		s.Funder = all[0].Funder
+		return all
+	default:
+		s.Budget = all[0].String()
+		return all
+	}
+}
+
+// coveredBy returns the budgets of a restricted key, and then its funders as IDs without a key.
+func coveredBy(k *apikeys.Key) (ids []ledger.BudgetID) {
+	for _, name := range k.Budgets {
+		ids = append(ids, ledger.ParseBudget(k.Tenant, name))
+	}
+	for _, funder := range k.Funders {
+		ids = append(ids, ledger.BudgetID{Tenant: k.Tenant, Funder: funder})
+	}
+	return ids
+}
+
+// checkResponse withholds a response about another budget, in case a handler ignores the budget that was checked. It
+// removes the attributes of orders, because the customers are the tenant's and not the funder's.
+func checkResponse(k *apikeys.Key, response any) error {
+	for f, v := range setFields(response) {
+		if m := f.Message(); m != nil && m.Fields().ByName("attributes") != nil {
+			v.Message().Clear(m.Fields().ByName("attributes"))
+		}
+		namesBudget := f.Kind() == protoreflect.StringKind && (f.Name() == "budget" || f.Name() == "wallet")
+		if namesBudget && !k.Covers(ledger.ParseBudget(k.Tenant, v.String())) {
+			return keyDenied(k, "does not cover all budgets of the response")
+		}
+	}
+	return nil
+}
+
+// subsetReader is a Reader that can list only some budgets.
+type subsetReader interface {
+	BudgetsAmong(context.Context, []ledger.BudgetID, ledger.BudgetKind, db.Page) ([]views.Budget, string, error)
+}
+
+// listBudgets lists the budgets or wallets that the caller may see. subsets may be nil.
+func listBudgets(ctx context.Context, reads Reader, subsets subsetReader, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
+	by := callerFrom(ctx)
+	if by.key.Restricted() {
+		if subsets == nil {
+			return nil, "", keyDenied(by.key, "is restricted to some budgets, and this server can list only all of them")
+		}
+		return subsets.BudgetsAmong(ctx, coveredBy(by.key), kind, p)
+	}
+
+	if kind == ledger.KindWallet {
+		return reads.Wallets(ctx, by.tenant, p)
+	}
+	return reads.Budgets(ctx, by.tenant, p)
+}

@@ -1,0 +1,90 @@
+package server
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+// Previewer computes a command's result without applying it. *store.Store implements it. Errors are as for Reader.
+// Implementations must be safe for concurrent use.
+type Previewer interface {
+	Preview(ctx context.Context, c ledger.Command) (store.Preview, error)
+}
+
+// Preview returns what a command would do. It asks the store directly, and passes no executor.
+func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
+	c, err := s.commandToPreview(ctx, m)
+	if err != nil {
+		return nil, err
+	}
+
+	preview, err := s.preview.Preview(withGuesser(ctx), c)
+	if err != nil {
+		return nil, err
+	}
+
+	s.regions.redirectPreview(ctx, c, &preview)
+	res := convert.PreviewResponseOf(c.Op, &preview)
+
+	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
+	readsBudgets := hasRoleOrIsOperator(ctx, readerRoles|staffRoles)
+	if !readsBudgets {
+		return &cofferv1.PreviewResponse{Result: res.GetResult(), ApprovalsRequired: res.GetApprovalsRequired()}, nil
+	}
+	return res, nil
+}
+
+// commandToPreview returns the command in m, or the command of the approval request that m names.
+func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.PreviewRequest) (ledger.Command, error) {
+	if id := m.GetApprovalId(); id != "" && s.approvals != nil {
+		return s.proposedCommand(ctx, id)
+	}
+
+	by := callerFrom(ctx)
+	c, r := convert.PreviewOf(by.tenant, m)
+	if r != nil {
+		return c, r
+	}
+
+	// No attributingExecutor names the caller here, yet the approvals that a command needs depend on who sends it.
+	c.By.Resent = by.Resent
+	if c.ApprovedAs().Proposable() {
+		c.By = by.Caller
+	}
+
+	// The command's own handler would make these checks.
+	if c.Op.OnBudget() {
+		if r := c.AcceptCallerKey(); r != nil {
+			return c, r
+		}
+	}
+	if r := by.checkFromCart(&c); r != nil {
+		return c, r
+	}
+	return c, nil
+}
+
+// proposedCommand returns the command of an approval request.
+func (s *reservationService) proposedCommand(ctx context.Context, id string) (ledger.Command, error) {
+	request, err := s.approvals.Get(ctx, tenantOf(ctx), id)
+	if err != nil {
+		return ledger.Command{}, err
+	}
+
+	changesOnlySettings := request.Policy != nil || request.Command.Op.Administrative()
+	if changesOnlySettings {
+		return ledger.Command{}, &ledger.Rejection{
+			Code:    ledger.InvalidArgument,
+			Field:   "approval_id",
+			Value:   id,
+			Limit:   "an approval request for a ledger command",
+			Message: "does not change a balance",
+			Instead: "review the request (coffer approval get)",
+		}
+	}
+	return request.Command, nil
+}

@@ -1,0 +1,295 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/queues"
+	"github.com/coffer-ledger/coffer/ledger/work"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+// Queue stores queued tasks. *jobs.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
+// concurrent use.
+type Queue interface {
+	Enqueue(ctx context.Context, reqs []work.Request) ([]queues.Enqueued, error)
+	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
+	Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error)
+	// HeldJobs reports which of the given leases are still held. The argument maps each task to its lease token.
+	HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error)
+	// WaitDue blocks until a task of queue p may be due or the timeout has elapsed.
+	WaitDue(ctx context.Context, p work.Place, timeout time.Duration) error
+	// ExtendJob extends a task's lease.
+	ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error)
+	CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
+	FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error)
+	// ReturnJob ends a task's lease without counting an attempt.
+	ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
+	// ReplayJob requeues a dead letter.
+	ReplayJob(ctx context.Context, k work.Key) (work.Decision, error)
+	DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error)
+	// QueueJob returns one task. QueueJobs lists a queue's tasks, and DeadJobs lists its dead letters.
+	QueueJob(ctx context.Context, k work.Key) (*work.Job, error)
+	QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error)
+	DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error)
+	Queues(ctx context.Context, tenant string, page db.Page) (stats []queues.Stats, next string, err error)
+}
+
+type queueService struct {
+	queue    Queue
+	metrics  *metrics
+	notifier notifier
+	// draining is closed when the node drains, which ends the streams.
+	draining <-chan struct{}
+}
+
+func queueIDOf(ctx context.Context, name string) (work.Place, *ledger.Rejection) {
+	p := work.Place{Tenant: tenantOf(ctx), Queue: name}
+	return p, p.Validate()
+}
+
+func jobKeyOf(ctx context.Context, name, job string) (work.Key, *ledger.Rejection) {
+	k := work.Key{Tenant: tenantOf(ctx), Queue: name, ID: job}
+	return k, k.Validate()
+}
+
+func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) (*cofferv1.EnqueueResponse, error) {
+	p, r := queueIDOf(ctx, m.GetQueue())
+	if r != nil {
+		return nil, r
+	}
+	res := &cofferv1.EnqueueResponse{Results: make([]*cofferv1.EnqueueResult, len(m.GetJobs()))}
+	reject := func(i int, r *ledger.Rejection) {
+		s.metrics.rejected(r)
+		prefixed := *r
+		if prefixed.Field != "" && prefixed.Field != "queue" {
+			prefixed.Field = fmt.Sprintf("jobs[%d].%s", i, prefixed.Field)
+		}
+		res.Results[i] = &cofferv1.EnqueueResult{Result: &cofferv1.EnqueueResult_Error{Error: convert.DetailOf(&prefixed)}}
+	}
+	var reqs []work.Request
+	var requestIndexes []int
+	payloadBytes := 0
+	for i, job := range m.GetJobs() {
+		req, r := convert.NewJobOf(p, job)
+		if r != nil {
+			reject(i, r)
+			continue
+		}
+		payloadBytes += len(req.Payload)
+		reqs, requestIndexes = append(reqs, req), append(requestIndexes, i)
+	}
+	if payloadBytes > work.MaxBatchBytes {
+		return nil, &ledger.Rejection{
+			Code: ledger.InvalidArgument, Field: "jobs", Value: fmt.Sprintf("%d bytes of payload", payloadBytes),
+			Limit: fmt.Sprintf("%d bytes in one call", work.MaxBatchBytes), Message: "exceeds the maximum total size",
+		}
+	}
+	if len(reqs) == 0 {
+		return res, nil
+	}
+	enqueued, err := s.queue.Enqueue(ctx, reqs)
+	if err != nil {
+		return nil, err
+	}
+	for j := range enqueued {
+		if enqueued[j].Err != nil {
+			reject(requestIndexes[j], convert.RejectionOf(enqueued[j].Err))
+			continue
+		}
+		res.Results[requestIndexes[j]] = &cofferv1.EnqueueResult{
+			Result: &cofferv1.EnqueueResult_Job{Job: convert.JobOf(&enqueued[j].Job, false)}, Replayed: enqueued[j].Replayed,
+		}
+	}
+	s.notifier.notify(p)
+	return res, nil
+}
+
+// leaseOf returns the validated lease duration of a request, or the default.
+func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *ledger.Rejection) {
+	d, r := convert.DurationOf("lease", m.GetLease())
+	if d == 0 && r == nil {
+		d = work.DefaultLease
+	}
+	if r == nil {
+		r = work.CheckLease(d)
+	}
+	return d, r
+}
+
+// leaseParams holds the parameters shared by Lease and Work.
+type leaseParams struct {
+	place   work.Place // the tenant and queue
+	maxJobs int
+	lease   time.Duration // how long each lease lasts
+	worker  string
+}
+
+type leaseRequest interface {
+	GetQueue() string
+	GetMaxJobs() uint32
+	GetLease() *durationpb.Duration
+	GetWorker() string
+}
+
+func leaseParamsOf(ctx context.Context, m leaseRequest) (l leaseParams, r *ledger.Rejection) {
+	if l.place, r = queueIDOf(ctx, m.GetQueue()); r != nil {
+		return l, r
+	}
+	if r = ledger.CheckID("worker", m.GetWorker()); r != nil {
+		return l, r
+	}
+	l.maxJobs, l.worker = int(max(m.GetMaxJobs(), 1)), m.GetWorker()
+	l.lease, r = leaseOf(m)
+	return l, r
+}
+
+func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*cofferv1.LeaseResponse, error) {
+	l, r := leaseParamsOf(ctx, m)
+	if r != nil {
+		return nil, r
+	}
+	jobs, err := s.queue.Lease(ctx, l.place, l.maxJobs, l.lease, l.worker)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.LeaseResponse{Jobs: convert.QueueJobsOf(jobs, true)}, nil
+}
+
+// change calls the function apply for a task and wakes this node's streams for its queue. It returns the updated task
+// and whether the request was a duplicate.
+func (s *queueService) change(ctx context.Context, queue, job string, apply func(work.Key) (work.Decision, error)) (*cofferv1.QueueJob, bool, error) {
+	k, r := jobKeyOf(ctx, queue, job)
+	if r != nil {
+		return nil, false, r
+	}
+	d, err := apply(k)
+	s.notifier.notify(k.Place()) // even after an error: if the lease was lost, its worker has room for another task
+	if err != nil {
+		return nil, false, err
+	}
+	return convert.JobOf(&d.Job, false), d.Replayed, nil
+}
+
+func (s *queueService) ExtendLease(ctx context.Context, m *cofferv1.ExtendLeaseRequest) (*cofferv1.ExtendLeaseResponse, error) {
+	d, r := leaseOf(m)
+	if r != nil {
+		return nil, r
+	}
+	k, r := jobKeyOf(ctx, m.GetQueue(), m.GetJobId())
+	if r != nil {
+		return nil, r
+	}
+	decision, err := s.queue.ExtendJob(ctx, k, m.GetLeaseToken(), d)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ExtendLeaseResponse{Job: convert.JobOf(&decision.Job, false)}, nil
+}
+
+func (s *queueService) Complete(ctx context.Context, m *cofferv1.CompleteRequest) (*cofferv1.CompleteResponse, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+		return s.queue.CompleteJob(ctx, k, m.GetLeaseToken())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.CompleteResponse{Job: job, Replayed: replayed}, nil
+}
+
+func (s *queueService) Fail(ctx context.Context, m *cofferv1.FailRequest) (*cofferv1.FailResponse, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+		return s.queue.FailJob(ctx, k, m.GetLeaseToken(), m.GetError(), m.GetPermanent())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.FailResponse{Job: job, Replayed: replayed}, nil
+}
+
+func (s *queueService) ReturnLease(ctx context.Context, m *cofferv1.ReturnLeaseRequest) (*cofferv1.ReturnLeaseResponse, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+		return s.queue.ReturnJob(ctx, k, m.GetLeaseToken())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ReturnLeaseResponse{Job: job, Replayed: replayed}, nil
+}
+
+func (s *queueService) ReplayDeadLetter(ctx context.Context, m *cofferv1.ReplayDeadLetterRequest) (*cofferv1.ReplayDeadLetterResponse, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+		return s.queue.ReplayJob(ctx, k)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ReplayDeadLetterResponse{Job: job, Replayed: replayed}, nil
+}
+
+func (s *queueService) DiscardDeadLetter(ctx context.Context, m *cofferv1.DiscardDeadLetterRequest) (*cofferv1.DiscardDeadLetterResponse, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+		return s.queue.DiscardJob(ctx, k, m.GetReason())
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.DiscardDeadLetterResponse{Job: job, Replayed: replayed}, nil
+}
+
+func (s *queueService) GetQueueJob(ctx context.Context, m *cofferv1.GetQueueJobRequest) (*cofferv1.GetQueueJobResponse, error) {
+	k, r := jobKeyOf(ctx, m.GetQueue(), m.GetJobId())
+	if r != nil {
+		return nil, r
+	}
+	j, err := s.queue.QueueJob(ctx, k)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetQueueJobResponse{Job: convert.JobOf(j, false)}, nil
+}
+
+func (s *queueService) ListJobs(ctx context.Context, m *cofferv1.ListJobsRequest) (*cofferv1.ListJobsResponse, error) {
+	p, r := queueIDOf(ctx, m.GetQueue())
+	if r != nil {
+		return nil, r
+	}
+	jobs, next, err := s.queue.QueueJobs(ctx, p, convert.QueueJobStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListJobsResponse{Jobs: convert.QueueJobsOf(jobs, false), NextPageToken: next}, nil
+}
+
+func (s *queueService) ListDeadLetters(ctx context.Context, m *cofferv1.ListDeadLettersRequest) (*cofferv1.ListDeadLettersResponse, error) {
+	p, r := queueIDOf(ctx, m.GetQueue())
+	if r != nil {
+		return nil, r
+	}
+	jobs, next, err := s.queue.DeadJobs(ctx, p, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListDeadLettersResponse{Jobs: convert.QueueJobsOf(jobs, false), NextPageToken: next}, nil
+}
+
+func (s *queueService) ListQueues(ctx context.Context, m *cofferv1.ListQueuesRequest) (*cofferv1.ListQueuesResponse, error) {
+	stats, next, err := s.queue.Queues(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	if err != nil {
+		return nil, err
+	}
+	res := &cofferv1.ListQueuesResponse{NextPageToken: next}
+	for i := range stats {
+		q := &stats[i]
+		res.Queues = append(res.Queues, &cofferv1.QueueStats{
+			Queue: q.Queue, Ready: q.Ready, Leased: q.Leased, Dead: q.Dead, Done: q.Done, Discarded: q.Discarded, OldestDueTime: convert.Timestamp(q.OldestDue),
+		})
+	}
+	return res, nil
+}

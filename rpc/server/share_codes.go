@@ -1,0 +1,48 @@
+package server
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+)
+
+// codeSpreader is the optional part of a Sharing that exchanges a new code with the other regions at once.
+type codeSpreader interface {
+	ShareCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
+}
+
+// shareNewCode sends a code for all regions to the others, or lets a code without uses adopt "unlimited" from them. It
+// adds the outcome to res.
+func (s *couponService) shareNewCode(ctx context.Context, c *coupon.Code, res *cofferv1.CreateCodeResponse) (err error) {
+	if s.sharing.Sharing == nil {
+		return nil
+	}
+
+	var regions *cofferv1.RegionConfirmations
+	if s.sharing.spreader != nil {
+		regions, err = confirmations(s.sharing.spreader.ShareCode(ctx, c.Budget, region.CodeName(c)))
+	} else {
+		regions, err = s.sharing.noneConfirmed(ctx, c.Budget)
+	}
+	if err != nil {
+		return err
+	}
+	if c.AllRegions {
+		res.Regions = regions
+		return nil
+	}
+
+	v, err := s.codes.Get(ctx, c.Budget.Tenant, c.ID)
+	if err != nil {
+		return err
+	}
+	res.Coupon = convert.CouponMessage(v, true)
+	if v.Uses == 0 && len(regions.GetConfirmed()) == 0 {
+		res.Problem = "the code has no uses, and no other region is known to have it with the same terms"
+	}
+	return nil
+}
