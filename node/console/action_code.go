@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // codeForm returns the base confirmation page for an action on a code.
@@ -61,7 +61,7 @@ func (v *visit) confirmChangeCode() (*confirmation, error) {
 		form.Text += " The form shows this region's part of the uses; a new number is the total of all regions."
 	}
 
-	payload := campaign.OwnPayload(c.GetTerms())
+	payload := launch.OwnPayload(c.GetTerms())
 	if payload == "" && b.GetDiscount() != nil {
 		form.Text += " Its discount is " + codeDiscountText("", b) + "."
 	}
@@ -98,7 +98,7 @@ func (v *visit) termFields(c *cofferv1.Coupon, b *cofferv1.Budget) []field {
 		until.Value = end.AsTime().In(v.zone).Format("2006-01-02T15:04")
 	}
 
-	payload := campaign.OwnPayload(t)
+	payload := launch.OwnPayload(t)
 	return append([]field{uses, each, until, discountVersion(payload)}, v.discountFields(payload, b)...)
 }
 
@@ -129,7 +129,7 @@ func (v *visit) codeChange(c *cofferv1.Coupon, b *cofferv1.Budget) (m *cofferv1.
 		errs = append(errs, err)
 	}
 	if v.editedDiscount() {
-		own := campaign.OwnPayload(c.GetTerms())
+		own := launch.OwnPayload(c.GetTerms())
 		payload, err := v.changedPayload(own, b.GetCurrency())
 		m.Payload = &payload
 		changes = append(changes, change{"Discount", codeDiscountText(own, b), codeDiscountText(payload, b)})

@@ -9,9 +9,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 const (
@@ -109,7 +109,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 	if err != nil {
 		return nil, err
 	}
-	overrides, err := campaign.FindOverrides(v.ctx, v.coupons, b.GetBudget())
+	overrides, err := launch.FindOverrides(v.ctx, v.coupons, b.GetBudget())
 	if err != nil {
 		return nil, err
 	}
@@ -166,7 +166,7 @@ func (v *visit) previewOffer(form *confirmation, m *cofferv1.UpdateBudgetRequest
 }
 
 // overrideSummary names the codes that do not follow their campaign's discount.
-func overrideSummary(o campaign.Overrides, currency string) []labeledText {
+func overrideSummary(o launch.Overrides, currency string) []labeledText {
 	var shared, batches []string
 	for _, c := range o.Shared {
 		shared = append(shared, c.GetCode()+" ("+discountText(c.GetTerms().GetPayload(), currency)+")")
@@ -199,7 +199,7 @@ func (v *visit) changeDiscount() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if campaign.CheckStored(m.GetDiscount(), res.GetBudget()) != nil {
+		if launch.CheckStored(m.GetDiscount(), res.GetBudget()) != nil {
 			return "", errDiscountNeedsUpgrade
 		}
 	}
@@ -211,7 +211,7 @@ func (v *visit) changeDiscount() (string, error) {
 }
 
 func (v *visit) clearSharedPayloads(id string) error {
-	overrides, err := campaign.FindOverrides(v.ctx, v.coupons, id)
+	overrides, err := launch.FindOverrides(v.ctx, v.coupons, id)
 	if err != nil {
 		return err
 	}

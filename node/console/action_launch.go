@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 	maxGeneratedCodes = 100_000_000
 )
 
-func (v *visit) launchAPI() campaign.API {
+func (v *visit) launchAPI() launch.API {
 	return struct {
 		cofferv1connect.BudgetServiceClient
 		cofferv1connect.CouponServiceClient
@@ -171,7 +171,7 @@ func (v *visit) currencyField() (field, error) {
 }
 
 // parseCampaign builds a campaign from the form, and checks that all its steps can succeed.
-func (v *visit) parseCampaign() (*campaign.Launch, error) {
+func (v *visit) parseCampaign() (*launch.Launch, error) {
 	id, currency := v.arg("id"), strings.ToUpper(v.arg("currency"))
 	funds, fundsErr := v.amountArg(currency)
 	offer, codes, offerErr := v.parseLaunchOffer(currency)
@@ -186,7 +186,7 @@ func (v *visit) parseCampaign() (*campaign.Launch, error) {
 		return nil, formError("The campaign must end in the future, and after it starts.")
 	}
 
-	c := &campaign.Launch{Funds: funds, Codes: codes, Budget: &cofferv1.CreateBudgetRequest{
+	c := &launch.Launch{Funds: funds, Codes: codes, Budget: &cofferv1.CreateBudgetRequest{
 		Budget: id, Currency: currency, DisplayName: v.arg("name"), StartTime: from, EndTime: until, Discount: offer,
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
 	}}
@@ -195,7 +195,7 @@ func (v *visit) parseCampaign() (*campaign.Launch, error) {
 }
 
 // parseLaunchOffer returns a new campaign's discount, which is nil if the shop prices it, and its codes.
-func (v *visit) parseLaunchOffer(currency string) (d *cofferv1.Discount, codes campaign.Codes, err error) {
+func (v *visit) parseLaunchOffer(currency string) (d *cofferv1.Discount, codes launch.Codes, err error) {
 	kind, err := v.launchKind()
 	if kind == "" {
 		return nil, codes, cmp.Or[error](err, errNoOffer)
@@ -225,7 +225,7 @@ func (v *visit) parseLaunchOffer(currency string) (d *cofferv1.Discount, codes c
 
 // checkCampaign rejects an invalid ID or currency, IDs that another budget or limit already uses, and a discount that
 // cannot be stored.
-func (v *visit) checkCampaign(c *campaign.Launch) error {
+func (v *visit) checkCampaign(c *launch.Launch) error {
 	if err := c.Check(v.ctx, v.launchAPI(), v.now); err != nil {
 		return err
 	}
@@ -246,7 +246,7 @@ func (v *visit) checkCampaign(c *campaign.Launch) error {
 }
 
 // launchSentence states a new campaign's offer.
-func launchSentence(c *campaign.Launch) string {
+func launchSentence(c *launch.Launch) string {
 	d := c.Budget.GetDiscount()
 	offer := capitalize(cmp.Or(discount.Describe(d, c.Budget.GetCurrency()), "a discount that your shop prices"))
 
@@ -263,7 +263,7 @@ func launchSentence(c *campaign.Launch) string {
 	return offer + "."
 }
 
-func launchNotes(c *campaign.Launch) []string {
+func launchNotes(c *launch.Launch) []string {
 	d := c.Budget.GetDiscount()
 	if d == nil && codesText(c.Codes) != "" {
 		return unpricedNotes(c.Codes.Payload, nil)
@@ -272,7 +272,7 @@ func launchNotes(c *campaign.Launch) []string {
 }
 
 // campaignSummary describes a campaign for its preview.
-func (v *visit) campaignSummary(c *campaign.Launch) []labeledText {
+func (v *visit) campaignSummary(c *launch.Launch) []labeledText {
 	zone, _ := v.formZone() // parseCampaign has checked it
 	limits := make([]string, len(c.Limits))
 	for i, l := range c.Limits {

@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/paste"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // listPage is one page of a list.
@@ -146,7 +146,7 @@ func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
 func (d *campaignPage) Discounts() map[string][]string {
 	all := map[string][]string{}
 	add := func(name string, terms *cofferv1.CodeTerms) {
-		if text := discountText(campaign.OwnPayload(terms), d.GetCurrency()); text != "" {
+		if text := discountText(launch.OwnPayload(terms), d.GetCurrency()); text != "" {
 			all[text] = append(all[text], name)
 		}
 	}
@@ -205,7 +205,7 @@ func (d *campaignPage) loadRedemptions(b *cofferv1.Budget) (err error) {
 		d.Redemptions = d.Codes.Uses
 	}
 	for _, l := range d.Limits {
-		if u := l.usage; l.Name == b.GetBudget()+campaign.TotalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
+		if u := l.usage; l.Name == b.GetBudget()+launch.TotalSuffix && u != nil && u.GetCurrency() == "" && u.GetRenewTime() == nil {
 			// Take the larger count, because the limit misses the uses made while it was paused.
 			d.CountsAll, d.Redemptions = true, max(d.Redemptions, u.GetMax()-u.GetLeft())
 		}

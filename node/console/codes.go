@@ -7,10 +7,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // topCodes is the maximum number of codes shown on the page of a wallet.
@@ -103,7 +103,7 @@ func (v *visit) code() (*page, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &codeData{Coupon: res.GetCoupon(), Payload: campaign.OwnPayload(res.GetCoupon().GetTerms())}
+	d := &codeData{Coupon: res.GetCoupon(), Payload: launch.OwnPayload(res.GetCoupon().GetTerms())}
 	d.PerCustomer = limitText(customerLimit(d.Coupon))
 	if v.May(cofferv1connect.ReservationServiceListReservationsProcedure) {
 		orders, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{
@@ -130,7 +130,7 @@ func (v *visit) code() (*page, error) {
 }
 
 // codesText describes new codes, or returns "" if there are none.
-func codesText(c campaign.Codes) string {
+func codesText(c launch.Codes) string {
 	var parts []string
 	if c.Shared != "" {
 		parts = append(parts, c.Shared+", shared by all customers")
@@ -154,9 +154,9 @@ func codeFields() []field {
 	return []field{shared, singleUse}
 }
 
-func (v *visit) parseCodes() (campaign.Codes, error) {
+func (v *visit) parseCodes() (launch.Codes, error) {
 	n, err := v.countArg("codes", "The number of single-use codes", maxGeneratedCodes)
-	return campaign.Codes{Shared: v.arg("code"), Unique: n}, err
+	return launch.Codes{Shared: v.arg("code"), Unique: n}, err
 }
 
 func (v *visit) confirmAddCodes() (*confirmation, error) {
@@ -192,7 +192,7 @@ func (v *visit) suggestedPayload(budget string) (payload string, _ error) {
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: budget, PageSize: pageSize})
 	for _, c := range res.GetCoupons() {
 		if c.GetState() != cofferv1.CodeState_CODE_STATE_REVOKED { // its discount may have been the mistake
-			payload = cmp.Or(payload, campaign.OwnPayload(c.GetTerms()))
+			payload = cmp.Or(payload, launch.OwnPayload(c.GetTerms()))
 		}
 	}
 	return payload, err
@@ -206,7 +206,7 @@ func (v *visit) getCampaign(id string) (*cofferv1.Budget, error) {
 // unpriced returns the URL parameter that adds a warning to the success message, if HoldCart finds no discount for a new
 // code of the campaign.
 func unpriced(payload string, b *cofferv1.Budget) string {
-	if campaign.Unpriced(payload, b.GetDiscount()) == "" {
+	if launch.Unpriced(payload, b.GetDiscount()) == "" {
 		return ""
 	}
 	return checkedValue

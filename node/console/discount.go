@@ -9,10 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // shippingLabels has the choices of the field for free shipping.
@@ -76,7 +76,7 @@ func (v *visit) payloadArg(currency string) (string, error) {
 	if err := cmp.Or(errs[:]...); err != nil {
 		return "", err
 	}
-	return campaign.Payload(d)
+	return launch.Payload(d)
 }
 
 // parsePercentOff returns 0 only if the text is empty.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/tabular"
+	"github.com/coffer-ledger/coffer/rpc/files/tabular"
 )
 
 // downloadPageSize is the number of rows that each RPC fetches while a list is downloaded.

@@ -10,9 +10,9 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -61,7 +61,7 @@ func userErrorOf(err error) userError {
 	if e := notFoundError(""); errors.As(err, &e) {
 		return userError{Title: "Not found", Text: e.Error(), status: http.StatusNotFound}
 	}
-	if e := campaign.InputError(""); errors.As(err, &e) {
+	if e := launch.InputError(""); errors.As(err, &e) {
 		err = formError(capitalize(e.Error()) + ".")
 	}
 	if e := formError(""); errors.As(err, &e) {

@@ -13,8 +13,8 @@ import (
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc/importer"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // offerText describes a campaign's discount, and says if it is automatic or combines. It returns "" for nil.
@@ -51,7 +51,7 @@ func checkoutNotes(d *cofferv1.Discount) (notes []string) {
 
 // unpricedNotes warns if HoldCart finds no discount for a code with the given payload. d is its campaign's discount.
 func unpricedNotes(payload string, d *cofferv1.Discount) []string {
-	if warning := campaign.Unpriced(payload, d); warning != "" {
+	if warning := launch.Unpriced(payload, d); warning != "" {
 		return []string{capitalize(warning) + "."}
 	}
 	return nil

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // The values of the field "offer", which is the kind of a campaign's discount.

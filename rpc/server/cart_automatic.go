@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/capped"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 )
 

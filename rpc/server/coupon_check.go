@@ -5,12 +5,12 @@ import (
 	"context"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )

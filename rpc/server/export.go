@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/files/tabular"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
-	"github.com/coffer-ledger/coffer/rpc/tabular"
 )
 
 // exportChunkBytes is the maximum number of file bytes in one response. It is below compressMinBytes, so that responses

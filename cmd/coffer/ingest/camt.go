@@ -10,7 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Limits for camt files. Entries and their transactions are streamed; all other elements are read into memory.

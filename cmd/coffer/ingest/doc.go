@@ -1,5 +1,5 @@
 // Package ingest reads the input files of the CLI: benefit imports, payment channel statements and order files.
-// docs/files.md describes the formats for users. The shared table reader is in rpc/table.
+// docs/files.md describes the formats for users. The shared table reader is in rpc/files/table.
 //
 //	file ─ Open ─▶ File ─▶ Importer ─ Execute ─▶ server
 //	                 └──────────┴─▶ Rejects: malformed or rejected rows ─▶ Summary

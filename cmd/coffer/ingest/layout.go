@@ -15,7 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coffer-ledger/coffer/ledger/paste"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Dialect holds format options that cannot always be detected from a file. The zero value suits most files.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Every built-in layout loads and classifies each type only once.

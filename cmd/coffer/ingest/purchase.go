@@ -2,7 +2,7 @@ package ingest
 
 import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // isOwnPurchase reports whether a row is a payment by the shop, or a refund to it. Such a row has the supplier's

@@ -2,7 +2,7 @@ package ingest
 
 import (
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // MaxShown limits the rejected rows printed on screen and in JSON. The --rejects file contains all of them.

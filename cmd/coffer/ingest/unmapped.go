@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // An authorization of 45.00 and its capture would count as 90.00 paid in, and a fee of 2.69 without a sign as another

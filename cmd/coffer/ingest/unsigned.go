@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Without a column of types or sides, only the amount's sign gives a row's direction. A sale and a refund of 45.00, both

@@ -29,20 +29,20 @@ cmd: cmd/coffer/internal/app
 cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
-cmd/coffer/ingest: rpc/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
-cmd/coffer/internal: internal/discount internal/campaign bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/importer rpc/participant rpc/receiver rpc/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/ingest: rpc/files/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
+cmd/coffer/internal: rpc/discount rpc/launch bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/files/importer rpc/participant rpc/receiver rpc/files/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
-cmd/coffer/internal/cli: cmd/coffer/commandline rpc/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/server/access rpc/client rpc/importer
-cmd/coffer/internal/display: internal/discount cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
+cmd/coffer/internal/cli: cmd/coffer/commandline rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/server/access rpc/client rpc/files/importer
+cmd/coffer/internal/display: rpc/discount cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
 cmd/coffer/internal/history: cmd/coffer/storage ledger/kv ledger/store/db node proto/gen rpc/client
 cmd/coffer/internal/procs:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/files/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
-internal/campaign: internal/discount ledger ledger/coupon proto/gen
-internal/discount: ledger ledger/coupon ledger/money proto/gen
+rpc/launch: rpc/discount ledger ledger/coupon proto/gen
+rpc/discount: ledger ledger/coupon ledger/money proto/gen
 internal/seeded:
 internal/stack:
 ledger: ledger/internal/lots ledger/internal/ownid
@@ -126,7 +126,7 @@ ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints 
 ledger/work: ledger
 node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/server/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
-node/console: internal/discount internal/campaign ledger ledger/approval ledger/store/schema rpc/server/access rpc/server/convert rpc/importer rpc/table rpc/tabular ledger/money proto/gen rpc ledger/coupon
+node/console: rpc/discount rpc/launch ledger ledger/approval ledger/store/schema rpc/server/access rpc/server/convert rpc/files/importer rpc/files/table rpc/files/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/server/convert
 node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
@@ -142,29 +142,29 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/server/access rpc/bulk rpc/client rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/pricing rpc/internal/redial rpc/server/internal/shedding rpc/receiver rpc/tabular shard shard/admission shard/payments
+rpc: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/server/access rpc/bulk rpc/client rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/pricing rpc/internal/redial rpc/server/internal/shedding rpc/receiver rpc/files/tabular shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/bulk: ledger proto/gen
 rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: proto/gen rpc/client
 rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
-rpc/server/convert: internal/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
-rpc/importer: ledger ledger/coupon ledger/money proto/gen rpc/table
+rpc/server/convert: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
+rpc/files/importer: ledger ledger/coupon ledger/money proto/gen rpc/files/table
 rpc/inbox:
 rpc/inbox/inboxtest:
-rpc/server/internal/pricing: internal/discount ledger ledger/money ledger/coupon proto/gen
+rpc/server/internal/pricing: rpc/discount ledger ledger/money ledger/coupon proto/gen
 rpc/internal/redial:
 rpc/server/internal/shedding: ledger
 rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/server/access
-rpc/internal/spreadsheet:
-rpc/internal/workbook:
+rpc/files/internal/spreadsheet:
+rpc/files/internal/workbook:
 rpc/server/internal/fastjson:
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger ledger/event ledger/payment rpc/inbox
-rpc/table: rpc/internal/spreadsheet rpc/internal/workbook ledger ledger/money
-rpc/tabular: rpc/internal/spreadsheet
+rpc/files/table: rpc/files/internal/spreadsheet rpc/files/internal/workbook ledger ledger/money
+rpc/files/tabular: rpc/files/internal/spreadsheet
 shard: internal/stack ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
 shard/executors: ledger/store shard shard/intake shard/orders shard/record

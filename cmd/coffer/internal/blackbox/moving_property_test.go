@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/long"
-	"github.com/coffer-ledger/coffer/rpc/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
 )
 
 // movedDatasets lists the exports in the order of their imports. key is the column by which rows are compared, own has those

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // Budget is the command "coffer campaign".
@@ -110,7 +110,7 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		if err != nil {
 			return s.ExplainError(err)
 		}
-		if err := campaign.CheckStored(req.GetDiscount(), res.GetBudget()); err != nil {
+		if err := launch.CheckStored(req.GetDiscount(), res.GetBudget()); err != nil {
 			return err
 		}
 		return c.Show(res, func() {

@@ -12,9 +12,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // maxNamedOverrides is the number of codes, and of batches, that a warning names.
@@ -92,7 +92,7 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 	setIf(f.given["combines"], &d.Combines, f.Combines)
 	setIf(f.given["automatic"], &d.Automatic, f.Automatic)
 
-	if err := cmp.Or(invalid, campaign.CheckDiscount(d)); err != nil {
+	if err := cmp.Or(invalid, launch.CheckDiscount(d)); err != nil {
 		return nil, cli.Usage(err)
 	}
 	return d, nil
@@ -127,7 +127,7 @@ func (b *budgetUpdate) clearPayloadsAlone(ctx context.Context, c *cli.Context, s
 
 // reviewPayloads names the codes that do not follow a campaign's discount, and may first clear the shared ones.
 func (b *budgetUpdate) reviewPayloads(ctx context.Context, c *cli.Context, s *cli.Server) error {
-	overrides, err := campaign.FindOverrides(ctx, s, b.Budget)
+	overrides, err := launch.FindOverrides(ctx, s, b.Budget)
 	if err != nil {
 		return s.ExplainError(err)
 	}

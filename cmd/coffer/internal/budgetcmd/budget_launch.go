@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/campaign"
-	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // launchFlags holds what makes a new campaign ready for orders.
@@ -98,10 +98,10 @@ func offerClause(c *cli.Context, b *cofferv1.Budget, code string) string {
 	return clause
 }
 
-func (f *launchFlags) parse(budget *cofferv1.CreateBudgetRequest) (*campaign.Launch, error) {
+func (f *launchFlags) parse(budget *cofferv1.CreateBudgetRequest) (*launch.Launch, error) {
 	funds, err := terminal.ParseMajor("--funds", f.Funds, budget.GetCurrency())
 
-	l := &campaign.Launch{Budget: budget, Funds: funds, Codes: campaign.Codes{Shared: f.Code}}
+	l := &launch.Launch{Budget: budget, Funds: funds, Codes: launch.Codes{Shared: f.Code}}
 	l.LimitUses(f.Uses, f.PerCustomer)
 	return l, err
 }

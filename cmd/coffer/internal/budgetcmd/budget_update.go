@@ -12,10 +12,10 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // budgetSettings holds the flags for a budget's display name, schedule and alerts.
@@ -137,7 +137,7 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		}
 
 		res, err := s.UpdateBudget(ctx, req)
-		if ignored := campaign.CheckStored(req.GetDiscount(), res.GetBudget()); err == nil && ignored != nil {
+		if ignored := launch.CheckStored(req.GetDiscount(), res.GetBudget()); err == nil && ignored != nil {
 			return ignored
 		}
 

@@ -3,7 +3,7 @@ package budgetcmd
 import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
-	"github.com/coffer-ledger/coffer/rpc/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
 )
 
 type walletImport struct {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
-	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
 // ArchiveFiles opens the archive at a directory or S3 URL.

@@ -16,8 +16,8 @@ import (
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/importer"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // ListFlags holds the flags of every command that reads a file with package importer.

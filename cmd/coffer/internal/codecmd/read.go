@@ -11,12 +11,12 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/tabular"
+	"github.com/coffer-ledger/coffer/rpc/files/tabular"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // filterFlags selects codes.
@@ -146,7 +146,7 @@ func showCoupon(c *cli.Context, res interface {
 
 // discountSource says that a code gives the discount of its campaign, or returns "".
 func discountSource(m *cofferv1.Coupon) string {
-	if m.GetDiscount() == nil || campaign.OwnPayload(m.GetTerms()) != "" {
+	if m.GetDiscount() == nil || launch.OwnPayload(m.GetTerms()) != "" {
 		return ""
 	}
 	return "that of its campaign"

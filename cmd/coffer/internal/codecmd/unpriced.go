@@ -4,15 +4,15 @@ import (
 	"context"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/internal/campaign"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // warnIfUnpriced warns of a code that HoldCart refuses for its terms. The arguments are as in a Coupon.
 func warnIfUnpriced(c *cli.Context, kind cofferv1.CodeKind, payload string, d *cofferv1.Discount) {
 	isCoupon := kind == cofferv1.CodeKind_CODE_KIND_SHARED || kind == cofferv1.CodeKind_CODE_KIND_UNIQUE
 
-	if warning := campaign.Unpriced(payload, d); isCoupon && warning != "" {
+	if warning := launch.Unpriced(payload, d); isCoupon && warning != "" {
 		c.Notef("warning: %s\n", warning)
 	}
 }

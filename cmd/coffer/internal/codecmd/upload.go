@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
 )
 
 // uploadFlags holds the flags of commands that upload a file.

@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Reconcile is the command "coffer reconcile".

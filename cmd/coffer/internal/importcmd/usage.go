@@ -3,7 +3,7 @@ package importcmd
 import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/heap"
-	"github.com/coffer-ledger/coffer/rpc/importer"
+	"github.com/coffer-ledger/coffer/rpc/files/importer"
 )
 
 // Usage is the command "coffer usage".

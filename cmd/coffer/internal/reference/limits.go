@@ -18,9 +18,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
-	"github.com/coffer-ledger/coffer/rpc/table"
 )
 
 // limit is one row of the page: what is limited, and its formatted maximum.
@@ -180,10 +180,10 @@ func operationLimits(src constReader) []limitGroup {
 		{"Size of a request that `rpc/receiver` accepts", size(receiver.MaxBody)},
 	}}, {"Files", []limit{
 		{"Length of a line or record", size(table.MaxLineBytes)},
-		{"Rows of an import of code states, balances or usage", count(src.constant("rpc/importer", "maxRows"))},
-		{"Lines of one quoted record", count(src.constant("rpc/table", "maxRecordLines"))},
-		{"Size of a zip archive", size(src.constant("rpc/table", "maxZipBytes"))},
-		{"Size of the temporary copy of piped input", size(src.constant("rpc/table", "maxSpoolBytes"))},
+		{"Rows of an import of code states, balances or usage", count(src.constant("rpc/files/importer", "maxRows"))},
+		{"Lines of one quoted record", count(src.constant("rpc/files/table", "maxRecordLines"))},
+		{"Size of a zip archive", size(src.constant("rpc/files/table", "maxZipBytes"))},
+		{"Size of the temporary copy of piped input", size(src.constant("rpc/files/table", "maxSpoolBytes"))},
 		{"Lines of a statement or order file", count(src.constant("cmd/coffer/ingest", "maxLines"))},
 		{"Benefits of an order in an order file", count(src.constant("cmd/coffer/ingest", "maxBenefits"))},
 		{"Size of a layout file", size(src.constant("cmd/coffer/ingest", "maxLayoutBytes"))},

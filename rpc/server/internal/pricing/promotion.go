@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // This file says what one promotion takes off a cart. Each list of amounts has an element for each line of the cart.

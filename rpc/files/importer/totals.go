@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // tally is the sum of some rows.

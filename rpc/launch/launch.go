@@ -1,4 +1,4 @@
-package campaign
+package launch
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // TotalSuffix is appended to a campaign's ID to name the limit of its uses.

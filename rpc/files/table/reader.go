@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/workbook"
 )
 
 // Options configures a Reader.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/currency"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // unreadColumn counts what the cells of a column with an unknown heading look like. It covers only the rows that could be

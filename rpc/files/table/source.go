@@ -12,7 +12,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/workbook"
 )
 
 // Size limits for input files.

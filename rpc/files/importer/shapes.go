@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // shape is what an ID looks like.

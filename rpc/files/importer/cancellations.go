@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // Some exports of usage are logs: a use keeps its row, and a later row takes it back. That row names the same order, or

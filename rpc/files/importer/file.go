@@ -12,7 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // maxRows bounds a file, unless it is a plain list. Finding repeated rows takes eight bytes for each.

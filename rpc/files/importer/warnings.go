@@ -9,7 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // A file of codes often has labels of its owner's, such as a column "campaign code" or the status "printed". They say

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/spreadsheet"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/spreadsheet"
 )
 
 // clean trims a cell and removes its text guard, if any. A text guard stops spreadsheets from parsing the cell as

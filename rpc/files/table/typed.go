@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/currency"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/workbook"
 )
 
 // Cell is a cell of a row. That of a workbook also knows its type.

@@ -10,7 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/coffer-ledger/coffer/rpc/table"
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 //go:embed layouts

@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/workbook"
 )
 
 // Spool returns the path of a regular file that holds the named input, so that the input can be read more than once.

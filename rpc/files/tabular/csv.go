@@ -12,7 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/spreadsheet"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/spreadsheet"
 )
 
 const (

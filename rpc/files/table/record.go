@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/rpc/internal/workbook"
+	"github.com/coffer-ledger/coffer/rpc/files/internal/workbook"
 )
 
 // maxRecordLines limits the lines of a record whose quoted fields contain line breaks.

@@ -1,4 +1,4 @@
-package campaign
+package launch
 
 import (
 	"context"
@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coffer-ledger/coffer/internal/discount"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // listPage is the page size with which FindOverrides lists codes and batches.
