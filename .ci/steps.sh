@@ -104,7 +104,7 @@ go_test() { go test -vet=off -count=1 -v -timeout 30m "$@" | .ci/report; }
 race_packages() {
   use_postgres
   go_test -race "$@" -skip '^Test(FaultWhileOpening|FaultWhereALogBegins|Failing(Key|Sink).*|.*FailingEventHoldsUp.*|ManyFailingKeys.*|.*FollowModel|EveryPermutation)$' \
-    ./ledger/kv/embedded ./ledger/kv/pgkv ./ledger/invariant ./shard/... ./rpc/server ./rpc/client ./rpc/receiver ./rpc/participant \
+    ./ledger/kv/embedded ./ledger/kv/pgkv ./internal/invariant ./shard/... ./rpc/server ./rpc/client ./rpc/receiver ./rpc/participant \
     ./node/relay/... ./node/internal/keepalive ./node/election ./node/members ./node/scan ./rpc/server/internal/apikeys ./node/internal/oidc \
     ./rpc/server/internal/shedding ./rpc/internal/redial ./node/internal/health | grep -v '^long: '
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/fdbserver"
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // Cluster is a FoundationDB cluster that only the benchmark uses, such as a *fdbserver.Server.

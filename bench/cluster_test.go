@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/fdbserver"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // fakeCluster records how it is controlled. Its counters are the work added by a test, plus 7 reads per second.

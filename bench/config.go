@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
-	"github.com/coffer-ledger/coffer/ledger/paste"
+	"github.com/coffer-ledger/coffer/internal/bounds"
+	"github.com/coffer-ledger/coffer/internal/paste"
 )
 
 // Arrivals is the arrival process of the load.

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // Values of Config.Archive.

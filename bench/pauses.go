@@ -5,7 +5,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/bench/internal/selfsigned"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 // shopperDeadline is the default deadline of the calls of client.Orders.

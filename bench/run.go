@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/bench/internal/cpucap"
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // Bench is an open target and its load configuration. It is not safe for concurrent use.

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/coffer-ledger/coffer/bench/internal/loopback"
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // nodeGroup is Config.Nodes processes that elect a leader and share the buckets of the private cluster. Calls go to

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench/pgserver"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // The RPC targets run workloads with single calls and with batches.

@@ -14,8 +14,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const ordersCSV = "order_id,benefit_key,amount_minor,budget,note\na,coupon:A,100,spring,x\nb,coupon:A,250,spring,\nc,coupon:B,300,summer,\na,coupon:A,100,spring,again\n"

@@ -9,8 +9,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/internal/seeded"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // The model is a minimal implementation of the rules. It keeps a few numbers per attempt, the paid and refunded

@@ -6,7 +6,7 @@ import (
 	"net"
 	"net/url"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/node/election"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 // envPrefix starts the name of every environment variable of the node.

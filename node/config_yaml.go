@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/coffer-ledger/coffer/ledger/paste"
+	"github.com/coffer-ledger/coffer/internal/paste"
 )
 
 // LoadYAML overlays a YAML document on c. On error, c is unchanged.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/ledger/redact"
+	"github.com/coffer-ledger/coffer/internal/redact"
 )
 
 // partGroup runs the parts of a serving node, each in its own goroutine. The first one that fails starts the drain.

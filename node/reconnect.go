@@ -7,7 +7,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // A load balancer chooses a node only for a new connection, so a node that is not ready must send its callers away.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
 // Adapting configures automatic resharding, which adds buckets to a busy budget so that all nodes share its load.

@@ -3,8 +3,8 @@ package shard
 import (
 	"sync"
 
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
 // ticket is a command in flight, with its route.

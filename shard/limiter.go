@@ -3,7 +3,7 @@ package shard
 import (
 	"sync"
 
-	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/capped"
 )
 
 // maxLoads is the maximum number of buckets whose load is tracked. The table is cleared when it is full.

@@ -7,8 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 

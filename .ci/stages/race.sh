@@ -1,4 +1,4 @@
-# Concurrent code, with the race detector. Such builds also check the assertions of ledger/invariant.
+# Concurrent code, with the race detector. Such builds also check the assertions of internal/invariant.
 
 nodes() {
   use_postgres

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
 // MaxGuesses is the maximum number of failed guesses stored in one row. Beyond that, the oldest are dropped.

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // Options configures the retries of [Transact].

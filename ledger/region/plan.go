@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 // Sizing is the policy for rebalancing a budget's shares.

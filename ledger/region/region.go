@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/money"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // MaxRegions is the maximum number of registered peer regions. MaxMoved is the maximum number of distinct regions that

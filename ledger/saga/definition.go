@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
+	"github.com/coffer-ledger/coffer/internal/capped"
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
-	"github.com/coffer-ledger/coffer/ledger/capped"
-	"github.com/coffer-ledger/coffer/ledger/redact"
 )
 
 // Definition describes the steps of a saga. Users write it as YAML or JSON; see [Schema].

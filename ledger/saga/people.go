@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/redact"
 )
 
 // Request starts a saga. A duplicate must match in all fields except Signer.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // Backoff returns the delay after attempt n, counted from 0. The delay is between 50% and 100% of [pause.Ceiling],

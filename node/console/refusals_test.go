@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/long"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/console"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"

@@ -16,7 +16,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"github.com/coffer-ledger/coffer/ledger/redact"
+	"github.com/coffer-ledger/coffer/internal/redact"
 )
 
 // bucket stores files in an S3-compatible bucket.

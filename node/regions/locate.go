@@ -3,7 +3,7 @@ package regions
 import (
 	"context"
 
-	"github.com/coffer-ledger/coffer/ledger/redact"
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )

@@ -1,8 +1,8 @@
 package relay
 
 import (
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/invariant"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 

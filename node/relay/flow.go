@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/invariant"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )

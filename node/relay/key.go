@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/internal/invariant"
 )
 
 // key holds the delivery state of one event key. Its events are sent in order, with at most one in

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 // Config configures the expiry scanner.

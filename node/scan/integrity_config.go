@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 )
 
 // defaultReplayRate limits the full replay, in entries per second, if IntegrityConfig.Rate is zero.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/bounds"
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/shard"
 )
 

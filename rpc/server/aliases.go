@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )

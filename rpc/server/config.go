@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
 )
 
 // compressMinBytes is the smallest response that is compressed. It is set above the response size of a typical full

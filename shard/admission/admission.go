@@ -1,6 +1,6 @@
 // Package admission limits the work that a node accepts and divides the capacity among tenants. It is used for
 // commands in the executor and for calls, streams and message bytes in the API. It imports only ledger and
-// ledger/invariant.
+// internal/invariant.
 //
 //	Acquire ──▶ within the tenant's share? ──▶ slots free? ──▶ within the rate? ──▶ admitted
 //	            otherwise OVERLOADED, with the tenant, value, limit and retry delay
@@ -28,8 +28,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
 // TenantLimits restricts a tenant beyond its fair share. Zero means unlimited.

@@ -11,10 +11,10 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // naive is a simple reference model of one order with one benefit and its facts. It has no receipts, plans or

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 const (

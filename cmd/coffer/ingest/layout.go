@@ -14,7 +14,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/coffer-ledger/coffer/ledger/paste"
+	"github.com/coffer-ledger/coffer/internal/paste"
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // Await opens the engine for writing, as Open does, but waits until ctx is done for a database that is not ready. onWait

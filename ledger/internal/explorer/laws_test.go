@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // futureEvents is the length of the random future in which a detour must make no difference.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // tx forwards every call to the engine's transaction immediately, and delays the results.

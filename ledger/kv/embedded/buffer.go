@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 

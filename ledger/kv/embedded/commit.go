@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // giveUpEvery is how often one socket that a silent host keeps open stops counting. A proxy can keep the sockets of a

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/puddle/v2"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"context"
 	"sync"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 // Faulty wraps any engine to inject faults into write commits, like embedded.Faults.OnCommit. Delayed commits are

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/internal/capped"
 )
 
 // Size limits of recentChannels. The cache is cleared when it is full.

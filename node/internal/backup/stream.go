@@ -13,8 +13,8 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/pause"
 )
 
 const (

@@ -3,7 +3,7 @@ package health
 import (
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 const (

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 

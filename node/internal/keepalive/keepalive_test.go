@@ -19,8 +19,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/internal/seeded"
-	"github.com/coffer-ledger/coffer/ledger/invariant"
 )
 
 const idleTimeout, bodyTimeout = time.Minute, 30 * time.Second

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/internal/capped"
 )
 
 const (

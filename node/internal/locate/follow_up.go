@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/capped"
+	"github.com/coffer-ledger/coffer/internal/capped"
 )
 
 // followUpTimeout limits a question for which no caller waits.

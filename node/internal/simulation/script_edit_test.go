@@ -9,7 +9,7 @@ import (
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // Steps of a story about order "o", whose coupon is edited from 1000 to 1500.

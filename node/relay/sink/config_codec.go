@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/redact"
+	"github.com/coffer-ledger/coffer/internal/redact"
 )
 
 // Duration is a time.Duration that is encoded in JSON as a string, such as "10s".

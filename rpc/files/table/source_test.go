@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // The workbook has 50 KB. Its text is too long for compression to notice that it repeats.

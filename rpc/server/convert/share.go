@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/redact"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )

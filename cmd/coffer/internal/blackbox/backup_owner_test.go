@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 func TestRehearsalLeavesTheBackupToItsOwner(t *testing.T) {

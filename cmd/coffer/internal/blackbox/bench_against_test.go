@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench"
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // compareWithSelf runs "coffer bench compare --against" with this test binary as both versions.

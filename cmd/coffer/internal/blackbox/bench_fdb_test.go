@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/bench"
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // The load passes through the proxy, FoundationDB's counters cover it, and the private cluster is removed.

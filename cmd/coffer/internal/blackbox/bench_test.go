@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // quick holds the flags for a short benchmark run.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // The demo succeeds and is deterministic for a given seed.

@@ -22,10 +22,10 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 type alertRule struct {

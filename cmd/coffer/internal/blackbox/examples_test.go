@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // Set-ups and results that several cases of TestOrdinaryInputs share.

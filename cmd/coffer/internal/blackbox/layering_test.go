@@ -13,7 +13,7 @@ const module = "github.com/coffer-ledger/coffer/"
 
 // layering lists the internal packages that each directory may import, excluding tests. The longest matching
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
-// everywhere. Only tests import ledger/kv/memkv, ledger/long, ledger/kv/testengine and ledger/store/storetest.
+// everywhere. Only tests import ledger/kv/memkv, internal/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
 bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc rpc/client rpc/server/convert shard shard/executors shard/orders
 bench/drill: bench/internal/cpucap bench/internal/selfsigned proto/gen rpc/client
@@ -50,9 +50,9 @@ ledger/internal/lots:
 ledger/internal/ownid:
 ledger/approval: ledger ledger/casefile
 ledger/archive: ledger
-ledger/bounds:
-ledger/capped:
-ledger/long:
+internal/bounds:
+internal/capped:
+internal/long:
 ledger/casefile: ledger ledger/internal/ownid ledger/money
 ledger/coupon: ledger
 ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment ledger/internal/account
@@ -61,7 +61,7 @@ ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revisi
 ledger/internal/account: ledger
 ledger/internal/basket: ledger
 ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account ledger/internal/basket
-ledger/invariant:
+internal/invariant:
 ledger/kv:
 ledger/kv/distant: ledger/kv
 ledger/kv/embedded: ledger/kv ledger/kv/embedded/folder ledger/kv/internal/limits
@@ -74,10 +74,10 @@ ledger/kv/pgkv: ledger/kv ledger/kv/internal/limits
 ledger/kv/testengine: ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/fdbkv ledger/kv/pgkv
 ledger/money: ledger
 ledger/order: ledger ledger/casefile ledger/event ledger/internal/revision ledger/money ledger/internal/account ledger/internal/basket
-ledger/paste:
-ledger/pause:
+internal/paste:
+internal/pause:
 ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/internal/account
-ledger/redact:
+internal/redact:
 ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
 ledger/saga: ledger ledger/casefile ledger/work
@@ -176,7 +176,7 @@ shard/sagas: ledger ledger/money ledger/saga ledger/store/... shard/admission
 `
 
 // everywhere lists small packages that have no internal imports.
-var everywhere = []string{"ledger/bounds", "ledger/capped", "ledger/invariant", "ledger/paste", "ledger/pause", "ledger/redact"}
+var everywhere = []string{"internal/bounds", "internal/capped", "internal/invariant", "internal/paste", "internal/pause", "internal/redact"}
 
 // mayImport is layering, parsed and keyed by directory.
 var mayImport = func() map[string][]string {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // readmeSale returns a server after the README's commands, and the paragraphs of the README's sale.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/rpc/files/importer"
 )
 

@@ -3,7 +3,7 @@ package blackbox
 import (
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/internal/seeded"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const (

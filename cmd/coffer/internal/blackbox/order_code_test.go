@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // codeShop is a server with the funded budgets B (BRL) and YEN (JPY), and the empty budget EMPTY (BRL).

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 )
 

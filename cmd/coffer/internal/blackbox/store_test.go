@@ -12,9 +12,9 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // checked is the output of "store check --json".

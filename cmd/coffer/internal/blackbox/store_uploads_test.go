@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // bucketOf serves a directory as the read-only bucket "ledger", and returns the environment that selects it.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 func TestStatementNamesTransfersAndSumsDays(t *testing.T) {

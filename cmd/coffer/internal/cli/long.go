@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/ledger/pause"
+	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
 // LongCallContext is like CallContext, but ignores the default of --timeout.

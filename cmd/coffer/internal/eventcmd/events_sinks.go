@@ -14,7 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/ledger/paste"
+	"github.com/coffer-ledger/coffer/internal/paste"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/receiver"

@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/ledger/paste"
+	"github.com/coffer-ledger/coffer/internal/paste"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 )
 

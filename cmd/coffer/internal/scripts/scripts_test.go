@@ -11,8 +11,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/bounds"
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 // Once every order is refunded and every grant has expired, the customer has exactly what they bought.

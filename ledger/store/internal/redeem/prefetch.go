@@ -6,8 +6,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/capped"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"

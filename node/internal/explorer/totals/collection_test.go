@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // lastWeek is the latest date that a commit names.

@@ -27,8 +27,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
-	"github.com/coffer-ledger/coffer/ledger/long"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 // TestLosses loses each message of each short history in turn, reconciles with true files, and applies the repairs.

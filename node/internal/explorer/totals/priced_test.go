@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/long"
+	"github.com/coffer-ledger/coffer/internal/long"
 )
 
 func TestReturns(t *testing.T) {

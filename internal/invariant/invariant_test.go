@@ -4,7 +4,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/invariant"
+	"github.com/coffer-ledger/coffer/internal/invariant"
 )
 
 func TestCheck(t *testing.T) {
