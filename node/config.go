@@ -19,7 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 )
 
 // DefaultListen is the default listen address. It is reachable only from the local machine.
@@ -54,7 +54,7 @@ type Config struct {
 	Expiry   scan.Config        `yaml:"expiry"`
 	Queue    Queue              `yaml:"queue"`
 	Guesses  coupon.GuessPolicy `yaml:"guesses"`
-	Facts    intake.Config      `yaml:"facts"`
+	Facts    facts.Config       `yaml:"facts"`
 	Work     scan.WorkConfig    `yaml:"work"`
 	Relay    relay.Config       `yaml:"relay"`
 	Events   relay.Naming       `yaml:"events"`
@@ -164,7 +164,7 @@ func DefaultConfig() Config {
 		Expiry:   scan.DefaultConfig(),
 		Queue:    Queue{OpenJobs: int(queues.DefaultLimits().OpenJobs), Leases: int(queues.DefaultLimits().Leases)},
 		Guesses:  coupon.DefaultGuessPolicy(),
-		Facts:    intake.DefaultConfig(),
+		Facts:    facts.DefaultConfig(),
 		Work:     scan.DefaultWorkConfig(),
 		Relay:    relay.DefaultConfig(),
 		Events:   relay.DefaultNaming(),

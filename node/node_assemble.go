@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
@@ -28,7 +28,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/orders"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
@@ -47,7 +47,7 @@ type components struct {
 	clients  executors.Executor // the entrance for API calls
 	internal executors.Executor // the entrance for scanners, payments and sagas
 	record   *record.Record     // logs duplicate and rejected calls
-	facts    *intake.Intake
+	facts    *facts.Intake
 	orders   *orders.Executor
 	meter    *meteredExecutor
 	exec     *shard.Executor // the end of the chain
@@ -225,12 +225,12 @@ func (n *Node) buildScanners(p *components) (err error) {
 	p.notes = scan.NewNotes(p.ledger.Jobs, p.internal, n.partLog("notes"))
 
 	// The work scanner has a lane for each kind of scheduled work.
-	p.work.Handle(jobs.LaneSagas, p.sagas.Due)
-	p.work.Handle(jobs.LaneOrders, p.orders.Due)
-	p.work.Handle(jobs.LaneCodes, p.ledger.Coupons.Expire)
-	p.work.Handle(jobs.LaneCodeBatches, p.ledger.Coupons.Advance)
-	p.work.Handle(jobs.LaneNotes, p.notes.Handle)
-	p.work.Handle(jobs.LaneApprovals, p.ledger.Approvals.Expire)
+	p.work.Handle(due.LaneSagas, p.sagas.Due)
+	p.work.Handle(due.LaneOrders, p.orders.Due)
+	p.work.Handle(due.LaneCodes, p.ledger.Coupons.Expire)
+	p.work.Handle(due.LaneCodeBatches, p.ledger.Coupons.Advance)
+	p.work.Handle(due.LaneNotes, p.notes.Handle)
+	p.work.Handle(due.LaneApprovals, p.ledger.Approvals.Expire)
 
 	return n.newScanners(p, p.internal)
 }

@@ -20,16 +20,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/queue"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	"github.com/coffer-ledger/coffer/node/scan"
 )
 
 // brokenIndex fails every pass of a scanner.
 type brokenIndex struct{ scan.WorkIndex }
 
-func (brokenIndex) DueOwners(context.Context, jobs.Lane, work.Place, int) ([]jobs.Owner, error) {
+func (brokenIndex) DueOwners(context.Context, due.Lane, queue.Place, int) ([]due.Owner, error) {
 	return nil, errors.New("the index cannot be read")
 }
 

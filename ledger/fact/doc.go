@@ -1,5 +1,5 @@
 // Package fact turns events that other systems report about an order into ledger commands. It is pure, and imports
-// ledger, ledger/casefile, ledger/money, ledger/work, ledger/internal/ownid and ledger/internal/revision.
+// ledger, ledger/casefile, ledger/money, ledger/queue, ledger/internal/ownid and ledger/internal/revision.
 //
 // A fact is identified by (tenant, source, event ID). Facts arrive at least once, possibly late and in any order.
 // Each is stored before it is processed and is never dropped:

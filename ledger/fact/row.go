@@ -9,7 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // State is the state of a fact.
@@ -147,7 +147,7 @@ func (s Schedule) next(now time.Time, r *Row) time.Time {
 		return r.Deadline
 	}
 
-	at := now.Add(work.Backoff(s.Base, s.Max, r.Tries, r.Tenant, r.Source, r.Event))
+	at := now.Add(queue.Backoff(s.Base, s.Max, r.Tries, r.Tenant, r.Source, r.Event))
 	if r.Deadline.After(now) && at.After(r.Deadline) {
 		return r.Deadline
 	}
@@ -210,7 +210,7 @@ func Mark(now time.Time, r Row, v *Verdict, s Schedule) (Row, bool) {
 
 // Resolve closes a fact in state EXCEPTION with an operator's reason. The bool result reports a duplicate request.
 func Resolve(now time.Time, r Row, reason string) (Row, bool, *ledger.Rejection) {
-	if rej := work.CheckReason(reason); rej != nil {
+	if rej := queue.CheckReason(reason); rej != nil {
 		return r, false, rej
 	}
 

@@ -6,7 +6,7 @@ import (
 	"regexp"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Sources of internal facts, from queues and from settled payments. Callers may not use SourcePayment, and may use
@@ -25,11 +25,11 @@ var workEvent = regexp.MustCompile(`^[0-9a-f]{32}-(done|dead)$`)
 //
 // The event ID depends only on the charge and the outcome. All tasks, replays and re-enqueues of one charge therefore
 // produce at most two distinct facts.
-func OfWork(j *work.Job) (Fact, bool) {
+func OfWork(j *queue.Job) (Fact, bool) {
 	kind, suffix := JobSucceeded, "done"
 	switch j.State {
-	case work.Done:
-	case work.Dead:
+	case queue.Done:
+	case queue.Dead:
 		kind, suffix = JobFailed, "dead"
 	default:
 		return Fact{}, false

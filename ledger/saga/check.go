@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Bounds of a saga. Together they ensure that its row fits in one store value.
@@ -124,10 +124,10 @@ func (s *Step) checkTimes() *ledger.Rejection {
 	}
 	p := s.policy(Try)
 	switch {
-	case p.MaxAttempts > work.LimitMaxAttempts:
-		return invalid("retry.attempts", fmt.Sprint(p.MaxAttempts), fmt.Sprintf("1 to %d", work.LimitMaxAttempts), "is out of range")
-	case p.Base < work.MinBackoff || p.Base > p.Max || p.Max > work.LimitBackoff:
-		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first <= longest <= "+work.LimitBackoff.String(), "is out of range")
+	case p.MaxAttempts > queue.LimitMaxAttempts:
+		return invalid("retry.attempts", fmt.Sprint(p.MaxAttempts), fmt.Sprintf("1 to %d", queue.LimitMaxAttempts), "is out of range")
+	case p.Base < queue.MinBackoff || p.Base > p.Max || p.Max > queue.LimitBackoff:
+		return invalid("retry", p.Base.String()+" to "+p.Max.String(), "first <= longest <= "+queue.LimitBackoff.String(), "is out of range")
 	}
 	return nil
 }

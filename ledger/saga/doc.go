@@ -1,5 +1,5 @@
 // Package saga defines sagas: multi-step transactions across systems that are compensated if a step fails. It is
-// pure, and imports ledger, ledger/work and ledger/casefile.
+// pure, and imports ledger, ledger/queue and ledger/casefile.
 //
 // Each saga carries its own definition, which [Parse] validates before the start. A new version of a definition never
 // affects running sagas, and there is no registry of definitions to manage.

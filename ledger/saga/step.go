@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Message is the type of a message to a participant.
@@ -105,11 +105,11 @@ type Body struct {
 const responseGrace = 5 * time.Second
 
 // policy returns the retry policy for a message. Confirm and cancel are retried for about a day.
-func (s *Step) policy(m Message) work.Policy {
+func (s *Step) policy(m Message) queue.Policy {
 	if m == Try {
-		return work.Policy{MaxAttempts: s.Retry.Attempts, Base: time.Duration(s.Retry.First), Max: time.Duration(s.Retry.Longest)}
+		return queue.Policy{MaxAttempts: s.Retry.Attempts, Base: time.Duration(s.Retry.First), Max: time.Duration(s.Retry.Longest)}
 	}
-	return work.Policy{MaxAttempts: 300, Base: time.Second, Max: 5 * time.Minute}
+	return queue.Policy{MaxAttempts: 300, Base: time.Second, Max: 5 * time.Minute}
 }
 
 // ApplyReply applies a reply. Stale and duplicate replies change nothing.
@@ -142,7 +142,7 @@ func (s *Saga) ApplyReply(now time.Time, r Reply) {
 		s.giveUp(now, i)
 	default:
 		p.Sent = false
-		p.Due = now.Add(max(work.Backoff(policy.Base, policy.Max, p.Tries-1, s.Tenant, s.ID, r.Step), r.After))
+		p.Due = now.Add(max(queue.Backoff(policy.Base, policy.Max, p.Tries-1, s.Tenant, s.ID, r.Step), r.After))
 	}
 }
 

@@ -19,10 +19,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hooks"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/vault"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -71,7 +71,7 @@ type Store struct {
 	// The following components each manage their own tables.
 	Cluster   *cluster.Cluster
 	Cases     *cases.Cases
-	Jobs      *jobs.Jobs
+	Jobs      *due.Jobs
 	Outbox    *outbox.Outbox
 	Calls     *calls.Calls
 	Lists     *lists.Lists
@@ -139,7 +139,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	database.Clock = func() time.Time { return opt.Now().Add(time.Duration(database.Ahead.Load())) }
 	callLog, caseStore := calls.New(database), cases.New(database)
 	approvalStore := approvals.New(database, caseStore)
-	jobStore := jobs.New(database, caseStore, approvalStore, opt.Work)
+	jobStore := due.New(database, caseStore, approvalStore, opt.Work)
 	s := &Store{
 		Views: views.New(database, callLog, caseStore, jobStore, opt.Archive), Calls: callLog, Cases: caseStore, Cluster: cluster.New(database), Jobs: jobStore,
 		Outbox: outbox.New(database, caseStore, opt.EventSource),

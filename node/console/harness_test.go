@@ -37,7 +37,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/shard/executors"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
 )
@@ -52,7 +52,7 @@ type world struct {
 	set    *atomic.Pointer[access.Set] // nil if authentication is off
 	tokens map[string]string           // by id
 	record *record.Record              // of the latest node
-	facts  *intake.Intake              // likewise
+	facts  *facts.Intake               // likewise
 	codeID string                      // of the personal code that populate creates
 
 	provider access.Provider // of the next node; may be nil

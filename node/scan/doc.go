@@ -1,6 +1,6 @@
 // Package scan implements the background scanners that find due work in the store. Scanners change balances only by
 // sending commands to the executor. The leader runs them (node/election) with a context fenced by its term, so writes
-// from an earlier term fail with FENCED. The package imports ledger, ledger/store, ledger/work and shard.
+// from an earlier term fail with FENCED. The package imports ledger, ledger/store, ledger/queue and shard.
 //
 //	Expiry     due index rows ──▶ EXPIRE per reservation, BREAKAGE per wallet ──▶ drop the settled rows
 //	Work       expired leases ──▶ requeue or dead-letter

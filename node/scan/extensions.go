@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -36,7 +36,7 @@ type bulkVerifier interface {
 
 // laneSkipper is a WorkIndex that knows which lanes have work.
 type laneSkipper interface {
-	OccupiedLanes(ctx context.Context, lanes []jobs.Lane) ([]jobs.Lane, error)
+	OccupiedLanes(ctx context.Context, lanes []due.Lane) ([]due.Lane, error)
 }
 
 // After a changed signature, the constructors would otherwise choose the fallback without notice.
@@ -44,7 +44,7 @@ var (
 	_ partitionSkipper = (*reconciler.Reconciler)(nil)
 	_ bulkOrders       = (*reconciler.Reconciler)(nil)
 	_ bulkVerifier     = (*audit.Auditor)(nil)
-	_ laneSkipper      = (*jobs.Jobs)(nil)
+	_ laneSkipper      = (*due.Jobs)(nil)
 	_ pageVerifier     = (*audit.Auditor)(nil)
 	_ indexedBudgets   = (*views.Views)(nil)
 	_ settingStore     = (*regions.Regions)(nil)

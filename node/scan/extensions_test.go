@@ -10,7 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 )
 
 // A wrapper such as struct{ RegionStore } hides the methods that its interface lacks. TestReconcilePasses covers an
@@ -38,7 +38,7 @@ func TestWrappedWorkIndexSkipsNoLane(t *testing.T) {
 	t.Parallel()
 	l := openTestLedger(t)
 
-	lanesOf := func(idx WorkIndex) []jobs.Lane {
+	lanesOf := func(idx WorkIndex) []due.Lane {
 		w, err := NewWork(DefaultWorkConfig(), idx, nil, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func TestWrappedWorkIndexSkipsNoLane(t *testing.T) {
 		t.Errorf("an empty store scans the lanes %v, want none", got)
 	}
 
-	all := []jobs.Lane{jobs.LaneLeased, jobs.LaneFacts, jobs.LaneFinished}
+	all := []due.Lane{due.LaneLeased, due.LaneFacts, due.LaneFinished}
 	if got := lanesOf(struct{ WorkIndex }{l.store.Jobs}); !slices.Equal(got, all) {
 		t.Errorf("a wrapped store scans the lanes %v, want %v", got, all)
 	}

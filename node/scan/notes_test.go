@@ -11,12 +11,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // forgetful never marks notes as written, so they are sent again.
-type forgetful struct{ *jobs.Jobs }
+type forgetful struct{ *due.Jobs }
 
 func (forgetful) Told(context.Context, []ledger.Noted) error { return nil }
 
@@ -36,7 +36,7 @@ func TestNotes(t *testing.T) {
 	}
 	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
-			jobs.QueueNote(tx, b.store.Keys, &notes[i])
+			due.QueueNote(tx, b.store.Keys, &notes[i])
 		}
 		return nil
 	}); err != nil {

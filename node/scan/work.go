@@ -12,10 +12,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/internal/bounds"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // WorkConfig configures the scanner for due tasks and facts.
@@ -51,11 +51,11 @@ func (c WorkConfig) Validate() error {
 type WorkIndex interface {
 	Now() time.Time
 	// DueOwners returns the tenants or queues that have due work in a lane.
-	DueOwners(ctx context.Context, l jobs.Lane, after work.Place, limit int) ([]jobs.Owner, error)
+	DueOwners(ctx context.Context, l due.Lane, after queue.Place, limit int) ([]due.Owner, error)
 	// LapseJobs reclaims up to n expired leases of a queue.
-	LapseJobs(ctx context.Context, p work.Place, n int) (int, error)
+	LapseJobs(ctx context.Context, p queue.Place, n int) (int, error)
 	// ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
-	ForgetJobs(ctx context.Context, p work.Place, n int) (int, error)
+	ForgetJobs(ctx context.Context, p queue.Place, n int) (int, error)
 	// DueFacts returns the IDs of up to n orders of a tenant whose pending facts are due.
 	DueFacts(ctx context.Context, tenant string, n int) ([]string, error)
 	// FactGauges returns statistics about the pending facts, for metrics.
@@ -81,13 +81,13 @@ type Work struct {
 	idx     WorkIndex
 	skipper laneSkipper // nil if idx cannot tell which lanes have work
 	settler Settler
-	lanes   []jobs.Lane // built-in lanes
+	lanes   []due.Lane // built-in lanes
 	loop    loop
 
-	after    map[jobs.Lane]work.Place // last owner visited in each lane; the next pass resumes after it
+	after    map[due.Lane]queue.Place // last owner visited in each lane; the next pass resumes after it
 	rotation int                      // counts passes; decides which owners get the remainder when PassLimit is divided
 	// handlers serve the lanes registered with Handle.
-	handlers map[jobs.Lane]Handler
+	handlers map[due.Lane]Handler
 	settling chan struct{} // a semaphore for maxSettling
 
 	mu       sync.Mutex
@@ -99,7 +99,7 @@ type Work struct {
 type Handler func(ctx context.Context, tenant string, n int) (int, error)
 
 // Handle registers h for an additional lane. It must be called before Run.
-func (w *Work) Handle(lane jobs.Lane, h Handler) { w.handlers[lane] = h }
+func (w *Work) Handle(lane due.Lane, h Handler) { w.handlers[lane] = h }
 
 // WorkCounters holds the work scanner's totals since the process started.
 type WorkCounters struct {
@@ -123,17 +123,17 @@ type WorkStatus struct {
 
 // NewWork returns a scanner for leases, facts and finished tasks.
 func NewWork(cfg WorkConfig, idx WorkIndex, settler Settler, log zerolog.Logger) (*Work, error) {
-	return newWork("work", cfg, idx, settler, log, jobs.LaneLeased, jobs.LaneFacts, jobs.LaneFinished)
+	return newWork("work", cfg, idx, settler, log, due.LaneLeased, due.LaneFacts, due.LaneFinished)
 }
 
 // NewPayments returns a dedicated scanner for payments whose outcome is unknown.
 func NewPayments(cfg WorkConfig, idx WorkIndex, h Handler, log zerolog.Logger) (*Work, error) {
-	return newExternalWork("payments", jobs.LanePayments, h, cfg, idx, log)
+	return newExternalWork("payments", due.LanePayments, h, cfg, idx, log)
 }
 
 // newExternalWork returns a dedicated scanner for a lane that calls other systems, so that slow responses do not
 // delay facts and leases.
-func newExternalWork(name string, lane jobs.Lane, h Handler, cfg WorkConfig, idx WorkIndex, log zerolog.Logger) (*Work, error) {
+func newExternalWork(name string, lane due.Lane, h Handler, cfg WorkConfig, idx WorkIndex, log zerolog.Logger) (*Work, error) {
 	w, err := newWork(name, cfg, idx, nil, log)
 	if err == nil {
 		w.Handle(lane, h)
@@ -142,7 +142,7 @@ func newExternalWork(name string, lane jobs.Lane, h Handler, cfg WorkConfig, idx
 	return w, err
 }
 
-func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log zerolog.Logger, lanes ...jobs.Lane) (*Work, error) {
+func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log zerolog.Logger, lanes ...due.Lane) (*Work, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("work config: %w", err)
 	}
@@ -153,8 +153,8 @@ func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log ze
 		skipper:  optional[laneSkipper](idx),
 		settler:  settler,
 		lanes:    lanes,
-		after:    map[jobs.Lane]work.Place{},
-		handlers: map[jobs.Lane]Handler{},
+		after:    map[due.Lane]queue.Place{},
+		handlers: map[due.Lane]Handler{},
 		settling: make(chan struct{}, maxSettling),
 	}
 	w.loop = newLoop(name, cfg.Interval, cfg.StallAfter, w.pass, log)
@@ -172,7 +172,7 @@ func (w *Work) Pass(ctx context.Context) error { return w.loop.once(ctx) }
 // pass scans each lane once. A failing lane does not block the others.
 func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	lanes, maxOwners := w.lanesToScan(ctx), db.BatchSize(ctx, w.cfg.Owners)
-	owners := make([][]jobs.Owner, len(lanes))
+	owners := make([][]due.Owner, len(lanes))
 	err = db.Overlap(ctx, len(lanes), db.MaxParallel, func(i int) (err error) {
 		owners[i], err = w.idx.DueOwners(ctx, lanes[i], w.after[lanes[i]], maxOwners)
 		return err
@@ -197,7 +197,7 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 
 // lanesToScan returns the scanner's lanes, skipping empty ones if the index supports that check. If the check fails, it
 // returns every lane, and any error surfaces when the lane is scanned.
-func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
+func (w *Work) lanesToScan(ctx context.Context) []due.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
 	if w.skipper != nil && len(lanes) > 1 {
 		if occupied, err := w.skipper.OccupiedLanes(ctx, lanes); err == nil {
@@ -208,7 +208,7 @@ func (w *Work) lanesToScan(ctx context.Context) []jobs.Lane {
 }
 
 // scanLane processes the due items of a lane's owners. more reports whether one of them has a backlog.
-func (w *Work) scanLane(ctx context.Context, lane jobs.Lane, owners []jobs.Owner) (more bool, err error) {
+func (w *Work) scanLane(ctx context.Context, lane due.Lane, owners []due.Owner) (more bool, err error) {
 	if len(owners) == 0 {
 		return false, nil
 	}
@@ -218,14 +218,14 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane, owners []jobs.Owner
 	for i := range demands {
 		demands[i] = w.cfg.PassLimit
 	}
-	quotas := work.Share(demands, w.cfg.PassLimit, w.rotation)
+	quotas := queue.Share(demands, w.cfg.PassLimit, w.rotation)
 	width := db.MaxParallel
-	if lane == jobs.LaneCodeBatches {
+	if lane == due.LaneCodeBatches {
 		width = 1 // the pace of a step protects commands only if one step runs at a time
 	}
 	backlog := make([]bool, len(owners))
 	err = db.Overlap(ctx, len(owners), width, func(i int) error {
-		size := db.BatchSize(ctx, min(quotas[i], work.MaxBatch))
+		size := db.BatchSize(ctx, min(quotas[i], queue.MaxBatch))
 		n, err := w.processOwner(ctx, lane, owners[i].Place, size)
 		if err == nil && n > 0 {
 			w.loop.markProgress()
@@ -237,15 +237,15 @@ func (w *Work) scanLane(ctx context.Context, lane jobs.Lane, owners []jobs.Owner
 }
 
 // processOwner processes up to n items of one queue or tenant.
-func (w *Work) processOwner(ctx context.Context, lane jobs.Lane, p work.Place, n int) (done int, err error) {
+func (w *Work) processOwner(ctx context.Context, lane due.Lane, p queue.Place, n int) (done int, err error) {
 	switch lane {
-	case jobs.LaneLeased:
+	case due.LaneLeased:
 		done, err = w.idx.LapseJobs(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Lapsed += uint64(done) })
-	case jobs.LaneFinished:
+	case due.LaneFinished:
 		done, err = w.idx.ForgetJobs(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Forgotten += uint64(done) })
-	case jobs.LaneFacts:
+	case due.LaneFacts:
 		return w.settleFacts(ctx, p.Tenant, n)
 	default:
 		return w.handlers[lane](ctx, p.Tenant, n)

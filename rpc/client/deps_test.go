@@ -14,7 +14,7 @@ func TestTheClientStaysLight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours := regexp.MustCompile(`^github\.com/coffer-ledger/coffer/(rpc/client|rpc/bulk|rpc/internal/redial|ledger|internal/bounds|ledger/internal/lots|ledger/internal/ownid|internal/invariant|internal/pause|ledger/work|proto/gen/coffer/v1(/cofferv1connect)?)$`)
+	ours := regexp.MustCompile(`^github\.com/coffer-ledger/coffer/(rpc/client|rpc/bulk|rpc/internal/redial|ledger|internal/bounds|ledger/internal/lots|ledger/internal/ownid|internal/invariant|internal/pause|ledger/queue|proto/gen/coffer/v1(/cofferv1connect)?)$`)
 	modules := map[string]bool{}
 	for line := range strings.Lines(string(out)) {
 		path, module, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -27,6 +27,6 @@
 // # Dependencies
 //
 // The package does not import the server. From this module it imports only the generated messages, ledger (rejection
-// codes), ledger/work (queue limits), rpc/bulk and a few small utility packages. Constants shared with the server, such
+// codes), ledger/queue (queue limits), rpc/bulk and a few small utility packages. Constants shared with the server, such
 // as [TenantHeader] and [MaxBatch], are therefore defined here and imported by the server.
 package client

@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -60,7 +60,7 @@ type WorkerConfig struct {
 
 // DefaultWorkerConfig returns a configuration that processes one task at a time.
 func DefaultWorkerConfig(queueName, name string) WorkerConfig {
-	return WorkerConfig{Queue: queueName, Name: name, Concurrency: 1, Lease: work.DefaultLease, JobTime: 15 * time.Minute, Grace: 10 * time.Second}
+	return WorkerConfig{Queue: queueName, Name: name, Concurrency: 1, Lease: queue.DefaultLease, JobTime: 15 * time.Minute, Grace: 10 * time.Second}
 }
 
 // Validate returns an error that lists every invalid field.
@@ -72,11 +72,11 @@ func (c WorkerConfig) Validate() error {
 	if r := ledger.CheckID("name", c.Name); r != nil {
 		errs = append(errs, r)
 	}
-	if r := work.CheckLease(c.Lease); r != nil {
+	if r := queue.CheckLease(c.Lease); r != nil {
 		errs = append(errs, r)
 	}
 	return errors.Join(append(errs,
-		bounds.Check("concurrency", c.Concurrency, 1, work.MaxBatch),
+		bounds.Check("concurrency", c.Concurrency, 1, queue.MaxBatch),
 		bounds.Must(c.JobTime > 0, "job_time", c.JobTime, "more than 0"),
 		bounds.Must(c.Grace >= 0, "grace", c.Grace, "0 or more"),
 	)...)
@@ -183,7 +183,7 @@ func (w *Worker) held() []*cofferv1.HeldLease {
 	defer w.mu.Unlock()
 	var out []*cofferv1.HeldLease
 	for l := range w.running {
-		if len(out) < work.MaxBatch {
+		if len(out) < queue.MaxBatch {
 			out = append(out, &cofferv1.HeldLease{JobId: l.job, LeaseToken: l.token})
 		}
 	}
@@ -302,7 +302,7 @@ func (w *Worker) report(ctx context.Context, job *cofferv1.QueueJob, handlerErr 
 	var p *permanentError
 	_, err := w.client.Fail(ctx, &cofferv1.FailRequest{
 		Queue: job.GetQueue(), JobId: job.GetJobId(), LeaseToken: job.GetLeaseToken(),
-		Error: ledger.Truncate(handlerErr.Error(), work.MaxError), Permanent: errors.As(handlerErr, &p),
+		Error: ledger.Truncate(handlerErr.Error(), queue.MaxError), Permanent: errors.As(handlerErr, &p),
 	})
 	return err
 }

@@ -16,10 +16,10 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -64,11 +64,11 @@ func (b *busy) Evidence(context.Context, ledger.BucketID, uint64, func([]audit.R
 	return nil
 }
 
-func (b *busy) Lease(context.Context, work.Place, int, time.Duration, string) ([]work.Job, error) {
+func (b *busy) Lease(context.Context, queue.Place, int, time.Duration, string) ([]queue.Job, error) {
 	return nil, nil
 }
 
-func (b *busy) WaitDue(ctx context.Context, _ work.Place, _ time.Duration) error {
+func (b *busy) WaitDue(ctx context.Context, _ queue.Place, _ time.Duration) error {
 	<-ctx.Done()
 	return nil
 }

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
@@ -18,26 +18,26 @@ import (
 // Queue stores queued tasks. *jobs.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
 // concurrent use.
 type Queue interface {
-	Enqueue(ctx context.Context, reqs []work.Request) ([]queues.Enqueued, error)
+	Enqueue(ctx context.Context, reqs []queue.Request) ([]queues.Enqueued, error)
 	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
-	Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error)
+	Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error)
 	// HeldJobs reports which of the given leases are still held. The argument maps each task to its lease token.
-	HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error)
+	HeldJobs(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error)
 	// WaitDue blocks until a task of queue p may be due or the timeout has elapsed.
-	WaitDue(ctx context.Context, p work.Place, timeout time.Duration) error
+	WaitDue(ctx context.Context, p queue.Place, timeout time.Duration) error
 	// ExtendJob extends a task's lease.
-	ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error)
-	CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
-	FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error)
+	ExtendJob(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error)
+	CompleteJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
+	FailJob(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error)
 	// ReturnJob ends a task's lease without counting an attempt.
-	ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error)
+	ReturnJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
 	// ReplayJob requeues a dead letter.
-	ReplayJob(ctx context.Context, k work.Key) (work.Decision, error)
-	DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error)
+	ReplayJob(ctx context.Context, k queue.Key) (queue.Decision, error)
+	DiscardJob(ctx context.Context, k queue.Key, reason string) (queue.Decision, error)
 	// QueueJob returns one task. QueueJobs lists a queue's tasks, and DeadJobs lists its dead letters.
-	QueueJob(ctx context.Context, k work.Key) (*work.Job, error)
-	QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error)
-	DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error)
+	QueueJob(ctx context.Context, k queue.Key) (*queue.Job, error)
+	QueueJobs(ctx context.Context, p queue.Place, state queue.State, page db.Page) (jobs []queue.Job, next string, err error)
+	DeadJobs(ctx context.Context, p queue.Place, page db.Page) (jobs []queue.Job, next string, err error)
 	Queues(ctx context.Context, tenant string, page db.Page) (stats []queues.Stats, next string, err error)
 }
 
@@ -49,13 +49,13 @@ type queueService struct {
 	draining <-chan struct{}
 }
 
-func queueIDOf(ctx context.Context, name string) (work.Place, *ledger.Rejection) {
-	p := work.Place{Tenant: tenantOf(ctx), Queue: name}
+func queueIDOf(ctx context.Context, name string) (queue.Place, *ledger.Rejection) {
+	p := queue.Place{Tenant: tenantOf(ctx), Queue: name}
 	return p, p.Validate()
 }
 
-func jobKeyOf(ctx context.Context, name, job string) (work.Key, *ledger.Rejection) {
-	k := work.Key{Tenant: tenantOf(ctx), Queue: name, ID: job}
+func jobKeyOf(ctx context.Context, name, job string) (queue.Key, *ledger.Rejection) {
+	k := queue.Key{Tenant: tenantOf(ctx), Queue: name, ID: job}
 	return k, k.Validate()
 }
 
@@ -73,7 +73,7 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 		}
 		res.Results[i] = &cofferv1.EnqueueResult{Result: &cofferv1.EnqueueResult_Error{Error: convert.DetailOf(&prefixed)}}
 	}
-	var reqs []work.Request
+	var reqs []queue.Request
 	var requestIndexes []int
 	payloadBytes := 0
 	for i, job := range m.GetJobs() {
@@ -85,10 +85,10 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 		payloadBytes += len(req.Payload)
 		reqs, requestIndexes = append(reqs, req), append(requestIndexes, i)
 	}
-	if payloadBytes > work.MaxBatchBytes {
+	if payloadBytes > queue.MaxBatchBytes {
 		return nil, &ledger.Rejection{
 			Code: ledger.InvalidArgument, Field: "jobs", Value: fmt.Sprintf("%d bytes of payload", payloadBytes),
-			Limit: fmt.Sprintf("%d bytes in one call", work.MaxBatchBytes), Message: "exceeds the maximum total size",
+			Limit: fmt.Sprintf("%d bytes in one call", queue.MaxBatchBytes), Message: "exceeds the maximum total size",
 		}
 	}
 	if len(reqs) == 0 {
@@ -115,17 +115,17 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *ledger.Rejection) {
 	d, r := convert.DurationOf("lease", m.GetLease())
 	if d == 0 && r == nil {
-		d = work.DefaultLease
+		d = queue.DefaultLease
 	}
 	if r == nil {
-		r = work.CheckLease(d)
+		r = queue.CheckLease(d)
 	}
 	return d, r
 }
 
 // leaseParams holds the parameters shared by Lease and Work.
 type leaseParams struct {
-	place   work.Place // the tenant and queue
+	place   queue.Place // the tenant and queue
 	maxJobs int
 	lease   time.Duration // how long each lease lasts
 	worker  string
@@ -164,7 +164,7 @@ func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*co
 
 // change calls the function apply for a task and wakes this node's streams for its queue. It returns the updated task
 // and whether the request was a duplicate.
-func (s *queueService) change(ctx context.Context, queue, job string, apply func(work.Key) (work.Decision, error)) (*cofferv1.QueueJob, bool, error) {
+func (s *queueService) change(ctx context.Context, queue, job string, apply func(queue.Key) (queue.Decision, error)) (*cofferv1.QueueJob, bool, error) {
 	k, r := jobKeyOf(ctx, queue, job)
 	if r != nil {
 		return nil, false, r
@@ -194,7 +194,7 @@ func (s *queueService) ExtendLease(ctx context.Context, m *cofferv1.ExtendLeaseR
 }
 
 func (s *queueService) Complete(ctx context.Context, m *cofferv1.CompleteRequest) (*cofferv1.CompleteResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
 		return s.queue.CompleteJob(ctx, k, m.GetLeaseToken())
 	})
 	if err != nil {
@@ -204,7 +204,7 @@ func (s *queueService) Complete(ctx context.Context, m *cofferv1.CompleteRequest
 }
 
 func (s *queueService) Fail(ctx context.Context, m *cofferv1.FailRequest) (*cofferv1.FailResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
 		return s.queue.FailJob(ctx, k, m.GetLeaseToken(), m.GetError(), m.GetPermanent())
 	})
 	if err != nil {
@@ -214,7 +214,7 @@ func (s *queueService) Fail(ctx context.Context, m *cofferv1.FailRequest) (*coff
 }
 
 func (s *queueService) ReturnLease(ctx context.Context, m *cofferv1.ReturnLeaseRequest) (*cofferv1.ReturnLeaseResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
 		return s.queue.ReturnJob(ctx, k, m.GetLeaseToken())
 	})
 	if err != nil {
@@ -224,7 +224,7 @@ func (s *queueService) ReturnLease(ctx context.Context, m *cofferv1.ReturnLeaseR
 }
 
 func (s *queueService) ReplayDeadLetter(ctx context.Context, m *cofferv1.ReplayDeadLetterRequest) (*cofferv1.ReplayDeadLetterResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
 		return s.queue.ReplayJob(ctx, k)
 	})
 	if err != nil {
@@ -234,7 +234,7 @@ func (s *queueService) ReplayDeadLetter(ctx context.Context, m *cofferv1.ReplayD
 }
 
 func (s *queueService) DiscardDeadLetter(ctx context.Context, m *cofferv1.DiscardDeadLetterRequest) (*cofferv1.DiscardDeadLetterResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k work.Key) (work.Decision, error) {
+	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
 		return s.queue.DiscardJob(ctx, k, m.GetReason())
 	})
 	if err != nil {

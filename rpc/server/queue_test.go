@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -147,8 +147,8 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	sent := ""
 	service := &queueService{queue: w.store.Jobs, draining: w.draining}
 	stream := workStream{
-		service: service, held: map[work.Key]string{}, deliveryWindow: time.Hour,
-		leaseParams: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
+		service: service, held: map[queue.Key]string{}, deliveryWindow: time.Hour,
+		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
 		stream: sendFunc(func(m *cofferv1.WorkResponse) error {
 			if m.GetJob() != nil {
 				sent = m.GetJob().GetJobId()
@@ -174,7 +174,7 @@ type leavingQueue struct {
 	leave func()
 }
 
-func (q leavingQueue) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
+func (q leavingQueue) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error) {
 	jobs, err := q.Queue.Lease(ctx, p, n, d, worker)
 	q.leave()
 	if ctx.Err() != nil {
@@ -188,8 +188,8 @@ func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
 	w.enqueue("a")
 	ctx, leave := context.WithCancel(t.Context())
 	stream := workStream{
-		service: &queueService{queue: leavingQueue{w.store.Jobs, leave}}, held: map[work.Key]string{},
-		leaseParams: leaseParams{place: work.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
+		service: &queueService{queue: leavingQueue{w.store.Jobs, leave}}, held: map[queue.Key]string{},
+		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
 		stream:      sendFunc(func(*cofferv1.WorkResponse) error { return nil }),
 	}
 
@@ -202,7 +202,7 @@ func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
 // notify wakes all waiters, and entries without waiters are removed.
 func TestBells(t *testing.T) {
 	var b notifier
-	p, q := work.Place{Tenant: "t", Queue: "p"}, work.Place{Tenant: "t", Queue: "q"}
+	p, q := queue.Place{Tenant: "t", Queue: "p"}, queue.Place{Tenant: "t", Queue: "q"}
 	first, leaveFirst := b.wait(p)
 	second, leaveSecond := b.wait(p)
 	_, leaveOther := b.wait(q)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -31,7 +31,7 @@ const (
 // notifier wakes this node's streams that wait on a queue. It tracks only queues that have waiters.
 type notifier struct {
 	mu      sync.Mutex
-	byQueue map[work.Place]*waiters
+	byQueue map[queue.Place]*waiters
 }
 
 type waiters struct {
@@ -40,11 +40,11 @@ type waiters struct {
 }
 
 // wait returns a channel that the next notify for p closes. The caller must call leave when done.
-func (b *notifier) wait(p work.Place) (signal <-chan struct{}, leave func()) {
+func (b *notifier) wait(p queue.Place) (signal <-chan struct{}, leave func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.byQueue == nil {
-		b.byQueue = map[work.Place]*waiters{}
+		b.byQueue = map[queue.Place]*waiters{}
 	}
 	entry := b.byQueue[p]
 	if entry == nil {
@@ -61,7 +61,7 @@ func (b *notifier) wait(p work.Place) (signal <-chan struct{}, leave func()) {
 	}
 }
 
-func (b *notifier) notify(p work.Place) {
+func (b *notifier) notify(p queue.Place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if entry := b.byQueue[p]; entry != nil {
@@ -77,9 +77,9 @@ func (s *queueService) Work(ctx context.Context, m *cofferv1.WorkRequest, stream
 	if r != nil {
 		return r
 	}
-	w := workStream{service: s, leaseParams: l, stream: stream, held: map[work.Key]string{}, deliveryWindow: deliveryWindow}
+	w := workStream{service: s, leaseParams: l, stream: stream, held: map[queue.Key]string{}, deliveryWindow: deliveryWindow}
 	for _, h := range m.GetHeld() {
-		w.held[work.Key{Tenant: l.place.Tenant, Queue: l.place.Queue, ID: h.GetJobId()}] = h.GetLeaseToken()
+		w.held[queue.Key{Tenant: l.place.Tenant, Queue: l.place.Queue, ID: h.GetJobId()}] = h.GetLeaseToken()
 	}
 	return w.run(ctx)
 }
@@ -91,16 +91,16 @@ type workStream struct {
 	stream  interface {
 		Send(*cofferv1.WorkResponse) error
 	}
-	held     map[work.Key]string // the worker's lease tokens, by task
-	lastSent time.Time           // when the last task or keepalive was sent
-	recent   []sentJob           // tasks that may not have arrived yet; see deliveryWindow
+	held     map[queue.Key]string // the worker's lease tokens, by task
+	lastSent time.Time            // when the last task or keepalive was sent
+	recent   []sentJob            // tasks that may not have arrived yet; see deliveryWindow
 	// deliveryWindow defaults to the package constant; tests override it.
 	deliveryWindow time.Duration
 }
 
 // sentJob is a recently sent task.
 type sentJob struct {
-	job work.Job
+	job queue.Job
 	at  time.Time
 }
 
@@ -134,7 +134,7 @@ func (w *workStream) returnUndelivered(ctx context.Context) {
 	if ctx.Err() == nil {
 		return
 	}
-	var jobs []work.Job
+	var jobs []queue.Job
 	for _, r := range w.recent {
 		if time.Since(r.at) < w.deliveryWindow {
 			jobs = append(jobs, r.job)
@@ -190,7 +190,7 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 
 // leaseJobs leases up to n tasks. A worker that leaves does not interrupt the commit, because leases with an unknown
 // outcome could not be returned. The store has its own timeout.
-func (w *workStream) leaseJobs(ctx context.Context, n int) ([]work.Job, error) {
+func (w *workStream) leaseJobs(ctx context.Context, n int) ([]queue.Job, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -205,7 +205,7 @@ func (w *workStream) leaseJobs(ctx context.Context, n int) ([]work.Job, error) {
 
 // returnLeases requeues tasks that did not reach the worker. Requeuing a task that did arrive is harmless, because
 // handlers must be idempotent. A lease that cannot be returned eventually expires.
-func (w *workStream) returnLeases(ctx context.Context, jobs []work.Job) {
+func (w *workStream) returnLeases(ctx context.Context, jobs []queue.Job) {
 	if len(jobs) == 0 {
 		return
 	}

@@ -19,25 +19,25 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/shard"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/orders"
 	"github.com/coffer-ledger/coffer/shard/record"
 )
 
 // Executor runs commands and returns one reply for each.
-type Executor = intake.Executor
+type Executor = facts.Executor
 
 // Config configures a Chain.
 type Config struct {
 	Shard shard.Config
-	Facts intake.Config
+	Facts facts.Config
 	// Meter, if not nil, wraps the innermost executor.
 	Meter func(Executor) Executor
 }
 
 // DefaultConfig returns the default settings, without a meter.
 func DefaultConfig() Config {
-	return Config{Shard: shard.DefaultConfig(), Facts: intake.DefaultConfig()}
+	return Config{Shard: shard.DefaultConfig(), Facts: facts.DefaultConfig()}
 }
 
 // Chain holds the two entrances of the chain, and the components behind them.
@@ -48,7 +48,7 @@ type Chain struct {
 	Internal Executor
 
 	Record *record.Record
-	Facts  *intake.Intake
+	Facts  *facts.Intake
 	Orders *orders.Executor
 	Shard  *shard.Executor
 }
@@ -66,7 +66,7 @@ func New(cfg Config, st *store.Store, log zerolog.Logger) (c Chain, err error) {
 
 	c.Orders = orders.New(metered, st)
 
-	if c.Facts, err = intake.New(cfg.Facts, st.Jobs, c.Orders, log.With().Str("part", "facts").Logger()); err != nil {
+	if c.Facts, err = facts.New(cfg.Facts, st.Jobs, c.Orders, log.With().Str("part", "facts").Logger()); err != nil {
 		return Chain{}, err
 	}
 	c.Internal = c.Facts.Wrap(c.Orders)

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 )
 
 // tooMany is more benefits than a stored revision can list.
@@ -50,9 +50,9 @@ func (s *shop) reserveSingles(prefix string, n int) {
 
 func (s *shop) totals(budget string) ledger.Balances { return s.Totals(storetest.Budget(budget)) }
 
-func (s *shop) intake() *intake.Intake {
+func (s *shop) intake() *facts.Intake {
 	s.t.Helper()
-	in, err := intake.New(intake.DefaultConfig(), s.Jobs, s.orders, zerolog.Nop())
+	in, err := facts.New(facts.DefaultConfig(), s.Jobs, s.orders, zerolog.Nop())
 	s.check(err)
 	return in
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 )
 
 // orderBooker is implemented by stores whose orders record the bookings of payments that are not registered.
@@ -16,7 +16,7 @@ type orderBooker interface {
 	MarkMissingCommits(ctx context.Context, st *payment.Statement, token string) (missing int, next string, err error)
 }
 
-var _ orderBooker = (*jobs.Jobs)(nil)
+var _ orderBooker = (*due.Jobs)(nil)
 
 // commitsToken starts the page tokens of CloseStatement once the registered payments are done.
 const commitsToken = "commits:"

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
 	"github.com/coffer-ledger/coffer/node/sagas"
@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 	"github.com/coffer-ledger/coffer/shard"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -66,7 +66,7 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts, err := intake.New(intake.DefaultConfig(), st.Jobs, exec, zerolog.Nop())
+	facts, err := facts.New(facts.DefaultConfig(), st.Jobs, exec, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	if n.work, err = scan.NewWork(scan.DefaultWorkConfig(), st.Jobs, facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	n.work.Handle(jobs.LaneSagas, n.Due)
+	n.work.Handle(due.LaneSagas, n.Due)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); _ = n.Run(ctx) }()

@@ -11,7 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/sagas"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
@@ -36,7 +36,7 @@ type effectReader interface {
 	StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (saga.Effect, error)
 }
 
-var _ effectReader = (*jobs.Jobs)(nil)
+var _ effectReader = (*due.Jobs)(nil)
 
 // Participants calls the HTTP services that take part in sagas. node/sagas implements it.
 type Participants interface {

@@ -12,9 +12,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	"github.com/coffer-ledger/coffer/node/sagas"
 )
 
@@ -166,7 +166,7 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 	}
 	fail := func() {
 		t.Helper()
-		got, err := st.Jobs.Lease(t.Context(), work.Place{Tenant: tenant, Queue: "q"}, 1, time.Minute, "w")
+		got, err := st.Jobs.Lease(t.Context(), queue.Place{Tenant: tenant, Queue: "q"}, 1, time.Minute, "w")
 		if err != nil || len(got) != 1 {
 			t.Fatal(got, err)
 		}
@@ -187,7 +187,7 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 		t.Fatalf("%v, %+v", err, s)
 	}
 	for message, code := range map[string]ledger.Code{"try": ledger.JobNotFound, "cancel": ""} {
-		_, err := st.Jobs.ReplayJob(t.Context(), work.Key{Tenant: tenant, Queue: "q", ID: work.SagaPrefix + "o/a/" + message})
+		_, err := st.Jobs.ReplayJob(t.Context(), queue.Key{Tenant: tenant, Queue: "q", ID: queue.SagaPrefix + "o/a/" + message})
 		if (err == nil) != (code == "") {
 			t.Errorf("%s is retried: %v", message, err)
 		}

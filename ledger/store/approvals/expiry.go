@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // A request is due when it expires. That of a redemption is also due as soon as it ends without its grant, because a
@@ -72,7 +72,7 @@ func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired i
 func (s *Approvals) readDue(
 	ctx context.Context, tenant string, now time.Time, n int,
 ) (entries []kv.KeyValue, requests []approval.Request, err error) {
-	due := s.keys.DueBy(schema.LaneApproval, work.Place{Tenant: tenant}, now)
+	due := s.keys.DueBy(schema.LaneApproval, queue.Place{Tenant: tenant}, now)
 
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		entries, _, err = r.Range(due, kv.RangeOptions{Limit: n}).Wait()

@@ -1,6 +1,6 @@
 // Package archiver moves entries and orders that are older than their budget's retention period from the store to
 // archive files. It imports ledger, ledger/archive, ledger/casefile, ledger/difference, ledger/event, ledger/fact,
-// ledger/kv, ledger/saga, ledger/work and ledger/store/audit, db, jobs, lists, outbox, schema and views.
+// ledger/kv, ledger/saga, ledger/queue and ledger/store/audit, db, jobs, lists, outbox, schema and views.
 //
 //	Plan ──▶ Start ──▶ PLANNED ──▶ Write ──▶ WRITTEN ──▶ CHECKPOINT ──▶ Cut ──▶ CUT ──▶ Clear ──▶ DONE
 //

@@ -15,10 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // orderBatchSize is the number of reservations examined per transaction.
@@ -319,7 +319,7 @@ func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledg
 	if len(queued) == 0 {
 		return nil, nil
 	}
-	return queued, a.jobs.UnfinishedWork(ctx, tenant, func(j *work.Job) {
+	return queued, a.jobs.UnfinishedWork(ctx, tenant, func(j *queue.Job) {
 		k := ledger.OrderKey{Tenant: tenant, Order: j.Charge.Job, Benefit: ledger.JobBenefit}
 		if _, ok := queued[k]; ok {
 			queued[k] = true

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -29,7 +29,7 @@ type Archiver struct {
 	*views.Views
 	db     *db.DB
 	keys   *schema.Keys
-	jobs   *jobs.Jobs
+	jobs   *due.Jobs
 	outbox *outbox.Outbox
 	lists  *lists.Lists
 	audit  *audit.Auditor
@@ -40,7 +40,7 @@ type Archiver struct {
 }
 
 // New returns an Archiver for the given store components.
-func New(d *db.DB, v *views.Views, j *jobs.Jobs, o *outbox.Outbox, l *lists.Lists, a *audit.Auditor) *Archiver {
+func New(d *db.DB, v *views.Views, j *due.Jobs, o *outbox.Outbox, l *lists.Lists, a *audit.Auditor) *Archiver {
 	return &Archiver{Views: v, db: d, keys: &d.Keys, jobs: j, outbox: o, lists: l, audit: a}
 }
 

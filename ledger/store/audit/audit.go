@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -268,14 +268,14 @@ func (a *audit) exists(ctx context.Context, k schema.Key) (ok bool, err error) {
 type Auditor struct {
 	*views.Views
 	cases  *cases.Cases
-	jobs   *jobs.Jobs
+	jobs   *due.Jobs
 	outbox *outbox.Outbox
 	db     *db.DB
 	keys   *schema.Keys
 }
 
 // New returns an Auditor for the store with the given components.
-func New(d *db.DB, v *views.Views, c *cases.Cases, j *jobs.Jobs, o *outbox.Outbox) *Auditor {
+func New(d *db.DB, v *views.Views, c *cases.Cases, j *due.Jobs, o *outbox.Outbox) *Auditor {
 	return &Auditor{Views: v, cases: c, jobs: j, outbox: o, db: d, keys: &d.Keys}
 }
 

@@ -9,11 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // caseID identifies the subject of a case.
@@ -89,7 +89,7 @@ func (a *audit) subjectExists(r kv.Reader, c *casefile.Case) (bool, error) {
 	}
 	switch {
 	case c.Kind == casefile.DeadLetters:
-		return hasRows(a.s.keys.DeadOf(work.Place{Tenant: c.Tenant, Queue: c.Subject}).All())
+		return hasRows(a.s.keys.DeadOf(queue.Place{Tenant: c.Tenant, Queue: c.Subject}).All())
 	case c.Kind == casefile.EventsParked:
 		return hasRows(a.s.keys.ParkedOf(schema.SinkID{Tenant: c.Tenant, Name: c.Subject}).All())
 	case c.Kind == casefile.LateCommit, c.Kind == casefile.UnpaidWork:

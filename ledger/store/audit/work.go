@@ -6,15 +6,15 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // readJobs cross-checks tasks, their index rows and their counters.
 func (a *audit) readJobs(ctx context.Context) error {
-	err := tableAudit[work.Job]{
-		Table: schema.Jobs, phase: "jobs", check: checkJobs, valid: (*work.Job).Check, related: a.visitJob,
-		state: func(j *work.Job) fmt.Stringer { return j.State },
+	err := tableAudit[queue.Job]{
+		Table: schema.Jobs, phase: "jobs", check: checkJobs, valid: (*queue.Job).Check, related: a.visitJob,
+		state: func(j *queue.Job) fmt.Stringer { return j.State },
 	}.run(ctx, a)
 	if err != nil {
 		return err
@@ -34,7 +34,7 @@ func (a *audit) readJobs(ctx context.Context) error {
 
 // visitJob checks that a task is counted in its queue's counters. If the task has ended and a wallet paid for it, a
 // fact must report the outcome.
-func (a *audit) visitJob(r kv.Reader, j *work.Job, f *findings) error {
+func (a *audit) visitJob(r kv.Reader, j *queue.Job, f *findings) error {
 	if generated, ok := fact.OfWork(j); ok {
 		if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
 			return err
@@ -63,7 +63,7 @@ func (a *audit) countQueues(ctx context.Context) error {
 		if err := a.inspect(ctx, func(r kv.Reader, f *findings) error { return a.countTenant(r, tenant, f) }); err != nil {
 			return err
 		}
-		var last work.Place
+		var last queue.Place
 		err := a.s.db.Scan(ctx, a.s.keys.JobCountsOf(tenant).All(), func(rows []kv.KeyValue) error {
 			for _, row := range rows {
 				p, _, err := a.s.keys.ReadJobCount(row.Key)
@@ -123,7 +123,7 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 
 // countQueue compares a queue's counters with its index rows. Done and discarded tasks are in the same part of the
 // index, so they are counted together.
-func (a *audit) countQueue(r kv.Reader, p work.Place, f *findings) error {
+func (a *audit) countQueue(r kv.Reader, p queue.Place, f *findings) error {
 	st, _, err := a.s.jobs.QueueStats(r, p)
 	if err != nil {
 		return err

@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 const (
@@ -39,7 +39,7 @@ func (s *Store) Advance(ctx context.Context, tenant string, n int) (int, error) 
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		now := s.db.Now()
 		before, after = coupon.Batch{}, coupon.Batch{}
-		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCodeBatch, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: 1}).Wait()
+		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCodeBatch, queue.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: 1}).Wait()
 		if err != nil || len(entries) == 0 {
 			return err
 		}

@@ -10,12 +10,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Store stores codes and batches. It is safe for concurrent use.
@@ -174,7 +174,7 @@ func (s *Store) Expire(ctx context.Context, tenant string, n int) (int, error) {
 	var expired int64
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		now := s.db.Now()
-		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCode, work.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
+		entries, _, err := tx.Snapshot().Range(s.keys.DueBy(schema.LaneCode, queue.Place{Tenant: tenant}, now), kv.RangeOptions{Limit: n}).Wait()
 		if err != nil {
 			return err
 		}

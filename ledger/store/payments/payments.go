@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -23,7 +24,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Store stores payments, channels and statements. It is safe for concurrent use.
@@ -309,9 +309,9 @@ func (s *Store) enqueueQueries(tx kv.Tx, view *payment.View, c *payment.Change) 
 		if err != nil {
 			return err
 		}
-		r := work.Request{
-			Key:     work.Key{Tenant: c.Payment.Tenant, Queue: view.Channel.Queue, ID: fmt.Sprintf("%016x-%d-%d", ledger.Hash64(0, q.Payment, q.Refund), c.Payment.Version, i)},
-			Payload: payload, Correlation: c.Payment.Correlation, Policy: work.Policy{Keep: 24 * time.Hour},
+		r := queue.Request{
+			Key:     queue.Key{Tenant: c.Payment.Tenant, Queue: view.Channel.Queue, ID: fmt.Sprintf("%016x-%d-%d", ledger.Hash64(0, q.Payment, q.Refund), c.Payment.Version, i)},
+			Payload: payload, Correlation: c.Payment.Correlation, Policy: queue.Policy{Keep: 24 * time.Hour},
 		}.Normalize()
 		if _, err := s.queues.EnqueueIn(tx, view.Now, nil, r, openTasks+int64(i)); err != nil {
 			return err

@@ -8,13 +8,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/hints"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 )
 
 // The interface is asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
-	_ attributeFiles = (*files.Files)(nil)
-	_ listedFiles    = (*files.Files)(nil)
+	_ attributeFiles = (*blobstore.Files)(nil)
+	_ listedFiles    = (*blobstore.Files)(nil)
 )
 
 // A wrapper hides the methods that its interface lacks.
@@ -32,7 +32,7 @@ func TestErasureAcceptsAWrapperThatOnlyDrops(t *testing.T) {
 		droppingFiles
 	}
 
-	if _, err := editorOf(wrapper{droppingFiles: (*files.Files)(nil)}); err != nil {
+	if _, err := editorOf(wrapper{droppingFiles: (*blobstore.Files)(nil)}); err != nil {
 		t.Error(err)
 	}
 }

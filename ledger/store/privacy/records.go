@@ -14,10 +14,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // anonymizeCode gives a coupon a random holder, so that nobody can redeem it. A gift card loses its holder instead:
@@ -223,11 +223,11 @@ func (r *run) anonymizeSaga(s *saga.Saga) finding {
 }
 
 // anonymizeTask drops the payload of a task that mentions the subject.
-func (r *run) anonymizeTask(j *work.Job) finding {
+func (r *run) anonymizeTask(j *queue.Job) finding {
 	found := r.scrub(new(string(j.Payload)), &j.LastError, &j.Reason)
 	if found == "" {
 		return finding{}
 	}
 	j.Payload = nil
-	return finding{kind: "task", text: found, busy: j.State != work.Done && j.State != work.Discarded}
+	return finding{kind: "task", text: found, busy: j.State != queue.Done && j.State != queue.Discarded}
 }

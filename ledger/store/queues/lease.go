@@ -9,9 +9,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Lease leases up to n (at most work.MaxBatch) due tasks to a worker for the duration d, most overdue first. It first
@@ -19,7 +19,7 @@ import (
 //
 // All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit
 // result recognizes its own leases.
-func (s *Store) Lease(ctx context.Context, p work.Place, n int, d time.Duration, worker string) ([]work.Job, error) {
+func (s *Store) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error) {
 	gate := s.gates.forQueue(p)
 	select {
 	case gate <- struct{}{}:
@@ -27,7 +27,7 @@ func (s *Store) Lease(ctx context.Context, p work.Place, n int, d time.Duration,
 	case <-ctx.Done():
 		return nil, db.Rejection(ctx.Err())
 	}
-	l := leaseCall{s: s, place: p, n: min(n, work.MaxBatch), d: d, worker: worker, token: rand.Text(), now: s.db.Now()}
+	l := leaseCall{s: s, place: p, n: min(n, queue.MaxBatch), d: d, worker: worker, token: rand.Text(), now: s.db.Now()}
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		if a.MayHaveCommitted {
 			if committed, err := l.committed(tx); committed || err != nil {
@@ -57,30 +57,30 @@ func newLeaseGates() *leaseGates {
 	return &g
 }
 
-func (g *leaseGates) forQueue(p work.Place) chan struct{} {
+func (g *leaseGates) forQueue(p queue.Place) chan struct{} {
 	return g[ledger.Hash64(0, p.Tenant, p.Queue)%uint64(len(g))]
 }
 
 // leaseCall holds the state of one Lease call.
 type leaseCall struct {
 	s         *Store
-	place     work.Place
+	place     queue.Place
 	n         int           // maximum number of tasks to lease
 	d         time.Duration // lease duration
 	worker    string
 	token     string
 	now       time.Time
-	jobs      []work.Job // tasks leased by the current attempt
-	changes   []change   // writes of the current attempt
-	attempted []work.Key // tasks that any transaction attempt of this call tried to lease
+	jobs      []queue.Job // tasks leased by the current attempt
+	changes   []change    // writes of the current attempt
+	attempted []queue.Key // tasks that any transaction attempt of this call tried to lease
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
 func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
 	jobs, err := db.Gather(tx, l.attempted, l.s.Job)
-	var found []work.Job
+	var found []queue.Job
 	for _, j := range jobs {
-		if inState(j, work.Leased) && j.Token == l.token {
+		if inState(j, queue.Leased) && j.Token == l.token {
 			found = append(found, *j)
 		}
 	}
@@ -93,7 +93,7 @@ func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
 // run picks the tasks to lease, those with expired leases first, and fills l.jobs and l.changes. It writes nothing.
 func (l *leaseCall) run(tx kv.Tx) error {
 	l.jobs, l.changes = nil, nil
-	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, work.Leased))
+	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, queue.Leased))
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (l *leaseCall) run(tx kv.Tx) error {
 		return err
 	}
 	for i := range expired {
-		if next, ok := work.ExpireLease(l.now, expired[i]); ok {
+		if next, ok := queue.ExpireLease(l.now, expired[i]); ok {
 			leased--
 			l.grant(&expired[i], next)
 		}
@@ -131,8 +131,8 @@ func (l *leaseCall) run(tx kv.Tx) error {
 
 // grant leases the task j and adds the change from old, its stored version, to l.changes. If j has just become a dead
 // letter because its last lease expired, the change is recorded but no lease is granted.
-func (l *leaseCall) grant(old *work.Job, j work.Job) {
-	next, ok := work.Grant(l.now, j, l.worker, l.token, l.d)
+func (l *leaseCall) grant(old *queue.Job, j queue.Job) {
+	next, ok := queue.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
 		l.jobs = append(l.jobs, next)
 		if !slices.Contains(l.attempted, next.Key) { // an earlier attempt may have listed the task already
@@ -144,7 +144,7 @@ func (l *leaseCall) grant(old *work.Job, j work.Job) {
 
 // dueJobs reads up to n of a queue's due tasks from a lane (an index by due time). Only the task rows are in the
 // conflict range, not the index, so the transaction conflicts with a competing lease but not with an enqueue.
-func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n int) ([]work.Job, error) {
+func (s *Store) dueJobs(tx kv.Tx, lane uint64, p queue.Place, now time.Time, n int) ([]queue.Job, error) {
 	rows, _, err := tx.Snapshot().Range(s.keys.DueBy(lane, p, now), kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
 		return nil, err
@@ -153,11 +153,11 @@ func (s *Store) dueJobs(tx kv.Tx, lane uint64, p work.Place, now time.Time, n in
 }
 
 // HeldJobs reports which of the given leases are still held. Each lease is given as a task key and its lease token.
-func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[work.Key]bool, error) {
-	leased := map[work.Key]bool{}
+func (s *Store) HeldJobs(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error) {
+	leased := map[queue.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		clear(leased)
-		values := make(map[work.Key]kv.Value, len(leases))
+		values := make(map[queue.Key]kv.Value, len(leases))
 		for k := range leases {
 			values[k] = r.Get(s.keys.Job(k))
 		}
@@ -166,7 +166,7 @@ func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[w
 			if err != nil {
 				return err
 			}
-			if j != nil && j.State == work.Leased && j.Token == leases[k] {
+			if j != nil && j.State == queue.Leased && j.Token == leases[k] {
 				leased[k] = true
 			}
 		}
@@ -177,7 +177,7 @@ func (s *Store) HeldJobs(ctx context.Context, leases map[work.Key]string) (map[w
 
 // WaitDue blocks until a task of the queue may be due or the timeout has elapsed. It may return spuriously. If the
 // queue cannot be watched, the timeout acts as the polling interval.
-func (s *Store) WaitDue(ctx context.Context, p work.Place, timeout time.Duration) error {
+func (s *Store) WaitDue(ctx context.Context, p queue.Place, timeout time.Duration) error {
 	wctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var changed <-chan struct{}
@@ -206,7 +206,7 @@ func (s *Store) WaitDue(ctx context.Context, p work.Place, timeout time.Duration
 }
 
 // nextDue returns the earliest time at which a ready task becomes due or a lease expires.
-func (s *Store) nextDue(ctx context.Context, p work.Place) (next time.Time, ok bool, err error) {
+func (s *Store) nextDue(ctx context.Context, p queue.Place) (next time.Time, ok bool, err error) {
 	var due []time.Time
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		due, err = db.Gather(r, []uint64{schema.LaneReady, schema.LaneLeased}, func(r kv.Reader, lane uint64) (time.Time, error) { return s.firstDue(r, lane, p) })
@@ -219,7 +219,7 @@ func (s *Store) nextDue(ctx context.Context, p work.Place) (next time.Time, ok b
 }
 
 // firstDue returns the earliest due time of a queue in a lane, or zero if it has no task there.
-func (s *Store) firstDue(r kv.Reader, lane uint64, p work.Place) (due time.Time, err error) {
+func (s *Store) firstDue(r kv.Reader, lane uint64, p queue.Place) (due time.Time, err error) {
 	rows, _, err := r.Range(s.keys.LanePlace(lane, p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil || len(rows) == 0 {
 		return due, err

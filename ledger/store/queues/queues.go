@@ -9,11 +9,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Limits holds the size limits of a tenant's queues. Concurrent callers may exceed them slightly, because enforcing
@@ -45,17 +45,17 @@ func New(d *db.DB, c *cases.Cases, f *facts.Store, limits *Limits) *Store {
 
 // Enqueued is the result of Enqueue for one task.
 type Enqueued struct {
-	work.Decision
+	queue.Decision
 	Err error
 }
 
 // Enqueue creates tasks in one transaction. Each is accepted or rejected individually, and a duplicate returns the
 // current state of the existing task. The requests must be normalized and valid, target one queue, and stay within
 // work.MaxBatch and work.MaxBatchBytes.
-func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, error) {
+func (s *Store) Enqueue(ctx context.Context, reqs []queue.Request) ([]Enqueued, error) {
 	now := s.db.Now()
 	var out []Enqueued
-	written := map[work.Key]bool{} // keys written by an attempt that may have committed
+	written := map[queue.Key]bool{} // keys written by an attempt that may have committed
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		out = make([]Enqueued, len(reqs))
 		rows := make([]kv.Value, len(reqs))
@@ -66,7 +66,7 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 		if err != nil {
 			return err
 		}
-		createdInBatch := map[work.Key]*work.Job{}
+		createdInBatch := map[queue.Key]*queue.Job{}
 		for i := range reqs {
 			cur, err := s.AwaitJob(reqs[i].Key, rows[i])
 			if err != nil {
@@ -95,14 +95,14 @@ func (s *Store) Enqueue(ctx context.Context, reqs []work.Request) ([]Enqueued, e
 
 // EnqueueIn enqueues one task within a transaction. cur is the stored task with the same key, or nil. openTasks is the
 // number of the tenant's open tasks.
-func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request, openTasks int64) (Enqueued, error) {
+func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *queue.Job, r queue.Request, openTasks int64) (Enqueued, error) {
 	if limit := s.limits.OpenJobs; cur == nil && openTasks >= limit {
 		return Enqueued{Err: &ledger.Rejection{
 			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs per tenant", limit),
 			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", openTasks), RetryAfter: time.Second,
 		}}, nil
 	}
-	d, rej := work.Enqueue(now, cur, r)
+	d, rej := queue.Enqueue(now, cur, r)
 	if rej != nil {
 		return Enqueued{Err: rej}, nil //nolint:nilerr // the rejection is returned per task
 	}
@@ -116,47 +116,49 @@ func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *work.Job, r work.Request
 // handling dead letters. All are idempotent.
 
 // CompleteJob marks a leased task as done.
-func (s *Store) CompleteJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
-		return work.Complete(now, j, token)
+func (s *Store) CompleteJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
+	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+		return queue.Complete(now, j, token)
 	})
 }
 
 // FailJob records a failed attempt and either schedules a retry or dead-letters the task.
-func (s *Store) FailJob(ctx context.Context, k work.Key, token, reason string, permanent bool) (work.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
-		return work.Fail(now, j, token, reason, permanent)
+func (s *Store) FailJob(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error) {
+	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+		return queue.Fail(now, j, token, reason, permanent)
 	})
 }
 
 // ReturnJob releases a lease without counting an attempt.
-func (s *Store) ReturnJob(ctx context.Context, k work.Key, token string) (work.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) { return work.Return(now, j, token) })
+func (s *Store) ReturnJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
+	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+		return queue.Return(now, j, token)
+	})
 }
 
 // ExtendJob extends a lease.
-func (s *Store) ExtendJob(ctx context.Context, k work.Key, token string, d time.Duration) (work.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
-		return work.Extend(now, j, token, d)
+func (s *Store) ExtendJob(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error) {
+	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+		return queue.Extend(now, j, token, d)
 	})
 }
 
 // ReplayJob requeues a dead letter.
-func (s *Store) ReplayJob(ctx context.Context, k work.Key) (work.Decision, error) {
-	return s.changeJob(ctx, k, work.Replay)
+func (s *Store) ReplayJob(ctx context.Context, k queue.Key) (queue.Decision, error) {
+	return s.changeJob(ctx, k, queue.Replay)
 }
 
 // DiscardJob discards a dead letter.
-func (s *Store) DiscardJob(ctx context.Context, k work.Key, reason string) (work.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
-		return work.Discard(now, j, reason)
+func (s *Store) DiscardJob(ctx context.Context, k queue.Key, reason string) (queue.Decision, error) {
+	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+		return queue.Discard(now, j, reason)
 	})
 }
 
 // changeJob applies decide to an existing task in a transaction.
-func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time, work.Job) (work.Decision, *ledger.Rejection)) (work.Decision, error) {
+func (s *Store) changeJob(ctx context.Context, k queue.Key, decide func(time.Time, queue.Job) (queue.Decision, *ledger.Rejection)) (queue.Decision, error) {
 	now := s.db.Now()
-	var d work.Decision
+	var d queue.Decision
 	wrote := false
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
 		j, err := s.Job(tx, k)
@@ -164,7 +166,7 @@ func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time
 			return err
 		}
 		if j == nil {
-			return work.Missing(k)
+			return queue.Missing(k)
 		}
 		var rej *ledger.Rejection
 		if d, rej = decide(now, *j); rej != nil {
@@ -183,12 +185,12 @@ func (s *Store) changeJob(ctx context.Context, k work.Key, decide func(time.Time
 }
 
 // Job reads a task within a transaction. It returns nil if there is none.
-func (s *Store) Job(r kv.Reader, k work.Key) (*work.Job, error) {
+func (s *Store) Job(r kv.Reader, k queue.Key) (*queue.Job, error) {
 	return s.AwaitJob(k, r.Get(s.keys.Job(k)))
 }
 
 // AwaitJob waits for v and decodes it as a task. It returns nil if the row is absent.
-func (s *Store) AwaitJob(k work.Key, v kv.Value) (*work.Job, error) {
+func (s *Store) AwaitJob(k queue.Key, v kv.Value) (*queue.Job, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
@@ -202,24 +204,24 @@ func (s *Store) AwaitJob(k work.Key, v kv.Value) (*work.Job, error) {
 
 // PutJob writes a task, and notifies the workers, wallet or saga that wait for it. old is the row as read in this
 // transaction, or nil for a new task. next is the new version of the task, or nil to delete it.
-func (s *Store) PutJob(tx kv.Tx, old, next *work.Job) error { return s.put(tx, change{old, next}) }
+func (s *Store) PutJob(tx kv.Tx, old, next *queue.Job) error { return s.put(tx, change{old, next}) }
 
 // change is a task before and after a write. old is nil for a new task, and next is nil for a deleted one.
-type change struct{ old, next *work.Job }
+type change struct{ old, next *queue.Job }
 
 // put is PutJob for several tasks of one queue. The number of round trips does not depend on the number of tasks.
 func (s *Store) put(tx kv.Tx, changes ...change) error {
 	if err := s.submitChargeFacts(tx, changes); err != nil {
 		return err
 	}
-	var dead *work.Job // a task that became or ceased to be a dead letter
+	var dead *queue.Job // a task that became or ceased to be a dead letter
 	for _, c := range changes {
 		schema.Jobs.Put(s.keys, tx, c.old, c.next)
 		s.scheduleSaga(tx, c)
-		if inState(c.next, work.Ready) {
+		if inState(c.next, queue.Ready) {
 			tx.Add(s.keys.WorkSignal(c.next.Key.Place()), schema.One)
 		}
-		if inState(c.old, work.Dead) != inState(c.next, work.Dead) {
+		if inState(c.old, queue.Dead) != inState(c.next, queue.Dead) {
 			dead = cmp.Or(c.old, c.next)
 		}
 	}
@@ -229,7 +231,7 @@ func (s *Store) put(tx kv.Tx, changes ...change) error {
 	return s.UpdateDeadLetterCase(tx, dead.Key.Place())
 }
 
-func inState(j *work.Job, st work.State) bool { return j != nil && j.State == st }
+func inState(j *queue.Job, st queue.State) bool { return j != nil && j.State == st }
 
 // changesState reports whether c moves an existing task to another state.
 func (c change) changesState() bool {
@@ -238,7 +240,7 @@ func (c change) changesState() bool {
 
 // UpdateDeadLetterCase opens a queue's review case if the queue has dead letters and closes the case otherwise. Call it
 // after changing the dead-letter index.
-func (s *Store) UpdateDeadLetterCase(tx kv.Tx, p work.Place) error {
+func (s *Store) UpdateDeadLetterCase(tx kv.Tx, p queue.Place) error {
 	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Stats holds the statistics of one queue.
 type Stats struct {
-	work.Place
+	queue.Place
 	// Task counts by state. Ready includes tasks that are not due yet.
 	Ready, Leased, Dead, Done, Discarded int64
 	// OldestDue is the earliest due time of a ready task, or zero if there is none.
@@ -21,11 +21,11 @@ type Stats struct {
 }
 
 // QueueJob returns the task with the given key.
-func (s *Store) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
-	var j *work.Job
+func (s *Store) QueueJob(ctx context.Context, k queue.Key) (*queue.Job, error) {
+	var j *queue.Job
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		if j, err = s.Job(r, k); err == nil && j == nil {
-			return work.Missing(k)
+			return queue.Missing(k)
 		}
 		return err
 	})
@@ -33,21 +33,21 @@ func (s *Store) QueueJob(ctx context.Context, k work.Key) (*work.Job, error) {
 }
 
 // QueueJobs lists a queue's tasks by ID, filtered by state unless state is zero.
-func (s *Store) QueueJobs(ctx context.Context, p work.Place, state work.State, page db.Page) (jobs []work.Job, next string, err error) {
-	return db.List[work.Job]{
+func (s *Store) QueueJobs(ctx context.Context, p queue.Place, state queue.State, page db.Page) (jobs []queue.Job, next string, err error) {
+	return db.List[queue.Job]{
 		Name: "jobs/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.JobsOf(p).All(), Weight: payloadSize,
-		Read: db.Rows(s.db, schema.Jobs, func(j *work.Job) bool { return state == 0 || j.State == state }),
+		Read: db.Rows(s.db, schema.Jobs, func(j *queue.Job) bool { return state == 0 || j.State == state }),
 	}.Page(ctx, s.db, page)
 }
 
 // DeadJobs lists a queue's dead letters, oldest first.
-func (s *Store) DeadJobs(ctx context.Context, p work.Place, page db.Page) (jobs []work.Job, next string, err error) {
-	return db.List[work.Job]{
+func (s *Store) DeadJobs(ctx context.Context, p queue.Place, page db.Page) (jobs []queue.Job, next string, err error) {
+	return db.List[queue.Job]{
 		Name: "dead/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.DeadOf(p).All(), Weight: payloadSize, Read: db.Rows(s.db, schema.Jobs, nil),
 	}.Page(ctx, s.db, page)
 }
 
-func payloadSize(j *work.Job) int { return len(j.Payload) }
+func payloadSize(j *queue.Job) int { return len(j.Payload) }
 
 // maxCounters is an upper bound on the number of counters per queue.
 const maxCounters = 8
@@ -73,7 +73,7 @@ func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats 
 }
 
 // QueueStats returns a queue's statistics and the key of its last counter.
-func (s *Store) QueueStats(r kv.Reader, p work.Place) (Stats, []byte, error) {
+func (s *Store) QueueStats(r kv.Reader, p queue.Place) (Stats, []byte, error) {
 	stats, lastKeys, err := s.readStats(r, s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), 1)
 	if err != nil || len(stats) == 0 {
 		return Stats{Place: p}, nil, err
@@ -106,23 +106,23 @@ func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats,
 	})
 }
 
-func (st *Stats) set(state work.State, n int64) {
+func (st *Stats) set(state queue.State, n int64) {
 	switch state {
-	case work.Ready:
+	case queue.Ready:
 		st.Ready = n
-	case work.Leased:
+	case queue.Leased:
 		st.Leased = n
-	case work.Dead:
+	case queue.Dead:
 		st.Dead = n
-	case work.Done:
+	case queue.Done:
 		st.Done = n
-	case work.Discarded:
+	case queue.Discarded:
 		st.Discarded = n
 	}
 }
 
 // Queue returns a queue's statistics, which are zero if the queue has never had a task.
-func (s *Store) Queue(ctx context.Context, p work.Place) (Stats, error) {
+func (s *Store) Queue(ctx context.Context, p queue.Place) (Stats, error) {
 	var st Stats
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
 		st, _, err = s.QueueStats(r, p)

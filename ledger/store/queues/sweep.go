@@ -7,25 +7,25 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // LapseJobs reclaims up to n expired leases of a queue.
-func (s *Store) LapseJobs(ctx context.Context, p work.Place, n int) (expired int, err error) {
-	return s.sweep(ctx, schema.LaneLeased, p, n, func(now time.Time, j *work.Job) (*work.Job, bool) {
-		next, ok := work.ExpireLease(now, *j)
+func (s *Store) LapseJobs(ctx context.Context, p queue.Place, n int) (expired int, err error) {
+	return s.sweep(ctx, schema.LaneLeased, p, n, func(now time.Time, j *queue.Job) (*queue.Job, bool) {
+		next, ok := queue.ExpireLease(now, *j)
 		return &next, ok
 	})
 }
 
 // ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
-func (s *Store) ForgetJobs(ctx context.Context, p work.Place, n int) (removed int, err error) {
-	return s.sweep(ctx, schema.LaneFinished, p, n, func(time.Time, *work.Job) (*work.Job, bool) { return nil, true })
+func (s *Store) ForgetJobs(ctx context.Context, p queue.Place, n int) (removed int, err error) {
+	return s.sweep(ctx, schema.LaneFinished, p, n, func(time.Time, *queue.Job) (*queue.Job, bool) { return nil, true })
 }
 
 // sweep applies decide to up to n due tasks of a lane and returns the number of tasks changed.
-func (s *Store) sweep(ctx context.Context, lane uint64, p work.Place, n int, decide func(time.Time, *work.Job) (next *work.Job, changed bool)) (int, error) {
+func (s *Store) sweep(ctx context.Context, lane uint64, p queue.Place, n int, decide func(time.Time, *queue.Job) (next *queue.Job, changed bool)) (int, error) {
 	now := s.db.Now()
 	var changes []change
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -51,7 +51,7 @@ func (s *Store) RepairJobDueTimes(ctx context.Context, latest time.Time) error {
 		err := s.db.Scan(ctx, s.keys.LaneOf(lane).All(), func(rows []kv.KeyValue) error {
 			for _, row := range rows {
 				p, due, r := s.keys.ReadDue(lane, row.Key)
-				k := work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: r.Str()}
+				k := queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: r.Str()}
 				if r.End() != nil || !due.After(latest) {
 					continue
 				}
@@ -69,21 +69,21 @@ func (s *Store) RepairJobDueTimes(ctx context.Context, latest time.Time) error {
 }
 
 // repairDueTime reschedules a task that is due later than a correct clock could have scheduled it.
-func repairDueTime(now time.Time, j work.Job) (work.Decision, *ledger.Rejection) {
+func repairDueTime(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
 	maxWait, wait := time.Duration(0), time.Duration(0)
 	switch {
-	case j.State == work.Leased:
-		maxWait, wait = work.LimitLease, work.DefaultLease // the default is enough, because a live worker extends its lease
-	case j.State != work.Ready:
-		return work.Decision{Job: j, Replayed: true}, nil
+	case j.State == queue.Leased:
+		maxWait, wait = queue.LimitLease, queue.DefaultLease // the default is enough, because a live worker extends its lease
+	case j.State != queue.Ready:
+		return queue.Decision{Job: j, Replayed: true}, nil
 	case j.Attempt > 0:
-		wait = work.Backoff(j.Policy.Base, j.Policy.Max, j.Attempt-1, j.Key.Tenant, j.Key.Queue, j.Key.ID)
+		wait = queue.Backoff(j.Policy.Base, j.Policy.Max, j.Attempt-1, j.Key.Tenant, j.Key.Queue, j.Key.ID)
 	case j.Leases == 0:
 		wait = j.Delay
 	}
 	if !j.Due.After(now.Add(max(maxWait, wait))) {
-		return work.Decision{Job: j, Replayed: true}, nil
+		return queue.Decision{Job: j, Replayed: true}, nil
 	}
 	j.Due = now.Add(wait)
-	return work.Decision{Job: j}, nil
+	return queue.Decision{Job: j}, nil
 }

@@ -4,14 +4,14 @@ import (
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // UnfinishedWork calls visit for each of a tenant's ready, leased or dead tasks. It scans all of the tenant's tasks
 // rather than the per-state indexes, so it cannot miss a task that changes state during the scan. The scan is skipped
 // if the tenant has no such task.
-func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*work.Job)) error {
+func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*queue.Job)) error {
 	var hasUnfinished bool
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		dead := r.Range(s.keys.Table(schema.TableDead).Str(tenant).All(), kv.RangeOptions{Limit: 1})
@@ -32,7 +32,7 @@ func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*w
 			if err != nil {
 				return err
 			}
-			if j.State.Open() || j.State == work.Dead {
+			if j.State.Open() || j.State == queue.Dead {
 				visit(j)
 			}
 		}

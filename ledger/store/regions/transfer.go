@@ -8,14 +8,14 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // LaneTransfer is the section of the due index that holds pending transfers to other regions.
-const LaneTransfer jobs.Lane = schema.LaneTransfer
+const LaneTransfer due.Lane = schema.LaneTransfer
 
 // RecordTransfer counts the funds that a command moves between regions and queues outgoing transfers, in the command's
 // transaction. If the command is a replay, its funds are not counted again, but its transfer is queued again because
@@ -72,7 +72,7 @@ func (s *Regions) put(tx kv.Tx, transfer *region.Pending) {
 // Due returns up to n of a tenant's transfers that are due, oldest first. A restored copy in standby returns none,
 // because the original store sends them.
 func (s *Regions) Due(ctx context.Context, tenant string, n int) (transfers []region.Pending, err error) {
-	return s.transfers(ctx, s.keys.DueBy(schema.LaneTransfer, work.Place{Tenant: tenant}, s.db.Now()), n, true)
+	return s.transfers(ctx, s.keys.DueBy(schema.LaneTransfer, queue.Place{Tenant: tenant}, s.db.Now()), n, true)
 }
 
 // Transfers returns up to n of a tenant's pending transfers, due or not.

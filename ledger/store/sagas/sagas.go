@@ -9,12 +9,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // Store stores sagas. It is safe for concurrent use.
@@ -174,7 +174,7 @@ func (s *Store) observeJobs(tx kv.Tx, now time.Time, sg *saga.Saga) error {
 // letter, the task is replayed with its attempt count reset. anyDone reports whether any call's task had already
 // completed.
 func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others []saga.Call, anyDone bool, err error) {
-	var requests []work.Request
+	var requests []queue.Request
 	for i := range calls {
 		if calls[i].Step.Queue == "" {
 			others = append(others, calls[i])
@@ -182,21 +182,21 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 			requests = append(requests, calls[i].Job())
 		}
 	}
-	stored, err := db.Gather(tx, requests, func(r kv.Reader, req work.Request) (*work.Job, error) { return s.queues.Job(r, req.Key) })
+	stored, err := db.Gather(tx, requests, func(r kv.Reader, req queue.Request) (*queue.Job, error) { return s.queues.Job(r, req.Key) })
 	if err != nil {
 		return nil, false, err
 	}
 	for i, r := range requests {
 		cur := stored[i]
-		var d work.Decision
+		var d queue.Decision
 		var rej *ledger.Rejection
 		switch {
-		case cur == nil || cur.State == work.Discarded:
-			d, rej = work.Enqueue(now, nil, r)
-		case cur.State == work.Dead:
-			d, rej = work.Replay(now, *cur)
+		case cur == nil || cur.State == queue.Discarded:
+			d, rej = queue.Enqueue(now, nil, r)
+		case cur.State == queue.Dead:
+			d, rej = queue.Replay(now, *cur)
 		default:
-			anyDone = anyDone || cur.State == work.Done
+			anyDone = anyDone || cur.State == queue.Done
 			continue
 		}
 		if rej != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 func (e *enc) duration(d time.Duration) { e.svarint(d.Milliseconds()) }
@@ -15,7 +15,7 @@ func (d *dec) duration() time.Duration  { return time.Duration(d.svarint()) * ti
 const jobWithCharge = 2
 
 // EncodeJob encodes a queue task.
-func EncodeJob(j *work.Job) []byte {
+func EncodeJob(j *queue.Job) []byte {
 	e := enc(make([]byte, 0, 192+len(j.Payload)))
 	version := uint64(CodecVersion)
 	if j.Charge.Job != "" {
@@ -51,10 +51,10 @@ func EncodeJob(j *work.Job) []byte {
 }
 
 // DecodeJob decodes a queue task.
-func DecodeJob(k work.Key, v []byte) (work.Job, error) {
+func DecodeJob(k queue.Key, v []byte) (queue.Job, error) {
 	d, version := newVersionedDec(v, jobWithCharge)
-	j := work.Job{Request: work.Request{Key: k}}
-	j.State = work.State(d.bounded(255))
+	j := queue.Job{Request: queue.Request{Key: k}}
+	j.State = queue.State(d.bounded(255))
 	if !j.State.Valid() {
 		d.fail(ErrValue)
 	}
@@ -63,7 +63,7 @@ func DecodeJob(k work.Key, v []byte) (work.Job, error) {
 	j.Policy.MaxAttempts = uint32(d.bounded(1<<32 - 1))
 	j.Policy.Base, j.Policy.Max, j.Policy.Keep, j.Delay = d.duration(), d.duration(), d.duration(), d.duration()
 	j.Correlation, j.Token, j.Worker, j.LastToken = d.str(), d.str(), d.str(), d.str()
-	j.LastEnd = work.End(d.bounded(255))
+	j.LastEnd = queue.End(d.bounded(255))
 	if !j.LastEnd.Valid() {
 		d.fail(ErrValue)
 	}
@@ -71,7 +71,7 @@ func DecodeJob(k work.Key, v []byte) (work.Job, error) {
 	j.Leases, j.Deaths, j.Replays = uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1))
 	j.Payload = d.raw()
 	if version == jobWithCharge {
-		if j.Charge = (work.Charge{Job: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.Job == "" {
+		if j.Charge = (queue.Charge{Job: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.Job == "" {
 			d.fail(ErrValue) // EncodeJob uses version 1 for a task without a charge
 		}
 	}

@@ -15,10 +15,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // rowType is one type of stored value, with its Go type erased.
@@ -110,7 +110,7 @@ var rowTypes = map[string]rowType{
 		return &meta{incarnation, format}, err
 	}, withFormat),
 	"EncodeInbox":            row(EncodeInbox, DecodeInbox),
-	"EncodeJob":              row(EncodeJob, func(v []byte) (*work.Job, error) { return ref(DecodeJob(work.Key{}, v)) }),
+	"EncodeJob":              row(EncodeJob, func(v []byte) (*queue.Job, error) { return ref(DecodeJob(queue.Key{}, v)) }),
 	"EncodeLeader":           row(EncodeLeader, DecodeLeader),
 	"EncodeLimit":            row(EncodeLimit, func(v []byte) (*ledger.Limit, error) { return DecodeLimit("t", "l", v) }),
 	"EncodeException":        row(EncodeException, DecodeException),

@@ -6,7 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Facts is the table of facts.
@@ -143,7 +143,7 @@ func (s *Keys) FactGauge(st fact.State) Key { return factCounts.Prefix(s, uint64
 
 // FactPlace returns the tenant's section of the due index for pending facts. Facts are not in a queue, so the Queue
 // field is empty.
-func FactPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
+func FactPlace(tenant string) queue.Place { return queue.Place{Tenant: tenant} }
 
 // FactDue returns the key of a pending fact in the due index.
 func (s *Keys) FactDue(f *fact.Row) Key { return factsDue.Key(s, f) }

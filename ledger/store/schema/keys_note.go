@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Note returns the key of a note queued for a budget's ledger:
@@ -13,7 +13,7 @@ import (
 //
 // The type and subject are the note's What and About fields.
 func (s *Keys) Note(n *ledger.Noted) Key {
-	return s.LanePlace(LaneNote, work.Place{Tenant: n.Budget.Tenant}).Uint(keyMillis(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
+	return s.LanePlace(LaneNote, queue.Place{Tenant: n.Budget.Tenant}).Uint(keyMillis(n.At)).Str(n.Budget.Funder).Str(n.Budget.Key).Str(n.What).Str(n.About)
 }
 
 // ReadNote parses a key built by Note.

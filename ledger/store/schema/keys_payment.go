@@ -7,7 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // TablePayment holds the table [Payments] and:
@@ -207,7 +207,7 @@ func (s *Keys) Statement(st *payment.Statement) Key {
 
 // PaymentPlace returns the tenant's section of the due index for open payments. Payments are not in a queue, so the
 // Queue field is empty.
-func PaymentPlace(tenant string) work.Place { return work.Place{Tenant: tenant} }
+func PaymentPlace(tenant string) queue.Place { return queue.Place{Tenant: tenant} }
 
 // PaymentDue returns the key of an open payment in the due index.
 func (s *Keys) PaymentDue(p *payment.Payment) Key { return paymentsDue.Key(s, p) }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // TableRegion holds the state of budgets that several regions share:
@@ -82,7 +82,7 @@ func (s *Keys) ReadMoved(k []byte) (b ledger.BudgetID, region string, direction 
 
 // Transfers returns the key prefix of a tenant's pending transfers.
 func (s *Keys) Transfers(tenant string) Key {
-	return s.LanePlace(LaneTransfer, work.Place{Tenant: tenant})
+	return s.LanePlace(LaneTransfer, queue.Place{Tenant: tenant})
 }
 
 // Transfer returns the key of a pending transfer.

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Lanes of the due index (table W):
@@ -54,11 +54,11 @@ func lane[R any](n int, elements ...any) Layout[R] {
 }
 
 // Jobs is the table of tasks.
-var Jobs = &Table[work.Job]{
-	Name: "job", Layout: layout[work.Job](TableJob, jobTenant, JobRows, jobQueue, jobID),
-	Identify: func(j *work.Job) (string, string) { return j.Key.Tenant, j.Key.String() },
+var Jobs = &Table[queue.Job]{
+	Name: "job", Layout: layout[queue.Job](TableJob, jobTenant, JobRows, jobQueue, jobID),
+	Identify: func(j *queue.Job) (string, string) { return j.Key.Tenant, j.Key.String() },
 	Encode:   EncodeJob,
-	decode: func(_ *Keys, j *work.Job, row kv.KeyValue) (*work.Job, error) {
+	decode: func(_ *Keys, j *queue.Job, row kv.KeyValue) (*queue.Job, error) {
 		return pointerTo(DecodeJob(j.Key, row.Value))
 	},
 }
@@ -68,41 +68,41 @@ var (
 	_        = Jobs.index(jobLane(LaneReady))
 	_        = Jobs.index(jobLane(LaneLeased))
 	_        = Jobs.index(jobLane(LaneFinished))
-	deadJobs = Jobs.index(Index[work.Job]{
-		Name: "dead-letter index", Layout: layout[work.Job](TableDead, jobTenant, jobQueue, jobEnded, jobID),
-		When: func(j *work.Job) bool { return j.State == work.Dead },
+	deadJobs = Jobs.index(Index[queue.Job]{
+		Name: "dead-letter index", Layout: layout[queue.Job](TableDead, jobTenant, jobQueue, jobEnded, jobID),
+		When: func(j *queue.Job) bool { return j.State == queue.Dead },
 	})
-	jobsByState = Jobs.counter(Index[work.Job]{Layout: layout[work.Job](TableJob, jobTenant, jobCounts, jobQueue, jobState)})
-	openJobs    = Jobs.counter(Index[work.Job]{
-		Layout: layout[work.Job](TableJob, jobTenant, jobOpen), When: func(j *work.Job) bool { return j.State.Open() },
+	jobsByState = Jobs.counter(Index[queue.Job]{Layout: layout[queue.Job](TableJob, jobTenant, jobCounts, jobQueue, jobState)})
+	openJobs    = Jobs.counter(Index[queue.Job]{
+		Layout: layout[queue.Job](TableJob, jobTenant, jobOpen), When: func(j *queue.Job) bool { return j.State.Open() },
 	})
 )
 
-func jobLane(n int) Index[work.Job] {
-	return Index[work.Job]{
-		Name: dueIndex, Layout: lane[work.Job](n, jobTenant, jobQueue, jobDue, jobID),
-		When: func(j *work.Job) bool { l, ok := LaneFor(j.State); return ok && l == uint64(n) },
+func jobLane(n int) Index[queue.Job] {
+	return Index[queue.Job]{
+		Name: dueIndex, Layout: lane[queue.Job](n, jobTenant, jobQueue, jobDue, jobID),
+		When: func(j *queue.Job) bool { l, ok := LaneFor(j.State); return ok && l == uint64(n) },
 	}
 }
 
-func jobTenant(j *work.Job) *string   { return &j.Key.Tenant }
-func jobQueue(j *work.Job) *string    { return &j.Key.Queue }
-func jobID(j *work.Job) *string       { return &j.Key.ID }
-func jobDue(j *work.Job) *time.Time   { return &j.Due }
-func jobEnded(j *work.Job) *time.Time { return &j.Ended }
-func jobState(j *work.Job) uint64     { return uint64(j.State) }
+func jobTenant(j *queue.Job) *string   { return &j.Key.Tenant }
+func jobQueue(j *queue.Job) *string    { return &j.Key.Queue }
+func jobID(j *queue.Job) *string       { return &j.Key.ID }
+func jobDue(j *queue.Job) *time.Time   { return &j.Due }
+func jobEnded(j *queue.Job) *time.Time { return &j.Ended }
+func jobState(j *queue.Job) uint64     { return uint64(j.State) }
 
 // LaneFor returns the due index lane for tasks in state st. It returns false for dead letters: they have no due time
 // and wait for an operator.
-func LaneFor(st work.State) (uint64, bool) {
+func LaneFor(st queue.State) (uint64, bool) {
 	switch st {
-	case work.Ready:
+	case queue.Ready:
 		return LaneReady, true
-	case work.Leased:
+	case queue.Leased:
 		return LaneLeased, true
-	case work.Done, work.Discarded:
+	case queue.Done, queue.Discarded:
 		return LaneFinished, true
-	case work.Dead:
+	case queue.Dead:
 	}
 	return 0, false
 }
@@ -113,20 +113,20 @@ func keyMillis(t time.Time) uint64 { return uint64(max(0, t.UnixMilli())) }
 func (s *Keys) LaneOf(lane uint64) Key { return s.Table(TableDue).Uint(lane) }
 
 // LanePlace returns the key prefix of one queue in a lane.
-func (s *Keys) LanePlace(lane uint64, p work.Place) Key {
+func (s *Keys) LanePlace(lane uint64, p queue.Place) Key {
 	return s.LaneOf(lane).Str(p.Tenant).Str(p.Queue)
 }
 
 // WorkSignal returns the key of the counter that workers watch for a queue's new tasks.
-func (s *Keys) WorkSignal(p work.Place) Key { return s.LanePlace(LaneSignal, p) }
+func (s *Keys) WorkSignal(p queue.Place) Key { return s.LanePlace(LaneSignal, p) }
 
 // Due returns the key of a task in the due index.
-func (s *Keys) Due(lane uint64, due time.Time, k work.Key) Key {
+func (s *Keys) Due(lane uint64, due time.Time, k queue.Key) Key {
 	return s.LanePlace(lane, k.Place()).Uint(keyMillis(due)).Str(k.ID)
 }
 
 // DueBy returns the range of a queue's rows in a lane that are due by now. For a spread lane, use DueEntries.
-func (s *Keys) DueBy(lane uint64, p work.Place, now time.Time) kv.Range {
+func (s *Keys) DueBy(lane uint64, p queue.Place, now time.Time) kv.Range {
 	k := s.LanePlace(lane, p)
 	end := append(append(Key(nil), k...), Key(nil).Uint(keyMillis(now))...)
 	return kv.Range{Begin: k.All().Begin, End: end.All().End}
@@ -134,27 +134,27 @@ func (s *Keys) DueBy(lane uint64, p work.Place, now time.Time) kv.Range {
 
 // DueEntries reads up to n of a tenant's entries in a spread lane that are due by now, most overdue first.
 func (s *Keys) DueEntries(r kv.Reader, lane uint64, tenant string, now time.Time, n int) ([]kv.KeyValue, error) {
-	p := work.Place{Tenant: tenant}
+	p := queue.Place{Tenant: tenant}
 	return ReadSpread(r, s.LanePlace(lane, p), s.DueBy(lane, p, now), kv.RangeOptions{Limit: n})
 }
 
 // ReadDue parses a due index key up to the due time and returns a reader for the rest.
-func (s *Keys) ReadDue(lane uint64, k []byte) (work.Place, time.Time, KeyReader) {
+func (s *Keys) ReadDue(lane uint64, k []byte) (queue.Place, time.Time, KeyReader) {
 	r := s.Read(k, TableDue)
 	r.expect(lane)
-	p := work.Place{Tenant: r.Str(), Queue: r.Str()}
+	p := queue.Place{Tenant: r.Str(), Queue: r.Str()}
 	r.B = skipSlot(r.B)
 	return p, time.UnixMilli(int64(r.Uint())).UTC(), r
 }
 
 // JobsOf returns the key prefix of a queue's tasks.
-func (s *Keys) JobsOf(p work.Place) Key { return Jobs.Prefix(s, p.Tenant, p.Queue) }
+func (s *Keys) JobsOf(p queue.Place) Key { return Jobs.Prefix(s, p.Tenant, p.Queue) }
 
 // Job returns the key of a task.
-func (s *Keys) Job(k work.Key) Key { return s.JobsOf(k.Place()).Str(k.ID) }
+func (s *Keys) Job(k queue.Key) Key { return s.JobsOf(k.Place()).Str(k.ID) }
 
 // ReadJob parses a key built by Job.
-func (s *Keys) ReadJob(k []byte) (work.Key, error) {
+func (s *Keys) ReadJob(k []byte) (queue.Key, error) {
 	j, err := Jobs.Parse(s, k)
 	return j.Key, err
 }
@@ -163,7 +163,7 @@ func (s *Keys) ReadJob(k []byte) (work.Key, error) {
 func (s *Keys) JobCountsOf(tenant string) Key { return jobsByState.Prefix(s, tenant) }
 
 // JobCount returns the key that counts a queue's tasks in a state.
-func (s *Keys) JobCount(p work.Place, st work.State) Key {
+func (s *Keys) JobCount(p queue.Place, st queue.State) Key {
 	return jobsByState.Prefix(s, p.Tenant, p.Queue, uint64(st))
 }
 
@@ -175,12 +175,12 @@ func (s *Keys) InJobTable(k []byte) (tenant string, sub uint64, err error) {
 }
 
 // ReadJobCount parses a key built by JobCount.
-func (s *Keys) ReadJobCount(k []byte) (work.Place, work.State, error) {
+func (s *Keys) ReadJobCount(k []byte) (queue.Place, queue.State, error) {
 	r := s.Read(k, TableJob)
-	p := work.Place{Tenant: r.Str()}
+	p := queue.Place{Tenant: r.Str()}
 	r.Uint() // sub-table
 	p.Queue = r.Str()
-	st := work.State(r.Uint())
+	st := queue.State(r.Uint())
 	return p, st, r.End()
 }
 
@@ -188,15 +188,15 @@ func (s *Keys) ReadJobCount(k []byte) (work.Place, work.State, error) {
 func (s *Keys) OpenJobs(tenant string) Key { return openJobs.Prefix(s, tenant) }
 
 // DeadOf returns the key prefix of a queue's dead letters.
-func (s *Keys) DeadOf(p work.Place) Key { return deadJobs.Prefix(s, p.Tenant, p.Queue) }
+func (s *Keys) DeadOf(p queue.Place) Key { return deadJobs.Prefix(s, p.Tenant, p.Queue) }
 
 // Dead returns the key of a dead letter.
-func (s *Keys) Dead(died time.Time, k work.Key) Key {
+func (s *Keys) Dead(died time.Time, k queue.Key) Key {
 	return deadJobs.Prefix(s, k.Tenant, k.Queue, died, k.ID)
 }
 
 // ReadDead parses a key built by Dead.
-func (s *Keys) ReadDead(k []byte) (work.Key, error) {
+func (s *Keys) ReadDead(k []byte) (queue.Key, error) {
 	j, err := deadJobs.Parse(s, k)
 	return j.Key, err
 }

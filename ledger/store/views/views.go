@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -20,12 +20,12 @@ type Views struct {
 	keys  *schema.Keys
 	calls *calls.Calls
 	cases *cases.Cases
-	jobs  *jobs.Jobs
+	jobs  *due.Jobs
 	files archive.Files
 }
 
 // New returns the views of a store. files is its archive, or nil if it has none.
-func New(d *db.DB, callLog *calls.Calls, c *cases.Cases, j *jobs.Jobs, files archive.Files) *Views {
+func New(d *db.DB, callLog *calls.Calls, c *cases.Cases, j *due.Jobs, files archive.Files) *Views {
 	return &Views{db: d, keys: &d.Keys, calls: callLog, cases: c, jobs: j, files: files}
 }
 

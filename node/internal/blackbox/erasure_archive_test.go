@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -81,7 +81,7 @@ func TestErasureReachesTheGuestOfACart(t *testing.T) {
 
 // hookedFiles calls a function after an attribute file has changed, and another after a file was read.
 type hookedFiles struct {
-	*files.Files
+	*blobstore.Files
 	edited func() error
 	closed func()
 }

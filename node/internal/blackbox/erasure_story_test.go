@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
@@ -44,14 +44,14 @@ type shopOfAna struct {
 	release
 	options    store.Options
 	archiveDir string
-	archive    *files.Files
+	archive    *blobstore.Files
 	flushCalls func(context.Context)
 }
 
 func newShopOfAna(t *testing.T) shopOfAna {
 	t.Helper()
 	w := shopOfAna{archiveDir: t.TempDir()}
-	w.archive, _ = files.New(w.archiveDir, nil)
+	w.archive, _ = blobstore.New(w.archiveDir, nil)
 	w.options = store.Options{Archive: w.archive, KeepAttributes: []string{"store"}}
 	base := storetest.New(t)
 	st := base.OpenPeer(base.Engine, w.options)

@@ -23,7 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -310,7 +310,7 @@ func TestErasureStaysInItsTenant(t *testing.T) {
 // An archive file of format 3 keeps its attributes, and the erasure says so.
 func TestErasureAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
-	location, _ := files.New(t.TempDir(), nil)
+	location, _ := blobstore.New(t.TempDir(), nil)
 	base := storetest.NewAtFormat(t, schema.Format3)
 	w := shopOfAna{options: store.Options{Archive: location}}
 	w.world = newWorld(t, base.OpenPeer(base.Engine, w.options))

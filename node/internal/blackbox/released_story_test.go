@@ -28,7 +28,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -140,7 +140,7 @@ type release struct{ *world }
 // storyWorld opens a store whose archive is below dir.
 func storyWorld(t *testing.T, engine kv.Store, dir string) release {
 	t.Helper()
-	archive, err := files.New(filepath.Join(dir, "archive"), func(string) string { return "" })
+	archive, err := blobstore.New(filepath.Join(dir, "archive"), func(string) string { return "" })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -33,7 +33,7 @@ type archiveWorld struct {
 	*world
 	base  *storetest.Store // controls injected commit faults
 	place string
-	kept  *files.Files
+	kept  *blobstore.Files
 	old   *scan.Archive
 }
 
@@ -44,7 +44,7 @@ func newYears(t *testing.T) *archiveWorld {
 	if w.place, err = filepath.EvalSymlinks(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
-	if w.kept, err = files.New(w.place, os.Getenv); err != nil {
+	if w.kept, err = blobstore.New(w.place, os.Getenv); err != nil {
 		t.Fatal(err)
 	}
 	w.start(t)

@@ -25,7 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -83,7 +83,7 @@ func TestLargeExport(t *testing.T) {
 func halfArchived(t *testing.T, entries int) (w *world, orders int64) {
 	t.Helper()
 	const ordersPerFile = 16_000
-	archive, err := files.New(t.TempDir(), os.Getenv)
+	archive, err := blobstore.New(t.TempDir(), os.Getenv)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
@@ -197,7 +197,7 @@ func TestCancelledSagaIsUndoneByAnotherNode(t *testing.T) {
 		}
 		<-stopped
 		other := w.runner()
-		w.work.Handle(jobs.LaneSagas, other.Due)
+		w.work.Handle(due.LaneSagas, other.Due)
 		w.background(other.Run)
 		if s := w.becomes("o", is(compensating)); stepOf(s, "payment") != "CANCELLING" || stepOf(s, "benefit") != "DONE" {
 			t.Errorf("%v", s.GetSteps())
@@ -341,7 +341,7 @@ func (w *world) comeAndGo() {
 		w.Error(err)
 		return
 	}
-	work.Handle(jobs.LaneSagas, other.Due)
+	work.Handle(due.LaneSagas, other.Due)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() { defer close(done); _ = other.Run(ctx) }()

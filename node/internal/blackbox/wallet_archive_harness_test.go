@@ -22,7 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/shard/executors"
 )
@@ -32,7 +32,7 @@ const pastRetention = 401 * 24 * time.Hour
 
 // countedFiles counts how often files are opened.
 type countedFiles struct {
-	*files.Files
+	*blobstore.Files
 	opens atomic.Int64
 }
 
@@ -56,7 +56,7 @@ type mall struct {
 func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 	t.Helper()
 	m := &mall{t: t, base: base, counter: kvtest.Counting(base.Engine), dir: t.TempDir()}
-	location, _ := files.New(m.dir, nil)
+	location, _ := blobstore.New(m.dir, nil)
 	m.files = &countedFiles{Files: location}
 	m.Store = base.OpenPeer(m.counter, store.Options{Archive: m.files})
 

@@ -13,7 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
@@ -27,7 +27,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
@@ -38,7 +38,7 @@ type world struct {
 	store  *storetest.Store
 	exec   *shard.Executor
 	expiry *scan.Expiry
-	facts  *intake.Intake
+	facts  *facts.Intake
 	work   *scan.Work
 	pays   *scan.Work // the payment scanner
 	sagas  *sagas.Runner
@@ -81,10 +81,10 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 		t.Fatal(err)
 	}
 	w.sagas = w.runner()
-	w.work.Handle(jobs.LaneSagas, w.sagas.Due)
-	w.work.Handle(jobs.LaneOrders, chain.Orders.Due)
-	w.work.Handle(jobs.LaneCodes, w.store.Coupons.Expire)
-	w.work.Handle(jobs.LaneCodeBatches, w.store.Coupons.Advance)
+	w.work.Handle(due.LaneSagas, w.sagas.Due)
+	w.work.Handle(due.LaneOrders, chain.Orders.Due)
+	w.work.Handle(due.LaneCodes, w.store.Coupons.Expire)
+	w.work.Handle(due.LaneCodeBatches, w.store.Coupons.Advance)
 	leaving := make(chan struct{})
 	w.leave = sync.OnceFunc(func() { close(leaving) })
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)

@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/archive"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 )
 
 var bucket = ledger.BucketID{Budget: ledger.BudgetID{Tenant: tenant, Key: "spring"}}
@@ -32,7 +32,7 @@ func TestCopiesOfAnEntry(t *testing.T) {
 		{"the digest", "Entry.Digest, unless consumers of earlier releases must compute it", oneWay(digest), []omission{
 			{"CodeID Actor Resent", nil, "consumers built for release 0.2.0 compute the digest without them"},
 		}},
-		{"the archive's columns", "node/files/line.go", oneWay(columnsIn(t)), []omission{
+		{"the archive's columns", "node/blobstore/line.go", oneWay(columnsIn(t)), []omission{
 			{"After EventSeq", nil, "they are running totals of other columns"},
 			{"Resent", nil, "only the consumers of events need it"},
 			{"RefersTo Peer", nil, "only the audit follows them, and it reads the stored block in the same file"},
@@ -74,7 +74,7 @@ func digest(e *ledger.Entry) (string, error) { return e.Digest(bucket), nil }
 func columnsIn(t *testing.T) func(*ledger.Entry) (string, error) {
 	return func(e *ledger.Entry) (string, error) {
 		dir := t.TempDir()
-		f, err := files.New(dir, nil)
+		f, err := blobstore.New(dir, nil)
 		if err != nil {
 			return "", err
 		}

@@ -22,7 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
-	"github.com/coffer-ledger/coffer/shard/intake"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
@@ -50,7 +50,7 @@ type product struct {
 	now      atomic.Int64 // since storetest.Start
 	store    *store.Store
 	exec     executors.Executor
-	facts    *intake.Intake
+	facts    *facts.Intake
 	payments *payments.Payments
 	expiry   *scan.Expiry
 	codeIDs  [model.Sources]string

@@ -10,8 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -82,7 +82,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 			t.Errorf("state %s of a step is %s on the wire", s, w)
 		}
 	}
-	for s := work.Ready; s.Valid(); s++ {
+	for s := queue.Ready; s.Valid(); s++ {
 		if w := QueueJobStates.To(s); QueueJobStates.From(w) != s || w.String() != "QUEUE_JOB_STATE_"+s.String() {
 			t.Errorf("job state %s is %s on the wire", s, w)
 		}

@@ -5,18 +5,18 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // QueueJobStates maps the states of queued tasks.
-var QueueJobStates = enumMap[cofferv1.QueueJobState, work.State]{
-	{cofferv1.QueueJobState_QUEUE_JOB_STATE_READY, work.Ready},
-	{cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED, work.Leased},
-	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE, work.Done},
-	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD, work.Dead},
-	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DISCARDED, work.Discarded},
+var QueueJobStates = enumMap[cofferv1.QueueJobState, queue.State]{
+	{cofferv1.QueueJobState_QUEUE_JOB_STATE_READY, queue.Ready},
+	{cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED, queue.Leased},
+	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE, queue.Done},
+	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD, queue.Dead},
+	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DISCARDED, queue.Discarded},
 }
 
 var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
@@ -49,10 +49,10 @@ var FactStates = enumMap[cofferv1.FactState, fact.State]{
 }
 
 // NewJobOf converts and validates a task to enqueue.
-func NewJobOf(place work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejection) {
-	r := work.Request{
-		Key: work.Key{Tenant: place.Tenant, Queue: place.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
-		Policy: work.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: work.Charge{Job: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
+func NewJobOf(place queue.Place, m *cofferv1.NewJob) (queue.Request, *ledger.Rejection) {
+	r := queue.Request{
+		Key: queue.Key{Tenant: place.Tenant, Queue: place.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
+		Policy: queue.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: queue.Charge{Job: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
 	}
 	var rej *ledger.Rejection
 	if r.Policy.Base, rej = DurationOf("policy.backoff_base", m.GetPolicy().GetBackoffBase()); rej != nil {
@@ -73,7 +73,7 @@ func NewJobOf(place work.Place, m *cofferv1.NewJob) (work.Request, *ledger.Rejec
 
 // JobOf converts a task to a message. The message includes the lease token only if withLeaseToken is true. Pass true
 // only if the recipient holds the lease.
-func JobOf(j *work.Job, withLeaseToken bool) *cofferv1.QueueJob {
+func JobOf(j *queue.Job, withLeaseToken bool) *cofferv1.QueueJob {
 	m := &cofferv1.QueueJob{
 		Queue: j.Key.Queue, JobId: j.Key.ID, State: QueueJobStates.To(j.State), Payload: j.Payload,
 		Policy: &cofferv1.JobPolicy{
@@ -94,7 +94,7 @@ func JobOf(j *work.Job, withLeaseToken bool) *cofferv1.QueueJob {
 }
 
 // QueueJobsOf applies JobOf to each task.
-func QueueJobsOf(jobs []work.Job, withLeaseToken bool) []*cofferv1.QueueJob {
+func QueueJobsOf(jobs []queue.Job, withLeaseToken bool) []*cofferv1.QueueJob {
 	out := make([]*cofferv1.QueueJob, len(jobs))
 	for i := range jobs {
 		out[i] = JobOf(&jobs[i], withLeaseToken)

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -19,7 +19,7 @@ type archiveFlag struct {
 	Files string `help:"Archive location: a directory or s3://BUCKET/PREFIX (env COFFER_ARCHIVE_FILES)." required:"" placeholder:"PLACE" empty:"specify the location that archive.files is set to"`
 }
 
-func (f *archiveFlag) open(c *cli.Context) (*files.Files, error) {
+func (f *archiveFlag) open(c *cli.Context) (*blobstore.Files, error) {
 	archive, err := c.ArchiveFiles(f.Files)
 	if err != nil {
 		return nil, cli.Usage(err)
@@ -121,7 +121,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 		return err
 	}
 	a.File = strings.TrimSuffix(a.File, ".parquet") // also accept the file's name on disk, as a shell completes it
-	var results []files.CheckResult
+	var results []blobstore.CheckResult
 	progress := c.Progress()
 	if a.File != "" {
 		var digest [32]byte
@@ -132,7 +132,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 			}
 			digest = [32]byte(raw)
 		}
-		result := files.CheckResult{Name: a.File}
+		result := blobstore.CheckResult{Name: a.File}
 		result.Checked, result.Fault = arch.Check(c.Ctx, a.File, digest)
 		results = append(results, result)
 	} else if results, err = arch.CheckAll(c.Ctx, func(name string) { progress(name, 0) }); err != nil {
@@ -143,7 +143,7 @@ func (a *archiveVerify) Run(c *cli.Context) error {
 }
 
 // printVerified prints the result for each file and returns ErrFailed if any file is invalid.
-func printVerified(c *cli.Context, results []files.CheckResult) error {
+func printVerified(c *cli.Context, results []blobstore.CheckResult) error {
 	out, ok := make([]archiveFileJSON, len(results)), true
 	t := c.Table([]string{"file", "entries", "orders", "size", "SHA-256", "verdict"}, "entries", "orders", "size")
 	for i := range results {

@@ -10,14 +10,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 )
 
 // Archive files can be listed, verified and read without a server, and a modified file is reported.
 func TestArchiveCommands(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	in, err := files.New(dir, nil)
+	in, err := blobstore.New(dir, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/node"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -89,7 +89,7 @@ func (n *siteNode) connect(target string) {
 
 // withoutRecords hides the method by which a node finds the stores' records.
 type withoutRecords struct {
-	*files.Snapshots
+	*blobstore.Snapshots
 	Location struct{}
 }
 
@@ -100,7 +100,7 @@ func (n *siteNode) start() {
 	if n.snapshotsOnly {
 		cfg.Backup.Continuous = false
 	}
-	backups, err := files.NewSnapshots(n.link, nil)
+	backups, err := blobstore.NewSnapshots(n.link, nil)
 	n.check(err)
 
 	pipes := &sitePipes{accepted: make(chan net.Conn), closed: make(chan struct{})}

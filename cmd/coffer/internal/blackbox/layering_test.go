@@ -30,14 +30,14 @@ cmd/coffer/commandline:
 cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
 cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
 cmd/coffer/ingest: rpc/files/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
-cmd/coffer/internal: rpc/discount rpc/launch bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/work node node/faults node/files proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/files/importer rpc/participant rpc/receiver rpc/files/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/internal: rpc/discount rpc/launch bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/queue node node/faults node/blobstore proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/files/importer rpc/participant rpc/receiver rpc/files/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
 cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
-cmd/coffer/internal/cli: cmd/coffer/commandline rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger node node/files proto/gen rpc/server/access rpc/client rpc/files/importer
+cmd/coffer/internal/cli: cmd/coffer/commandline rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger node node/blobstore proto/gen rpc/server/access rpc/client rpc/files/importer
 cmd/coffer/internal/display: rpc/discount cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
 cmd/coffer/internal/history: cmd/coffer/storage ledger/kv ledger/store/db node proto/gen rpc/client
 cmd/coffer/internal/procs:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/files/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
+cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/files/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/queue node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
 cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
@@ -57,7 +57,7 @@ ledger/casefile: ledger ledger/internal/ownid ledger/money
 ledger/coupon: ledger
 ledger/difference: ledger/internal/ownid ledger ledger/casefile ledger/fact ledger/internal/revision ledger/money ledger/payment ledger/internal/account
 ledger/event: ledger
-ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/work ledger/internal/account
+ledger/fact: ledger ledger/casefile ledger/internal/ownid ledger/internal/revision ledger/money ledger/queue ledger/internal/account
 ledger/internal/account: ledger
 ledger/internal/basket: ledger
 ledger/internal/revision: ledger/internal/ownid ledger ledger/money ledger/internal/account ledger/internal/basket
@@ -80,17 +80,17 @@ ledger/payment: ledger ledger/casefile ledger/fact ledger/internal/revision ledg
 internal/redact:
 ledger/region: ledger ledger/casefile ledger/money ledger/coupon
 ledger/report: ledger
-ledger/saga: ledger ledger/casefile ledger/work
-ledger/store: internal/stack ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/hooks ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/jobs ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/work ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
-ledger/store/archiver: ledger ledger/store/internal/spool ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/jobs ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history ledger/order ledger/internal/revision
-ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/work
-ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/jobs ledger/store/outbox ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/sums ledger/store/internal/history ledger/store/internal/bundles
+ledger/saga: ledger ledger/casefile ledger/queue
+ledger/store: internal/stack ledger ledger/region ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/hooks ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/usage ledger/store/internal/vault ledger/store/privacy ledger/store/due ledger/store/limits ledger/store/lists ledger/store/outbox ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views ledger/queue ledger/internal/revision ledger/store/internal/tally ledger/money ledger/store/internal/history ledger/approval ledger/store/internal/sums ledger/internal/account
+ledger/store/archiver: ledger ledger/store/internal/spool ledger/archive ledger/casefile ledger/difference ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/audit ledger/store/db ledger/store/due ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views ledger/queue ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history ledger/order ledger/internal/revision
+ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/queue
+ledger/store/audit: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/due ledger/store/outbox ledger/store/schema ledger/store/views ledger/queue ledger/store/internal/catalog ledger/store/internal/sums ledger/store/internal/history ledger/store/internal/bundles
 ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/store/internal/charges ledger/kv ledger/store/db ledger/store/schema
-ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/work ledger/approval ledger/region ledger/report ledger/store/approvals ledger/store/internal/sums
+ledger/store/coupons: ledger ledger/coupon ledger/kv ledger/store/db ledger/store/limits ledger/store/schema ledger/queue ledger/approval ledger/region ledger/report ledger/store/approvals ledger/store/internal/sums
 ledger/store/db: ledger ledger/kv ledger/store/schema
-ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/work ledger/internal/account
+ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/schema ledger/queue ledger/internal/account
 ledger/store/internal/books: ledger ledger/internal/lots ledger/event ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/store/internal/bundles
 ledger/store/internal/bundles: ledger ledger/event ledger/kv ledger/store/schema
 ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
@@ -109,26 +109,26 @@ ledger/store/internal/sums: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/tally: ledger/kv ledger/store/schema
 ledger/store/internal/usage: ledger ledger/kv ledger/store/db ledger/store/internal/cell ledger/store/schema ledger/event
 ledger/store/internal/vault: ledger/kv ledger/store/db ledger/store/schema
-ledger/store/jobs: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/work
+ledger/store/due: ledger ledger/fact ledger/kv ledger/payment ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema ledger/queue
 ledger/store/limits: ledger ledger/approval ledger/kv ledger/store/approvals ledger/store/db ledger/store/schema ledger/store/internal/catalog ledger/region ledger/store/internal/exceptions
 ledger/store/lists: ledger ledger/store/internal/charges ledger/store/internal/history ledger/store/internal/hints ledger/event ledger/kv ledger/store/calls ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views ledger/store/internal/tally ledger/store/internal/catalog ledger/store/internal/sums
 ledger/store/outbox: ledger ledger/store/internal/reasons ledger/casefile ledger/event ledger/internal/revision ledger/kv ledger/store/cases ledger/store/db ledger/store/schema ledger/coupon ledger/store/internal/bundles
-ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/work ledger/internal/account ledger/difference ledger/store/internal/review
-ledger/store/privacy: ledger ledger/store/internal/charges ledger/store/calls ledger/store/internal/reasons ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/work ledger/store/internal/hints ledger/archive
-ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/work
+ledger/store/payments: ledger ledger/approval ledger/casefile ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/internal/history ledger/store/queues ledger/store/schema ledger/queue ledger/internal/account ledger/difference ledger/store/internal/review
+ledger/store/privacy: ledger ledger/store/internal/charges ledger/store/calls ledger/store/internal/reasons ledger/approval ledger/casefile ledger/coupon ledger/event ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/db ledger/store/lists ledger/store/schema ledger/store/views ledger/queue ledger/store/internal/hints ledger/archive
+ledger/store/queues: ledger ledger/casefile ledger/fact ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/facts ledger/store/schema ledger/queue
 ledger/store/reconciler: ledger ledger/store/internal/history ledger/casefile ledger/difference ledger/event ledger/fact ledger/internal/ownid ledger/internal/revision ledger/kv ledger/payment ledger/store/cases ledger/store/db ledger/store/outbox ledger/store/schema ledger/store/views
-ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/jobs ledger/store/limits ledger/store/schema ledger/store/views ledger/work ledger/store/internal/catalog ledger/store/internal/exceptions
+ledger/store/regions: ledger ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/cases ledger/store/coupons ledger/store/db ledger/store/due ledger/store/limits ledger/store/schema ledger/store/views ledger/queue ledger/store/internal/catalog ledger/store/internal/exceptions
 ledger/store/reports: ledger ledger/store/internal/spool ledger/internal/lots ledger/region ledger/archive ledger/coupon ledger/kv ledger/report ledger/store/coupons ledger/store/db ledger/store/schema ledger/store/views ledger/store/internal/hints ledger/store/internal/sums ledger/store/lists ledger/order ledger/store/internal/history
-ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/work
-ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/work ledger/internal/account ledger/internal/basket
+ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/saga ledger/store/cases ledger/store/db ledger/store/queues ledger/store/schema ledger/queue
+ledger/store/schema: ledger ledger/internal/lots ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/queue ledger/internal/account ledger/internal/basket
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/distant ledger/kv/embedded ledger/kv/testengine ledger/store ledger/store/... ledger/report
-ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/jobs ledger/store/schema ledger/store/internal/catalog ledger/difference
-ledger/work: ledger
-node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/work node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/server/access shard shard/executors shard/intake shard/orders shard/payments shard/record node/internal/backup node/internal/certs
+ledger/store/views: ledger ledger/internal/revision ledger/store/internal/hints ledger/store/internal/charges ledger/report ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/money ledger/order ledger/payment ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/rows ledger/store/due ledger/store/schema ledger/store/internal/catalog ledger/difference
+ledger/queue: ledger
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/region ledger/store/... ledger/queue node node/asker node/console node/faults node/internal/assign node/internal/health node/internal/locate node/internal/oidc node/regions node/relay node/relay/sink node/sagas rpc rpc/server/access shard shard/executors shard/facts shard/orders shard/payments shard/record node/internal/backup node/internal/certs
 node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
 node/console: rpc/discount rpc/launch ledger ledger/approval ledger/store/schema rpc/server/access rpc/server/convert rpc/files/importer rpc/files/table rpc/files/tabular ledger/money proto/gen rpc ledger/coupon
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/server/convert
-node/files: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
+node/blobstore: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
 node/internal/backup: ledger/kv
 node/internal/certs:
@@ -142,14 +142,14 @@ node/relay/sink: ledger ledger/event node/internal/outbound rpc/receiver
 node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
-rpc: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/work proto/gen rpc/server/access rpc/bulk rpc/client rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/pricing rpc/internal/redial rpc/server/internal/shedding rpc/receiver rpc/files/tabular shard shard/admission shard/payments
+rpc: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/region ledger/report ledger/saga ledger/store/... ledger/queue proto/gen rpc/server/access rpc/bulk rpc/client rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/pricing rpc/internal/redial rpc/server/internal/shedding rpc/receiver rpc/files/tabular shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/bulk: ledger proto/gen
-rpc/client: ledger ledger/work proto/gen rpc/bulk rpc/internal/redial
+rpc/client: ledger ledger/queue proto/gen rpc/bulk rpc/internal/redial
 rpc/client/examples: ledger proto/gen rpc/client
 rpc/client/shop: proto/gen rpc/client
 rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
-rpc/server/convert: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/work proto/gen ledger/report
+rpc/server/convert: rpc/discount ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/queue proto/gen ledger/report
 rpc/files/importer: ledger ledger/coupon ledger/money proto/gen rpc/files/table
 rpc/inbox:
 rpc/inbox/inboxtest:
@@ -167,8 +167,8 @@ rpc/files/table: rpc/files/internal/spreadsheet rpc/files/internal/workbook ledg
 rpc/files/tabular: rpc/files/internal/spreadsheet
 shard: internal/stack ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
-shard/executors: ledger/store shard shard/intake shard/orders shard/record
-shard/intake: ledger ledger/casefile ledger/fact ledger/store/... shard/admission
+shard/executors: ledger/store shard shard/facts shard/orders shard/record
+shard/facts: ledger ledger/casefile ledger/fact ledger/store/... shard/admission
 shard/orders: ledger
 shard/payments: ledger ledger/approval ledger/fact ledger/payment ledger/store/...
 shard/record: ledger ledger/coupon ledger/money ledger/store/... shard/admission

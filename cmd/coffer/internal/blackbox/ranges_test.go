@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
@@ -74,10 +74,10 @@ func TestRangesAreTheLedgers(t *testing.T) {
 		"--attempt": fmt.Sprint("1 to ", ledger.MaxAttempts), "--quantity": fmt.Sprint("1 to ", ledger.MaxQuantity),
 		"--max-lifetime": "1s to " + hours(ledger.MaxLifetimeLimit), "--ttl": "1ms to " + hours(ledger.MaxLifetimeLimit),
 		"--batch": fmt.Sprint("1 to ", client.MaxBatch), "--set": fmt.Sprint("1 to ", uint64(schema.MaxIncarnation)),
-		"--max-attempts": fmt.Sprint("1 to ", work.LimitMaxAttempts), "--backoff-base": fmt.Sprint(work.MinBackoff, " to ", hours(work.LimitBackoff)),
-		"--backoff-max": fmt.Sprint(work.MinBackoff, " to ", hours(work.LimitBackoff)), "--keep": "1m to " + hours(work.LimitKeep),
+		"--max-attempts": fmt.Sprint("1 to ", queue.LimitMaxAttempts), "--backoff-base": fmt.Sprint(queue.MinBackoff, " to ", hours(queue.LimitBackoff)),
+		"--backoff-max": fmt.Sprint(queue.MinBackoff, " to ", hours(queue.LimitBackoff)), "--keep": "1m to " + hours(queue.LimitKeep),
 		"--valid": "1m to " + hours(approval.MaxValid),
-		"--delay": "0s to " + hours(work.LimitDelay), "--for": fmt.Sprint(work.MinLease, " to ", hours(work.LimitLease)),
+		"--delay": "0s to " + hours(queue.LimitDelay), "--for": fmt.Sprint(queue.MinLease, " to ", hours(queue.LimitLease)),
 	}
 	seen := map[string]bool{}
 	for _, n := range commandLine().Parser.Model.Leaves(true) {

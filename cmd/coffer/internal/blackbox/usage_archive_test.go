@@ -11,14 +11,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 )
 
 // storeWithArchivedCharge returns a store in which Ann has spent 30 in the archive, and 5 afterwards.
 func storeWithArchivedCharge(t *testing.T, archive string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "store")
-	in, err := files.New(archive, nil)
+	in, err := blobstore.New(archive, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,19 +7,19 @@ import (
 	"os"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // ArchiveFiles opens the archive at a directory or S3 URL.
-func (c *Context) ArchiveFiles(where string) (*files.Files, error) {
-	return files.New(where, c.getenv)
+func (c *Context) ArchiveFiles(where string) (*blobstore.Files, error) {
+	return blobstore.New(where, c.getenv)
 }
 
 // SnapshotFiles returns the uploaded snapshots at a location.
-func (c *Context) SnapshotFiles(where string) (*files.Snapshots, error) {
-	return files.NewSnapshots(where, c.getenv)
+func (c *Context) SnapshotFiles(where string) (*blobstore.Snapshots, error) {
+	return blobstore.NewSnapshots(where, c.getenv)
 }
 
 func (c *Context) getenv(name string) string {

@@ -10,12 +10,12 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 )
 
 // refuseLostStore keeps a node from creating an empty ledger in dir until it has seen that its backup location holds no
 // ledger. It writes nothing to dir, so a restart is refused too. An existing store serves without its backup.
-func refuseLostStore(ctx context.Context, dir, location string, backups *files.Snapshots) error {
+func refuseLostStore(ctx context.Context, dir, location string, backups *blobstore.Snapshots) error {
 	existing, err := folder.Open(vfs.Default, dir, true)
 	if err == nil {
 		return existing.Close()
@@ -26,7 +26,7 @@ func refuseLostStore(ctx context.Context, dir, location string, backups *files.S
 
 	prepareErr := backups.Prepare()
 	uploads, listErr := backups.List(ctx)
-	if slices.ContainsFunc(uploads, func(u files.Upload) bool { return u.Complete }) {
+	if slices.ContainsFunc(uploads, func(u blobstore.Upload) bool { return u.Complete }) {
 		return fmt.Errorf(`%[1]s has no store, but backup.files holds the backup of a ledger
 Check the store's path, and that its disk is mounted. If the store is lost, restore it:
   coffer store restore %[2]s %[1]s --replace --audit

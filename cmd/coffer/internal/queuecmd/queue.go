@@ -15,7 +15,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -97,7 +97,7 @@ func (q *queueEnqueue) payload() ([]byte, error) {
 	if q.File == "" {
 		return []byte(q.Payload), nil
 	}
-	b, err := cli.ReadBounded(q.File, work.MaxPayload)
+	b, err := cli.ReadBounded(q.File, queue.MaxPayload)
 	switch {
 	case errors.Is(err, cli.ErrTooLarge):
 		return nil, fmt.Errorf("the payload in %w; store it elsewhere and enqueue a reference", err)

@@ -8,12 +8,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	storeschema "github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/work"
 	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
@@ -143,15 +143,15 @@ func workflowLimits(src constReader) []limitGroup {
 		{"Timeout of a step", duration(src.duration("ledger/saga", "maxTimeout"))},
 		{"Timeout of a queue step", duration(src.duration("ledger/saga", "maxQueueTimeout"))},
 	}}, {"Queues", []limit{
-		{"Size of a task's payload", size(work.MaxPayload)},
-		{"Tasks enqueued or leased in one call", count(work.MaxBatch)},
-		{"Total payload enqueued in one call", size(work.MaxBatchBytes)},
-		{"Attempts of a task", count(work.LimitMaxAttempts)},
-		{"Delay of a task", duration(work.LimitDelay)},
-		{"Backoff between attempts", duration(work.LimitBackoff)},
-		{"Duration of a lease", duration(work.LimitLease)},
-		{"Retention of a finished task", duration(work.LimitKeep)},
-		{"Length of a stored error; longer ones are truncated", size(work.MaxError)},
+		{"Size of a task's payload", size(queue.MaxPayload)},
+		{"Tasks enqueued or leased in one call", count(queue.MaxBatch)},
+		{"Total payload enqueued in one call", size(queue.MaxBatchBytes)},
+		{"Attempts of a task", count(queue.LimitMaxAttempts)},
+		{"Delay of a task", duration(queue.LimitDelay)},
+		{"Backoff between attempts", duration(queue.LimitBackoff)},
+		{"Duration of a lease", duration(queue.LimitLease)},
+		{"Retention of a finished task", duration(queue.LimitKeep)},
+		{"Length of a stored error; longer ones are truncated", size(queue.MaxError)},
 	}}, {"Facts", []limit{
 		{"Facts in one call", count(fact.MaxBatch)},
 		{"Facts of an order", count(fact.MaxPerOrder)},

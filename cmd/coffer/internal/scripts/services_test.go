@@ -16,10 +16,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/node/files"
+	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
@@ -65,7 +65,7 @@ func (s swappedStore) AutomaticChanges(tenant string) uint64 {
 }
 
 func (s *services) open(format uint64) (err error) {
-	archive, err := files.New(s.current.script.t.TempDir(), nil)
+	archive, err := blobstore.New(s.current.script.t.TempDir(), nil)
 	if err != nil {
 		return err
 	}
@@ -120,9 +120,9 @@ func (s *services) openScanners(registered *payments.Payments) error {
 		return err
 	}
 
-	s.work.Handle(jobs.LaneOrders, s.chain.Orders.Due)
-	s.work.Handle(jobs.LaneCodes, st.Coupons.Expire)
-	s.work.Handle(jobs.LaneApprovals, st.Approvals.Expire)
+	s.work.Handle(due.LaneOrders, s.chain.Orders.Due)
+	s.work.Handle(due.LaneCodes, st.Coupons.Expire)
+	s.work.Handle(due.LaneApprovals, st.Approvals.Expire)
 	s.expiry.BeforeExpire(registered.ExtendHolds)
 	s.lateExpiry.BeforeExpire(registered.ExtendHolds)
 	return nil

@@ -11,11 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 func factID(event string) fact.ID { return fact.ID{Tenant: "t1", Source: "shop", Event: event} }
@@ -91,7 +91,7 @@ func workStory(b *bench) {
 }
 
 func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
-	editJob := func(b *bench, id string, fn func(j *work.Job)) {
+	editJob := func(b *bench, id string, fn func(j *queue.Job)) {
 		j, err := b.Jobs.QueueJob(context.Background(), jobKey(id))
 		if err != nil {
 			b.Fatal(storetest.Causes(err))
@@ -127,22 +127,22 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), jobKey("dead")), nil)
 		}},
 		{"queue_jobs", "a lease that somebody holds of a ready job", `it is READY, with a lease "x"`, func(b *bench) {
-			editJob(b, "ready", func(j *work.Job) { j.Token = "x" })
+			editJob(b, "ready", func(j *queue.Job) { j.Token = "x" })
 		}},
 		{"queue_jobs", "more attempts than the policy has", `it is READY after 10 of 10 attempts`, func(b *bench) {
-			editJob(b, "ready", func(j *work.Job) { j.Attempt, j.Leases = 10, 10 })
+			editJob(b, "ready", func(j *queue.Job) { j.Attempt, j.Leases = 10, 10 })
 		}},
 		{"queue_jobs", "a replay that nobody asked for", `it is DEAD after 1 dead-letterings and 1 replays`, func(b *bench) {
-			editJob(b, "dead", func(j *work.Job) { j.Replays++ })
+			editJob(b, "dead", func(j *queue.Job) { j.Replays++ })
 		}},
 		{"queue_jobs", "a discard without a reason", `it is DISCARDED for the reason ""`, func(b *bench) {
-			editJob(b, "gone", func(j *work.Job) { j.Reason = "" })
+			editJob(b, "gone", func(j *queue.Job) { j.Reason = "" })
 		}},
 		{"rows_readable", "a job of another form", `job mail/ready of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Job(jobKey("ready")), []byte{9}) }},
 		{"work_counters", "a queue that counts too many", `queue mail of tenant t1 counts 2 jobs that are READY, but its index has 1`, func(b *bench) {
-			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.JobCount(mail, work.Ready), schema.One) })
+			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.JobCount(mail, queue.Ready), schema.One) })
 		}},
-		{"work_counters", "a queue that forgot its leases", `queue mail of tenant t1 counts 0 jobs that are LEASED`, func(b *bench) { b.Drop(b.Keys.JobCount(mail, work.Leased)) }},
+		{"work_counters", "a queue that forgot its leases", `queue mail of tenant t1 counts 0 jobs that are LEASED`, func(b *bench) { b.Drop(b.Keys.JobCount(mail, queue.Leased)) }},
 		{"work_counters", "a queue without counters", `queue mail of tenant t1 counts 0 jobs that are DEAD and has at least one`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.JobCountsOf("t1").All()) })
 		}},
@@ -234,9 +234,9 @@ func TestAuditUnderWork(t *testing.T) {
 // workTraffic runs one task, lets another task's lease expire and processes one fact. Errors are ignored because the
 // other worker may win a race.
 func (b *bench) workTraffic(ctx context.Context, id string) {
-	p := work.Place{Tenant: "t1", Queue: "busy"}
-	r := work.Request{Key: work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: work.Policy{MaxAttempts: 2, Base: time.Millisecond, Keep: work.MinKeep}}.Normalize()
-	_, _ = b.Jobs.Enqueue(ctx, []work.Request{r})
+	p := queue.Place{Tenant: "t1", Queue: "busy"}
+	r := queue.Request{Key: queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: queue.Policy{MaxAttempts: 2, Base: time.Millisecond, Keep: queue.MinKeep}}.Normalize()
+	_, _ = b.Jobs.Enqueue(ctx, []queue.Request{r})
 	jobs, _ := b.Jobs.Lease(ctx, p, 2, time.Second, "w")
 	for i, j := range jobs {
 		switch (len(id) + i) % 4 {
@@ -303,7 +303,7 @@ func TestRecount(t *testing.T) {
 		}
 	})
 	recount(uint64(len(right)))
-	b.Tamper(func(tx kv.Tx) { tx.Clear(b.Keys.JobCount(mail, work.Leased)) })
+	b.Tamper(func(tx kv.Tx) { tx.Clear(b.Keys.JobCount(mail, queue.Leased)) })
 	recount(1)
 	b.Audit()
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // newCase returns a discrepancy case for an order.
@@ -178,10 +178,10 @@ func TestDeadLettersHaveOneCase(t *testing.T) {
 	t.Parallel()
 	s := storetest.New(t)
 	ctx := context.Background()
-	mail := work.Place{Tenant: "t1", Queue: "mail"}
+	mail := queue.Place{Tenant: "t1", Queue: "mail"}
 	for i := range 3 {
-		r := work.Request{Key: work.Key{Tenant: "t1", Queue: "mail", ID: fmt.Sprint(i)}}.Normalize()
-		if _, err := s.Jobs.Enqueue(ctx, []work.Request{r}); err != nil {
+		r := queue.Request{Key: queue.Key{Tenant: "t1", Queue: "mail", ID: fmt.Sprint(i)}}.Normalize()
+		if _, err := s.Jobs.Enqueue(ctx, []queue.Request{r}); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}

@@ -7,15 +7,15 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-func sampleJob() work.Job {
-	j := work.Job{
-		Request: queued("j"), State: work.Leased, Attempt: 3, Due: storetest.Start, Created: storetest.Start.Add(-time.Hour), Ended: storetest.Start.Add(time.Second),
-		Token: "tok", Worker: "w", LastToken: "old", LastEnd: work.Lapsed, LastError: "boom", Reason: "why", Leases: 4, Deaths: 2, Replays: 1,
+func sampleJob() queue.Job {
+	j := queue.Job{
+		Request: queued("j"), State: queue.Leased, Attempt: 3, Due: storetest.Start, Created: storetest.Start.Add(-time.Hour), Ended: storetest.Start.Add(time.Second),
+		Token: "tok", Worker: "w", LastToken: "old", LastEnd: queue.Lapsed, LastError: "boom", Reason: "why", Leases: 4, Deaths: 2, Replays: 1,
 	}
 	j.Delay, j.Correlation = 1500*time.Millisecond, "trace"
 	return j

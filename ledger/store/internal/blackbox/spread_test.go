@@ -11,14 +11,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // tailsOf counts the key ranges of a group that have entries: its slots, and the plain range.
@@ -61,7 +61,7 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 			ok(err)
 		}
 	}
-	tenant := work.Place{Tenant: "t1"}
+	tenant := queue.Place{Tenant: "t1"}
 	wantTails := func(want int) {
 		t.Helper()
 		for _, group := range []schema.Key{
@@ -105,7 +105,7 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 		old.Clock.Advance(time.Millisecond)
 		payments, err := s.Jobs.DuePayments(ctx, "t1", 1)
 		ok(err)
-		owners, err := s.Jobs.DueOwners(ctx, jobs.LanePayments, work.Place{}, 8)
+		owners, err := s.Jobs.DueOwners(ctx, due.LanePayments, queue.Place{}, 8)
 		ok(err)
 		if len(payments) != 1 || payments[0].ID != id || len(owners) != 1 || !owners[0].Due.Equal(payments[0].Due) {
 			t.Fatalf("want payment %s next; due are %v, of %v", id, payments, owners)

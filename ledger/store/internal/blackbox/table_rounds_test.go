@@ -11,16 +11,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/distant"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	factstore "github.com/coffer-ledger/coffer/ledger/store/facts"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // roundsBench is a bench that counts rounds of reads.
@@ -55,9 +55,9 @@ var largestPage = db.Page{Size: db.MaxPageSize}
 func TestReadRoundsOfDeadLetters(t *testing.T) {
 	b, ctx := newRoundsBench(t), t.Context()
 	for batch := range 10 {
-		reqs := make([]work.Request, work.MaxBatch)
+		reqs := make([]queue.Request, queue.MaxBatch)
 		for i := range reqs {
-			reqs[i] = work.Request{Key: jobKey(fmt.Sprint(batch, "-", i)), Policy: work.Policy{MaxAttempts: 1}}.Normalize()
+			reqs[i] = queue.Request{Key: jobKey(fmt.Sprint(batch, "-", i)), Policy: queue.Policy{MaxAttempts: 1}}.Normalize()
 		}
 		b.enqueue(reqs...)
 		b.takes("lease", 100, 4, func() (int, error) { return length(b.Jobs.Lease(ctx, mail, 100, time.Second, "w")) })
@@ -66,14 +66,14 @@ func TestReadRoundsOfDeadLetters(t *testing.T) {
 	}
 	b.takes("dead letters", 1000, 4, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, largestPage)) })
 	b.takes("default page", 100, 2, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, db.Page{})) })
-	b.takes("filtered list", 0, 3, func() (int, error) { return pageLength(b.Jobs.QueueJobs(ctx, mail, work.Ready, db.Page{})) })
+	b.takes("filtered list", 0, 3, func() (int, error) { return pageLength(b.Jobs.QueueJobs(ctx, mail, queue.Ready, db.Page{})) })
 }
 
 func TestReadRoundsOfManyQueues(t *testing.T) {
 	b, ctx := newRoundsBench(t), t.Context()
-	place := func(i int) work.Place { return work.Place{Tenant: "t1", Queue: fmt.Sprintf("q%02d", i)} }
+	place := func(i int) queue.Place { return queue.Place{Tenant: "t1", Queue: fmt.Sprintf("q%02d", i)} }
 	for i := range 50 {
-		b.enqueue(work.Request{Key: work.Key{Tenant: "t1", Queue: place(i).Queue, ID: "j"}}.Normalize())
+		b.enqueue(queue.Request{Key: queue.Key{Tenant: "t1", Queue: place(i).Queue, ID: "j"}}.Normalize())
 		if _, err := b.Jobs.Lease(ctx, place(i), 1, time.Duration(100-i)*time.Second, "w"); err != nil {
 			t.Fatal(err)
 		}
@@ -82,14 +82,14 @@ func TestReadRoundsOfManyQueues(t *testing.T) {
 
 	// Only the last queue is due. Each call examines 20 queues, and the next continues where it stopped.
 	b.Clock.Advance(51 * time.Second)
-	for call, want := range [][]work.Place{nil, nil, {place(49)}} {
-		owners, err := b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 5)
-		if err != nil || !slices.EqualFunc(owners, want, func(o jobs.Owner, p work.Place) bool { return o.Place == p }) {
+	for call, want := range [][]queue.Place{nil, nil, {place(49)}} {
+		owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 5)
+		if err != nil || !slices.EqualFunc(owners, want, func(o due.Owner, p queue.Place) bool { return o.Place == p }) {
 			t.Errorf("call %d: %v (%v), want %v", call, owners, err, want)
 		}
 	}
 	b.Clock.Advance(time.Minute)
-	b.takes("owners", 50, 4, func() (int, error) { return length(b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 64)) })
+	b.takes("owners", 50, 4, func() (int, error) { return length(b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 64)) })
 }
 
 func TestReadRoundsOfFactsAndCases(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -18,7 +19,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // newPeer returns another node on the same store whose clock is offset by off.
@@ -221,7 +221,7 @@ func TestRebuildRecallsWork(t *testing.T) {
 	late := queued("late")
 	late.Delay = time.Minute
 	wrong.enqueue(late)
-	b.enqueue(work.Request{Key: jobKey("tomorrow"), Delay: 24 * time.Hour}.Normalize())
+	b.enqueue(queue.Request{Key: jobKey("tomorrow"), Delay: 24 * time.Hour}.Normalize())
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e1"}, Kind: fact.PaymentSucceeded, Order: "o1"}.Normalize()
 	if got, err := wrong.Jobs.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil || got[0].Err != nil {
 		t.Fatal(err, got)

@@ -9,9 +9,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // factsOf returns the fact kinds of a charge in arrival order.
@@ -35,7 +35,7 @@ func TestEndOfPaidWorkIsToldOnce(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t)
 	paid := queued("render")
-	paid.Charge, paid.Policy.MaxAttempts = work.Charge{Job: "j", Attempt: 1}, 1
+	paid.Charge, paid.Policy.MaxAttempts = queue.Charge{Job: "j", Attempt: 1}, 1
 	b.enqueue(paid)
 	b.lease(mail, 1)
 	if got := b.factsOf("j"); got != nil {
@@ -86,20 +86,20 @@ func TestChargeThatPaysForMuchWork(t *testing.T) {
 	b := newBench(t)
 	for i := range fact.MaxPerOrder + 2 {
 		paid := queued(fmt.Sprint("frame", i%fact.MaxPerOrder)) // the first two names are reused
-		paid.Charge = work.Charge{Job: "film", Attempt: 1}
+		paid.Charge = queue.Charge{Job: "film", Attempt: 1}
 		if got := b.enqueue(paid)[0]; got.Err != nil || got.Replayed {
 			t.Fatalf("%d: %+v", i, got)
 		}
 		l := b.lease(mail, 1)[0]
-		end := func() (work.Decision, error) { return b.Jobs.CompleteJob(ctx, l.Key, l.Token) }
+		end := func() (queue.Decision, error) { return b.Jobs.CompleteJob(ctx, l.Key, l.Token) }
 		if i == 2 {
-			end = func() (work.Decision, error) { return b.Jobs.FailJob(ctx, l.Key, l.Token, "no disk", true) }
+			end = func() (queue.Decision, error) { return b.Jobs.FailJob(ctx, l.Key, l.Token, "no disk", true) }
 		}
 		if _, err := end(); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 		if i == 1 {
-			b.Clock.Advance(work.DefaultKeep)
+			b.Clock.Advance(queue.DefaultKeep)
 			if n, err := b.Jobs.ForgetJobs(ctx, mail, 10); n != 2 || err != nil {
 				t.Fatal(n, storetest.Causes(err))
 			}
@@ -122,7 +122,7 @@ func TestChargeOfAJob(t *testing.T) {
 	if got := b.enqueue(r.Normalize())[0]; wantCode(t, ledger.IdempotencyConflict, got.Err).Fields[0] != "charge_attempt" {
 		t.Errorf("%v", got.Err)
 	}
-	for _, c := range []work.Charge{{Attempt: 1}, {Job: "j", Attempt: 17}, {Job: "\x00"}} {
+	for _, c := range []queue.Charge{{Attempt: 1}, {Job: "j", Attempt: 17}, {Job: "\x00"}} {
 		r.Charge = c
 		if rej := r.Validate(); rej == nil || rej.Code != ledger.InvalidArgument {
 			t.Errorf("%+v is accepted", c)

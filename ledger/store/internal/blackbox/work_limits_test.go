@@ -10,12 +10,12 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
 // One tenant's backlog does not delay another tenant's task, which is leased by the first call and found by the first
@@ -24,8 +24,8 @@ func TestFloodStarvesNobody(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b, engine := newCounted(t)
-	quiet := work.Place{Tenant: "zz", Queue: "mail"}
-	one := work.Request{Key: work.Key{Tenant: "zz", Queue: "mail", ID: "one"}}.Normalize()
+	quiet := queue.Place{Tenant: "zz", Queue: "mail"}
+	one := queue.Request{Key: queue.Key{Tenant: "zz", Queue: "mail", ID: "one"}}.Normalize()
 	measure := func() int64 {
 		b.enqueue(one)
 		engine.reset()
@@ -42,7 +42,7 @@ func TestFloodStarvesNobody(t *testing.T) {
 	}
 	alone := measure()
 	for i := range 60 {
-		reqs := make([]work.Request, 50)
+		reqs := make([]queue.Request, 50)
 		for k := range reqs {
 			reqs[k] = queued(fmt.Sprintf("flood-%d-%d", i, k))
 		}
@@ -57,12 +57,12 @@ func TestFloodStarvesNobody(t *testing.T) {
 		b.lease(mail, 100)
 	}
 	b.Clock.Advance(time.Minute)
-	owners, err := b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 10)
+	owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
 	if err != nil || len(owners) != 2 {
 		t.Fatalf("owners %v %v", owners, err)
 	}
 	engine.reset()
-	if owners, err = b.Jobs.DueOwners(ctx, jobs.LaneLeased, mail, 1); err != nil || len(owners) != 1 || owners[0].Place != quiet {
+	if owners, err = b.Jobs.DueOwners(ctx, due.LaneLeased, mail, 1); err != nil || len(owners) != 1 || owners[0].Place != quiet {
 		t.Errorf("after %v comes %v, %v", mail, owners, err)
 	}
 	b.checkWork()
@@ -85,7 +85,7 @@ func TestWorkLimits(t *testing.T) {
 	if got := b.enqueue(queued("a"))[0]; got.Err != nil || !got.Replayed {
 		t.Errorf("a repeat in a full queue: %+v", got)
 	}
-	elsewhere := work.Request{Key: work.Key{Tenant: "t2", Queue: "mail", ID: "a"}}.Normalize()
+	elsewhere := queue.Request{Key: queue.Key{Tenant: "t2", Queue: "mail", ID: "a"}}.Normalize()
 	if got := b.enqueue(elsewhere)[0]; got.Err != nil {
 		t.Errorf("another tenant is refused: %v", got.Err)
 	}
@@ -128,11 +128,11 @@ func TestWorkUnknownOutcomes(t *testing.T) {
 				t.Fatalf("leased %+v", jobs)
 			}
 			b.NextCommits(fates...)
-			if d, err := b.Jobs.CompleteJob(ctx, jobs[0].Key, jobs[0].Token); err != nil || d.Replayed || d.Job.State != work.Done {
+			if d, err := b.Jobs.CompleteJob(ctx, jobs[0].Key, jobs[0].Token); err != nil || d.Replayed || d.Job.State != queue.Done {
 				t.Errorf("complete: %+v, %v", d, err)
 			}
 			b.NextCommits(fates...)
-			if d, err := b.Jobs.FailJob(ctx, jobs[1].Key, jobs[1].Token, "x", true); err != nil || d.Replayed || d.Job.Attempt != 1 || d.Job.State != work.Dead {
+			if d, err := b.Jobs.FailJob(ctx, jobs[1].Key, jobs[1].Token, "x", true); err != nil || d.Replayed || d.Job.Attempt != 1 || d.Job.State != queue.Dead {
 				t.Errorf("fail: %+v, %v", d, err)
 			}
 			b.NextCommits(fates...)
@@ -154,7 +154,7 @@ func TestLeasesAreExclusive(t *testing.T) {
 	other := b.OpenPeer(b.Engine, store.Options{Writer: "n2"})
 	const jobs = 200
 	for i := range jobs / 50 {
-		reqs := make([]work.Request, 50)
+		reqs := make([]queue.Request, 50)
 		for k := range reqs {
 			reqs[k] = queued(fmt.Sprintf("j%03d", i*50+k))
 		}
@@ -199,9 +199,9 @@ func TestQueuesList(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t)
 	for _, q := range []string{"b", "a", "c"} {
-		b.enqueue(work.Request{Key: work.Key{Tenant: "t1", Queue: q, ID: "x"}}.Normalize())
+		b.enqueue(queue.Request{Key: queue.Key{Tenant: "t1", Queue: q, ID: "x"}}.Normalize())
 	}
-	b.enqueue(work.Request{Key: work.Key{Tenant: "t2", Queue: "other", ID: "x"}}.Normalize())
+	b.enqueue(queue.Request{Key: queue.Key{Tenant: "t2", Queue: "other", ID: "x"}}.Normalize())
 	var names []string
 	p := db.Page{Size: 2}
 	for range 3 {

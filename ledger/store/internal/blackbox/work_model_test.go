@@ -10,7 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/work"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // naiveJob is the reference model of a task.
@@ -32,7 +32,7 @@ func TestQueueFollowsModel(t *testing.T) {
 	steps := 0
 	seeded.Check(t, func(rt *rapid.T) {
 		run++
-		p := work.Place{Tenant: "t1", Queue: fmt.Sprint("q", run)}
+		p := queue.Place{Tenant: "t1", Queue: fmt.Sprint("q", run)}
 		jobs := map[string]*naiveJob{}
 		var tokens []string
 		end := func(m *naiveJob, dead bool, next time.Time) {
@@ -48,7 +48,7 @@ func TestQueueFollowsModel(t *testing.T) {
 			"": func(rt *rapid.T) {
 				steps++
 				for id, m := range jobs {
-					j, err := b.Jobs.QueueJob(ctx, work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
+					j, err := b.Jobs.QueueJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
 					if err != nil {
 						rt.Fatalf("%v", err)
 					}
@@ -59,7 +59,7 @@ func TestQueueFollowsModel(t *testing.T) {
 			},
 			"enqueue": func(rt *rapid.T) {
 				id := name.Draw(rt, "job")
-				r := work.Request{Key: work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: work.Policy{MaxAttempts: attempts}}.Normalize()
+				r := queue.Request{Key: queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: queue.Policy{MaxAttempts: attempts}}.Normalize()
 				got := b.enqueue(r)[0]
 				if got.Err != nil || got.Replayed != (jobs[id] != nil) {
 					rt.Fatalf("%+v", got)
@@ -74,7 +74,7 @@ func TestQueueFollowsModel(t *testing.T) {
 				if err != nil {
 					rt.Fatalf("%v", err)
 				}
-				given := map[string]work.Job{}
+				given := map[string]queue.Job{}
 				for _, j := range got {
 					given[j.Key.ID] = j
 				}
@@ -90,7 +90,7 @@ func TestQueueFollowsModel(t *testing.T) {
 					if m.state == "LEASED" && !m.due.After(b.Now()) && (leased || lapsed <= n) {
 						end(m, false, b.Now())
 					} else if m.state == "LEASED" && !m.due.After(b.Now()) { // beyond the n leases examined
-						if row, _ := b.Jobs.QueueJob(ctx, work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}); row.State == work.Dead {
+						if row, _ := b.Jobs.QueueJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}); row.State == queue.Dead {
 							end(m, false, b.Now())
 						}
 					}
@@ -115,9 +115,9 @@ func TestQueueFollowsModel(t *testing.T) {
 					return
 				}
 				id, token := name.Draw(rt, "job"), rapid.SampledFrom(tokens).Draw(rt, "token")
-				k := work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}
+				k := queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}
 				m := jobs[id]
-				var d work.Decision
+				var d queue.Decision
 				var err error
 				how := rapid.SampledFrom([]string{"complete", "fail", "permanent", "return", "extend"}).Draw(rt, "how")
 				switch how {
@@ -151,7 +151,7 @@ func TestQueueFollowsModel(t *testing.T) {
 			},
 			"replay": func(rt *rapid.T) {
 				id := name.Draw(rt, "job")
-				d, err := b.Jobs.ReplayJob(ctx, work.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
+				d, err := b.Jobs.ReplayJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
 				if m := jobs[id]; m != nil && m.state == "DEAD" {
 					if err != nil || d.Replayed {
 						rt.Fatalf("%+v %v", d, err)

@@ -7,23 +7,23 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/jobs"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/ledger/work"
 )
 
-var mail = work.Place{Tenant: "t1", Queue: "mail"}
+var mail = queue.Place{Tenant: "t1", Queue: "mail"}
 
-func jobKey(id string) work.Key { return work.Key{Tenant: "t1", Queue: "mail", ID: id} }
+func jobKey(id string) queue.Key { return queue.Key{Tenant: "t1", Queue: "mail", ID: id} }
 
-func queued(id string) work.Request {
-	return work.Request{Key: jobKey(id), Payload: []byte("payload of " + id)}.Normalize()
+func queued(id string) queue.Request {
+	return queue.Request{Key: jobKey(id), Payload: []byte("payload of " + id)}.Normalize()
 }
 
-func (b *bench) enqueue(reqs ...work.Request) []queues.Enqueued {
+func (b *bench) enqueue(reqs ...queue.Request) []queues.Enqueued {
 	b.Helper()
 	got, err := b.Jobs.Enqueue(context.Background(), reqs)
 	if err != nil {
@@ -32,7 +32,7 @@ func (b *bench) enqueue(reqs ...work.Request) []queues.Enqueued {
 	return got
 }
 
-func (b *bench) lease(p work.Place, n int) []work.Job {
+func (b *bench) lease(p queue.Place, n int) []queue.Job {
 	b.Helper()
 	jobs, err := b.Jobs.Lease(context.Background(), p, n, 30*time.Second, "w1")
 	if err != nil {
@@ -41,7 +41,7 @@ func (b *bench) lease(p work.Place, n int) []work.Job {
 	return jobs
 }
 
-func ids(jobs []work.Job) []string {
+func ids(jobs []queue.Job) []string {
 	out := make([]string, 0, len(jobs))
 	for i := range jobs {
 		out = append(out, jobs[i].Key.ID)
@@ -49,7 +49,7 @@ func ids(jobs []work.Job) []string {
 	return out
 }
 
-func (b *bench) stats(p work.Place) queues.Stats {
+func (b *bench) stats(p queue.Place) queues.Stats {
 	b.Helper()
 	st, err := b.Jobs.Queue(context.Background(), p)
 	if err != nil {
@@ -77,7 +77,7 @@ func (b *bench) checkWork() {
 		if l, ok := schema.LaneFor(j.State); ok {
 			want[string(b.Keys.Due(l, j.Due, k))] = j.State.String()
 		}
-		if j.State == work.Dead {
+		if j.State == queue.Dead {
 			want[string(b.Keys.Dead(j.Ended, k))] = "dead letter"
 		}
 		counts[string(b.Keys.JobCount(k.Place(), j.State))]++
@@ -132,16 +132,16 @@ func TestQueueLife(t *testing.T) {
 		t.Errorf("leased twice: %v", ids(again))
 	}
 	tok := jobs[0].Token
-	if d, err := b.Jobs.CompleteJob(ctx, jobKey("a"), tok); err != nil || d.Job.State != work.Done || d.Replayed {
+	if d, err := b.Jobs.CompleteJob(ctx, jobKey("a"), tok); err != nil || d.Job.State != queue.Done || d.Replayed {
 		t.Errorf("complete: %+v %v", d, err)
 	}
 	if d, err := b.Jobs.CompleteJob(ctx, jobKey("a"), tok); err != nil || !d.Replayed {
 		t.Errorf("complete again: %+v %v", d, err)
 	}
-	if d, err := b.Jobs.FailJob(ctx, jobKey("b"), tok, "no route", false); err != nil || d.Job.State != work.Ready || d.Job.Attempt != 1 {
+	if d, err := b.Jobs.FailJob(ctx, jobKey("b"), tok, "no route", false); err != nil || d.Job.State != queue.Ready || d.Job.Attempt != 1 {
 		t.Errorf("fail: %+v %v", d, err)
 	}
-	if got := b.enqueue(queued("a"))[0]; !got.Replayed || got.Job.State != work.Done {
+	if got := b.enqueue(queued("a"))[0]; !got.Replayed || got.Job.State != queue.Done {
 		t.Errorf("enqueue of a done job: %+v", got)
 	}
 	_, err := b.Jobs.CompleteJob(ctx, jobKey("nobody"), tok)
@@ -176,7 +176,7 @@ func TestWorkerDies(t *testing.T) {
 	}
 	b.Clock.Advance(30 * time.Second)
 	next := b.lease(mail, 1)
-	if len(next) != 1 || next[0].Attempt != 1 || next[0].Token == dead.Token || next[0].LastEnd != work.Lapsed {
+	if len(next) != 1 || next[0].Attempt != 1 || next[0].Token == dead.Token || next[0].LastEnd != queue.Lapsed {
 		t.Fatalf("after the lease ran out: %+v", next)
 	}
 	for what, err := range map[string]error{
@@ -207,11 +207,11 @@ func TestSweeps(t *testing.T) {
 	if _, err := b.Jobs.CompleteJob(ctx, jobKey("c"), leased[2].Token); err != nil {
 		t.Fatal(err)
 	}
-	if owners, err := b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 10); err != nil || len(owners) != 0 {
+	if owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10); err != nil || len(owners) != 0 {
 		t.Errorf("nothing ran out yet: %v %v", owners, err)
 	}
 	b.Clock.Advance(30 * time.Second)
-	owners, err := b.Jobs.DueOwners(ctx, jobs.LaneLeased, work.Place{}, 10)
+	owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
 	if err != nil || len(owners) != 1 || owners[0].Place != mail {
 		t.Fatalf("owners %v %v", owners, err)
 	}
@@ -221,8 +221,8 @@ func TestSweeps(t *testing.T) {
 	if st := b.stats(mail); st.Dead != 1 || st.Ready != 1 || st.Done != 1 || st.Leased != 0 {
 		t.Errorf("stats %+v", st)
 	}
-	b.Clock.Advance(work.DefaultKeep)
-	if owners, err := b.Jobs.DueOwners(ctx, jobs.LaneFinished, work.Place{}, 10); err != nil || len(owners) != 1 {
+	b.Clock.Advance(queue.DefaultKeep)
+	if owners, err := b.Jobs.DueOwners(ctx, due.LaneFinished, queue.Place{}, 10); err != nil || len(owners) != 1 {
 		t.Fatalf("owners %v %v", owners, err)
 	}
 	if n, err := b.Jobs.ForgetJobs(ctx, mail, 10); err != nil || n != 1 {
@@ -257,10 +257,10 @@ func TestDeadLetters(t *testing.T) {
 	if jobs := b.lease(mail, 10); len(jobs) != 0 {
 		t.Errorf("dead letters are leased: %v", ids(jobs))
 	}
-	if d, err := b.Jobs.ReplayJob(ctx, jobKey("a")); err != nil || d.Job.State != work.Ready {
+	if d, err := b.Jobs.ReplayJob(ctx, jobKey("a")); err != nil || d.Job.State != queue.Ready {
 		t.Fatalf("%+v %v", d, err)
 	}
-	if d, err := b.Jobs.DiscardJob(ctx, jobKey("z"), "no longer wanted"); err != nil || d.Job.State != work.Discarded {
+	if d, err := b.Jobs.DiscardJob(ctx, jobKey("z"), "no longer wanted"); err != nil || d.Job.State != queue.Discarded {
 		t.Fatalf("%+v %v", d, err)
 	}
 	_, err = b.Jobs.ReplayJob(ctx, jobKey("z"))
@@ -269,13 +269,13 @@ func TestDeadLetters(t *testing.T) {
 	if !slices.Equal(ids(jobs), []string{"a"}) || jobs[0].Attempt != 0 || string(jobs[0].Payload) != "payload of a" {
 		t.Errorf("after the replay: %+v", jobs)
 	}
-	if got := b.enqueue(queued("z"))[0]; !got.Replayed || got.Job.State != work.Discarded {
+	if got := b.enqueue(queued("z"))[0]; !got.Replayed || got.Job.State != queue.Discarded {
 		t.Errorf("a discarded job comes back: %+v", got)
 	}
 	if st := b.stats(mail); st.Dead != 1 || st.Discarded != 1 || st.Leased != 1 {
 		t.Errorf("stats %+v", st)
 	}
-	list, _, err := b.Jobs.QueueJobs(ctx, mail, work.Dead, db.Page{})
+	list, _, err := b.Jobs.QueueJobs(ctx, mail, queue.Dead, db.Page{})
 	if err != nil || !slices.Equal(ids(list), []string{"m"}) {
 		t.Errorf("jobs that are dead: %v %v", ids(list), err)
 	}

@@ -1,6 +1,0 @@
-package files
-
-import "context"
-
-// Names returns the names of all archive files, without opening them.
-func (f *Files) Names(ctx context.Context) ([]string, error) { return f.list(ctx) }
