@@ -14,7 +14,7 @@ test("the statement layout classifies every type of balance transaction", () => 
   const types: string[] = union.match(/(?<=')\w+(?=')/g) ?? [];
   assert.ok(types.includes("charge"), "the library's list is found");
 
-  const layout = read("../../cmd/coffer/ingest/layouts/stripe.yaml").replace(/#.*/g, "");
+  const layout = read("../../cmd/coffer/internal/ingest/layouts/stripe.yaml").replace(/#.*/g, "");
   const classified = new Set(layout.split("\ntypes:")[1]!.match(/\w+/g));
   assert.deepEqual(types.filter((type) => !classified.has(type)), []);
 });

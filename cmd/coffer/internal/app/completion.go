@@ -3,8 +3,8 @@ package app
 import (
 	"github.com/alecthomas/kong"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
 )
 
 type completionCmd struct {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // exitPanic is the panic value that carries an exit code out of kong, which would otherwise call os.Exit.

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // embeddedOnlyHint is the advice shown when a snapshot command is given a FoundationDB store.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 )
 
 // isRemote reports whether a location of snapshots is a URL rather than a directory.

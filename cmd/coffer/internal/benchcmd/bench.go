@@ -16,7 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/bench"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // Bench is the command "coffer bench".

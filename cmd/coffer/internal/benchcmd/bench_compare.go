@@ -10,7 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/bench"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 type benchCompare struct {

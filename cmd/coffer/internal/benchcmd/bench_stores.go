@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/bench/fdbserver"
 	"github.com/coffer-ledger/coffer/bench/pgserver"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 )
 
 // These values of --store start a server for the run.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/node/blobstore"

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/bench"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/internal/long"
 )
 

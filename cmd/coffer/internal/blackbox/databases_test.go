@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/evidence"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/evidence"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/demo"
 	"github.com/coffer-ledger/coffer/internal/long"
 )
 

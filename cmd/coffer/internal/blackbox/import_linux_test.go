@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal/terminaltest"
 )
 
 // An error is not printed on the same line as a progress bar.

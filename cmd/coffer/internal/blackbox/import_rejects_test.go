@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ingest"
 )
 
 func readFile(t *testing.T, path string) string {

@@ -26,21 +26,21 @@ bench/internal/selfsigned:
 bench/pgserver: bench/internal/loopback
 bench/tigerbeetle: bench ledger
 cmd: cmd/coffer/internal/app
-cmd/coffer/commandline:
-cmd/coffer/demo: cmd/coffer/storage cmd/coffer/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
-cmd/coffer/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
-cmd/coffer/ingest: rpc/files/table cmd/coffer/terminal ledger ledger/payment proto/gen rpc/bulk
-cmd/coffer/internal: rpc/discount rpc/launch bench bench/fdbserver bench/pgserver cmd/coffer/commandline cmd/coffer/demo cmd/coffer/evidence cmd/coffer/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/queue node node/faults node/blobstore proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/files/importer rpc/participant rpc/receiver rpc/files/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
-cmd/coffer/internal/app: cmd/coffer/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/terminal ledger/store/schema
-cmd/coffer/internal/cli: cmd/coffer/commandline rpc/files/table cmd/coffer/storage cmd/coffer/terminal ledger node node/blobstore proto/gen rpc/server/access rpc/client rpc/files/importer
-cmd/coffer/internal/display: rpc/discount cmd/coffer/internal/cli cmd/coffer/terminal ledger proto/gen rpc/client
+cmd/coffer/internal/commandline:
+cmd/coffer/internal/demo: cmd/coffer/internal/storage cmd/coffer/internal/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc rpc/client rpc/receiver
+cmd/coffer/internal/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
+cmd/coffer/internal/ingest: rpc/files/table cmd/coffer/internal/terminal ledger ledger/payment proto/gen rpc/bulk
+cmd/coffer/internal: rpc/discount rpc/launch bench bench/fdbserver bench/pgserver cmd/coffer/internal/commandline cmd/coffer/internal/demo cmd/coffer/internal/evidence cmd/coffer/internal/ingest cmd/coffer/internal/cli cmd/coffer/internal/display cmd/coffer/internal/heap cmd/coffer/internal/history cmd/coffer/internal/storecopy rpc/files/table cmd/coffer/internal/storage cmd/coffer/internal/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/region ledger/saga ledger/store/... ledger/queue node node/faults node/blobstore proto/gen rpc rpc/server/access rpc/client rpc/server/codec rpc/server/convert rpc/files/importer rpc/participant rpc/receiver rpc/files/tabular shard ledger/kv/embedded ledger/kv/embedded/folder
+cmd/coffer/internal/app: cmd/coffer/internal/commandline cmd/coffer/internal cmd/coffer/internal/cli cmd/coffer/internal/heap cmd/coffer/internal/procs cmd/coffer/internal/terminal ledger/store/schema
+cmd/coffer/internal/cli: cmd/coffer/internal/commandline rpc/files/table cmd/coffer/internal/storage cmd/coffer/internal/terminal ledger node node/blobstore proto/gen rpc/server/access rpc/client rpc/files/importer
+cmd/coffer/internal/display: rpc/discount cmd/coffer/internal/cli cmd/coffer/internal/terminal ledger proto/gen rpc/client
 cmd/coffer/internal/heap:
-cmd/coffer/internal/history: cmd/coffer/storage ledger/kv ledger/store/db node proto/gen rpc/client
+cmd/coffer/internal/history: cmd/coffer/internal/storage ledger/kv ledger/store/db node proto/gen rpc/client
 cmd/coffer/internal/procs:
-cmd/coffer/internal/reference: cmd/coffer/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/files/table cmd/coffer/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/queue node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
-cmd/coffer/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
+cmd/coffer/internal/reference: cmd/coffer/internal/commandline cmd/coffer/internal/app cmd/coffer/internal/cli rpc/files/table cmd/coffer/internal/storage ledger ledger/approval ledger/coupon ledger/event ledger/fact ledger/kv ledger/kv/fdbkv ledger/kv/pgkv ledger/order ledger/payment ledger/region ledger/saga ledger/store/... ledger/queue node node/relay/sink proto/gen rpc rpc/server/access rpc/client rpc/server/convert rpc/receiver
+cmd/coffer/internal/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/kv/fdbkv ledger/kv/pgkv ledger/store ledger/store/schema
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
-cmd/coffer/terminal: ledger ledger/money proto/gen rpc/client
+cmd/coffer/internal/terminal: ledger ledger/money proto/gen rpc/client
 rpc/launch: rpc/discount ledger ledger/coupon proto/gen
 rpc/discount: ledger ledger/coupon ledger/money proto/gen
 internal/seeded:

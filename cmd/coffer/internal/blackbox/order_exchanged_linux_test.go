@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal/terminaltest"
 )
 
 // typed runs a command line with a terminal as stdout.

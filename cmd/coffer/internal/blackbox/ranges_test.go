@@ -9,7 +9,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/queue"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal/terminaltest"
 )
 
 // Tables fit an 80-column terminal without losing data.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // Output is refreshed until the command is interrupted. Only an error in the first round ends it, because the server

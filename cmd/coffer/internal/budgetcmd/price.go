@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 

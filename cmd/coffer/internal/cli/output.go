@@ -3,7 +3,7 @@ package cli
 import (
 	"google.golang.org/protobuf/proto"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // Verdict prints the final line of a check, such as "audit: ok".

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"

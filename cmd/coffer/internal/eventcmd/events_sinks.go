@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/internal/paste"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"

@@ -18,7 +18,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ingest"
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 

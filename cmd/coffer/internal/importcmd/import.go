@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
-	"github.com/coffer-ledger/coffer/cmd/coffer/ingest"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ingest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/files/table"

@@ -8,12 +8,12 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/demo"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/history"
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // Demo is the command "coffer demo".

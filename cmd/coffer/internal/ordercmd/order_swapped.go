@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )
 
 // checkSwapped rejects a reserve whose order and benefit arguments look swapped: the order ID contains a colon, as in

@@ -6,9 +6,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/app"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
 )
 
 func writeCommands(p *page) {

@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"

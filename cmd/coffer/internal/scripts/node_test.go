@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/commandline"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/commandline"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"

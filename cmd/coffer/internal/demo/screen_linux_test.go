@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal"
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal/terminaltest"
 )
 
 // Messages printed during a progress bar get their own lines, and the bar leaves nothing behind.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/terminal/terminaltest"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal/terminaltest"
 )
 
 // On a terminal, each text replaces the previous one even if its lines wrap, and omitted lines are reported.
