@@ -42,7 +42,7 @@ func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	return r, nil
 }
 
-// Now implements rpc.Reader.
+// Now implements server.Reader.
 func (noop) Now() time.Time { return time.Now() }
 
 // accepted returns a successful result of typical size.
@@ -58,7 +58,7 @@ func accepted(c *ledger.Command) ledger.Result {
 	return r
 }
 
-// DoAll implements rpc.Executor.
+// DoAll implements server.Executor.
 func (noop) DoAll(_ context.Context, cs []ledger.Command) []ledger.Reply {
 	out := make([]ledger.Reply, len(cs))
 	for i := range cs {
@@ -70,37 +70,37 @@ func (noop) DoAll(_ context.Context, cs []ledger.Command) []ledger.Reply {
 // errNoReads is returned by the read methods of targets that store no ledger.
 var errNoReads = errors.New("this target stores no data")
 
-// Budget implements rpc.Reader.
+// Budget implements server.Reader.
 func (noop) Budget(context.Context, ledger.BudgetID) (*views.Budget, error) {
 	return nil, errNoReads
 }
 
-// Budgets implements rpc.Reader.
+// Budgets implements server.Reader.
 func (noop) Budgets(context.Context, string, db.Page) ([]views.Budget, string, error) {
 	return nil, "", errNoReads
 }
 
-// Reservation implements rpc.Reader.
+// Reservation implements server.Reader.
 func (noop) Reservation(context.Context, ledger.OrderKey) (*ledger.Reservation, error) {
 	return nil, errNoReads
 }
 
-// Entries implements rpc.Reader.
+// Entries implements server.Reader.
 func (noop) Entries(context.Context, ledger.BudgetID, *uint16, db.Page) ([]views.Entry, string, error) {
 	return nil, "", errNoReads
 }
 
-// Replay implements rpc.Reader.
+// Replay implements server.Reader.
 func (noop) Replay(context.Context, ledger.BudgetID, time.Time) (*audit.Replay, error) {
 	return nil, errNoReads
 }
 
-// VerifyChain implements rpc.Reader.
+// VerifyChain implements server.Reader.
 func (noop) VerifyChain(context.Context, ledger.BudgetID) (*audit.Replay, error) {
 	return nil, errNoReads
 }
 
-// Explain implements rpc.Reader.
+// Explain implements server.Reader.
 func (noop) Explain(context.Context, string, string, string) (*views.Explanation, error) {
 	return nil, errNoReads
 }

@@ -91,7 +91,7 @@ func (n *Node) serveHTTP(s *httpServer, ln net.Listener) (err error) {
 	return fmt.Errorf("serve %s: %w", ln.Addr(), err)
 }
 
-// isTrustedCommand reports whether r is a plain command or check (see rpc.IsPlainCommand) on a trusted connection. A
+// isTrustedCommand reports whether r is a plain command or check (see server.IsPlainCommand) on a trusted connection. A
 // connection is trusted if its last request was authenticated, or if the node requires no tokens.
 func isTrustedCommand(r *http.Request) bool {
 	conn, _ := r.Context().Value(connectionKey{}).(*connection)

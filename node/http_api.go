@@ -39,7 +39,7 @@ func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, e
 	return mux, nil
 }
 
-// apiDeps connects the API to the node's components, in the groups of rpc.Deps.
+// apiDeps connects the API to the node's components, in the groups of server.Deps.
 func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, error) {
 	provider, err := n.newProvider(p)
 	if err != nil {

@@ -48,7 +48,7 @@ func newMeteredExecutor(next server.Executor) *meteredExecutor {
 	return m
 }
 
-// DoAll implements rpc.Executor.
+// DoAll implements server.Executor.
 func (m *meteredExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
 	start := time.Now()
 	replies := m.next.DoAll(ctx, cmds)

@@ -38,7 +38,7 @@ type Deps struct {
 
 	// OpenArchive opens the location named by archive.files. It is required if that setting is set.
 	OpenArchive func(ctx context.Context, location string) (archive.Files, error)
-	// Backups is the location named by backup.files, a *files.Snapshots. It is required if that setting is set.
+	// Backups is the location named by backup.files, a *blobstore.Snapshots. It is required if that setting is set.
 	Backups backup.Files
 
 	// Collector, if set, returns the engine's metrics collector.

@@ -188,7 +188,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 }
 
 // buildExecutors builds the chain of executors between the API and the store. The meter is the node's only wrapper of its
-// own. Package rpc stacks its wrappers on p.clients.
+// own. Package rpc/server stacks its wrappers on p.clients.
 //
 //	p.clients    record ──▶ intake ──▶ orders ──▶ meter ──▶ shard ──▶ store
 //	p.internal              intake ──▶ orders ──▶ meter ──▶ shard ──▶ store

@@ -24,7 +24,7 @@ const (
 	advanceGrace = 5 * time.Minute
 )
 
-// testClock implements rpc.TestClock. It moves only the ledger's time: signatures, timeouts and the retention of events
+// testClock implements server.TestClock. It moves only the ledger's time: signatures, timeouts and the retention of events
 // keep the machine's, because they concern programs whose clocks have not moved.
 type testClock struct {
 	n  *Node
@@ -32,10 +32,10 @@ type testClock struct {
 	mu sync.Mutex // serializes advances
 }
 
-// Ahead implements rpc.TestClock.
+// Ahead implements server.TestClock.
 func (c *testClock) Ahead() time.Duration { return c.p.ledger.ClockAhead() }
 
-// Advance implements rpc.TestClock.
+// Advance implements server.TestClock.
 func (c *testClock) Advance(ctx context.Context, d time.Duration, key string) (replayed bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

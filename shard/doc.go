@@ -10,7 +10,7 @@
 //
 // # The path of a command
 //
-// A handler in package rpc converts its request to a command: HoldCart prices its cart and sends a HoldOrder, and CommitOrder
+// A handler in package rpc/server converts its request to a command: HoldCart prices its cart and sends a HoldOrder, and CommitOrder
 // sends a CommitOrder. The command passes the wrappers of rpc and of shard/executors, and arrives at [Executor.DoAll]. On the
 // caller's goroutine:
 //

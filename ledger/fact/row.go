@@ -130,7 +130,7 @@ func (r *Row) Check() error {
 type Schedule struct {
 	// Deadline is how long after its arrival a pending fact moves to state EXCEPTION.
 	Deadline time.Duration
-	// Base and Max are the initial and maximum backoff; see [work.Backoff].
+	// Base and Max are the initial and maximum backoff; see [queue.Backoff].
 	Base, Max time.Duration
 	// PayoutDeadline is the Deadline of an order's debt. Zero means the default.
 	PayoutDeadline time.Duration

@@ -47,7 +47,7 @@ func (c WorkConfig) Validate() error {
 	)
 }
 
-// WorkIndex is the index of due tasks and facts. *jobs.Jobs implements it.
+// WorkIndex is the index of due tasks and facts. *due.Jobs implements it.
 type WorkIndex interface {
 	Now() time.Time
 	// DueOwners returns the tenants or queues that have due work in a lane.
@@ -65,7 +65,7 @@ type WorkIndex interface {
 // maxSettling is the number of orders, of all tenants together, whose facts are settled concurrently.
 const maxSettling = 32
 
-// Settler applies the pending facts of an order. *intake.Intake implements it.
+// Settler applies the pending facts of an order. *facts.Intake implements it.
 type Settler interface {
 	Settle(ctx context.Context, tenant, order string) error
 }

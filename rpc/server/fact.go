@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Facts ingests facts. intake.Intake implements it. Implementations must be safe for concurrent use.
+// Facts ingests facts. facts.Intake implements it. Implementations must be safe for concurrent use.
 type Facts interface {
 	// Submit stores facts, settles their orders and returns one result per fact.
 	Submit(ctx context.Context, facts []fact.Fact) ([]facts.Submitted, error)
@@ -22,7 +22,7 @@ type Facts interface {
 	Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// FactLists lists facts. *jobs.Jobs implements it.
+// FactLists lists facts. *due.Jobs implements it.
 type FactLists interface {
 	Facts(ctx context.Context, tenant string, state fact.State, p db.Page) (facts []fact.Row, next string, err error)
 }

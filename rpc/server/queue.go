@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Queue stores queued tasks. *jobs.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
+// Queue stores queued tasks. *due.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
 // concurrent use.
 type Queue interface {
 	Enqueue(ctx context.Context, reqs []queue.Request) ([]queues.Enqueued, error)

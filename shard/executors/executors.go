@@ -7,7 +7,7 @@
 //	meter   counts commands, including each phase and step of an order
 //	shard   admits, routes and batches commands, and has the store commit them     forwarded commands enter here
 //
-// The outer half belongs to a call, so package rpc stacks it on Chain.Clients, in newExecutorChain. Its five wrappers
+// The outer half belongs to a call, so package rpc/server stacks it on Chain.Clients, in newExecutorChain. Its five wrappers
 // name the region of a misdirected command, make new carts wait during an overload, name the caller in each command,
 // stop repairs that are no longer needed, and mark the spending that a store in standby refuses.
 //

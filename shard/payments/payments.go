@@ -43,7 +43,7 @@ const (
 	lifetimeMargin = 5 * time.Second
 )
 
-// Store persists payments. It is implemented by *jobs.Jobs.
+// Store persists payments. It is implemented by *due.Jobs.
 type Store interface {
 	Now() time.Time
 	StartPayment(ctx context.Context, r payment.Request) (payment.Change, error)
@@ -72,7 +72,7 @@ type Store interface {
 	MarkPaymentMissing(ctx context.Context, k payments.Key) (payment.Change, error)
 }
 
-// Settler applies the facts of an order. It is implemented by *intake.Intake.
+// Settler applies the facts of an order. It is implemented by *facts.Intake.
 type Settler interface {
 	Settle(ctx context.Context, tenant, order string) error
 }

@@ -21,7 +21,7 @@ type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store persists sagas. *jobs.Jobs implements it.
+// Store persists sagas. *due.Jobs implements it.
 type Store interface {
 	// ChangeSaga applies a change and advances the saga. It returns the calls that the caller must now make.
 	ChangeSaga(ctx context.Context, k saga.Key, change sagas.Change) (*saga.Saga, []saga.Call, error)

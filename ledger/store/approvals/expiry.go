@@ -51,7 +51,7 @@ func (s *Approvals) queueRelease(tx kv.Tx, now time.Time, old, next *approval.Re
 	return err
 }
 
-// Expire handles up to n due entries of jobs.LaneApprovals of a tenant. It closes the cases of expired requests, and
+// Expire handles up to n due entries of due.LaneApprovals of a tenant. It closes the cases of expired requests, and
 // has their redemptions returned.
 func (s *Approvals) Expire(ctx context.Context, tenant string, n int) (expired int, err error) {
 	now := s.db.Now()

@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// attributeFiles is an archive that keeps attributes apart. *files.Files implements it.
+// attributeFiles is an archive that keeps attributes apart. *blobstore.Files implements it.
 type attributeFiles interface {
 	EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error)
 }

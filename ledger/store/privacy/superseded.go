@@ -16,7 +16,7 @@ import (
 // maxSuperseded bounds the superseded files that an erasure names.
 const maxSuperseded = 50
 
-// listedFiles is an archive that can list its files. *files.Files implements it.
+// listedFiles is an archive that can list its files. *blobstore.Files implements it.
 type listedFiles interface {
 	Names(ctx context.Context) ([]string, error)
 }

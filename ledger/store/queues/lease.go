@@ -14,7 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Lease leases up to n (at most work.MaxBatch) due tasks to a worker for the duration d, most overdue first. It first
+// Lease leases up to n (at most queue.MaxBatch) due tasks to a worker for the duration d, most overdue first. It first
 // reclaims expired leases. If no task is due, the result is empty.
 //
 // All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit

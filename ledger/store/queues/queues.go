@@ -51,7 +51,7 @@ type Enqueued struct {
 
 // Enqueue creates tasks in one transaction. Each is accepted or rejected individually, and a duplicate returns the
 // current state of the existing task. The requests must be normalized and valid, target one queue, and stay within
-// work.MaxBatch and work.MaxBatchBytes.
+// queue.MaxBatch and queue.MaxBatchBytes.
 func (s *Store) Enqueue(ctx context.Context, reqs []queue.Request) ([]Enqueued, error) {
 	now := s.db.Now()
 	var out []Enqueued

@@ -31,7 +31,7 @@ type Caller interface {
 	Locate(ctx context.Context, target region.Region, tenant string, question *cofferv1.LocateRequest) (*cofferv1.LocateResponse, error)
 }
 
-// Locator asks and answers the questions of regions. It implements rpc.Locator, and is safe for concurrent use.
+// Locator asks and answers the questions of regions. It implements server.Locator, and is safe for concurrent use.
 type Locator struct {
 	store  *store.Store
 	remote Caller

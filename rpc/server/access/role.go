@@ -9,7 +9,7 @@ import (
 // Roles is a set of roles. The zero value is the empty set.
 type Roles uint16
 
-// Roles. The permissions table in package rpc defines what each may call.
+// Roles. The permissions table in package rpc/server defines what each may call.
 const (
 	// Service is for applications that process orders.
 	Service Roles = 1 << iota

@@ -15,7 +15,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// wireCodes maps domain error classes to status codes. The documentation of package rpc gives the reasons.
+// wireCodes maps domain error classes to status codes. The documentation of package rpc/server gives the reasons.
 var wireCodes = map[ledger.Class]connect.Code{
 	ledger.ClassInvalid:         connect.CodeInvalidArgument,
 	ledger.ClassNotFound:        connect.CodeNotFound,

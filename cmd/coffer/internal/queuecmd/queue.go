@@ -92,7 +92,7 @@ func (q *queueEnqueue) Run(c *cli.Context) error {
 	return printTask(c, res[0], res[0].GetJob(), res[0].GetReplayed())
 }
 
-// payload returns the payload from --payload or --file. It rejects files larger than work.MaxPayload.
+// payload returns the payload from --payload or --file. It rejects files larger than queue.MaxPayload.
 func (q *queueEnqueue) payload() ([]byte, error) {
 	if q.File == "" {
 		return []byte(q.Payload), nil

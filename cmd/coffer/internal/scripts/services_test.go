@@ -156,10 +156,10 @@ func (s *services) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// Ahead implements rpc.TestClock.
+// Ahead implements server.TestClock.
 func (s *services) Ahead() time.Duration { return time.Until(s.current.now) }
 
-// Advance implements rpc.TestClock. Like the clock of "coffer dev", it stops wherever something expires or renews.
+// Advance implements server.TestClock. Like the clock of "coffer dev", it stops wherever something expires or renews.
 func (s *services) Advance(_ context.Context, d time.Duration, _ string) (replayed bool, _ error) {
 	n := s.current
 	target := n.now.Add(d)

@@ -1,6 +1,6 @@
-package rpc
+package server
 
-// .ci/record-behavior adds this file to a release's package rpc through a build overlay.
+// .ci/record-behavior adds this file to a release's package rpc/server through a build overlay.
 
 import (
 	"context"
