@@ -175,7 +175,7 @@ var commandCopies = map[string]commandCopy{
 		},
 	},
 	"canonical form": {
-		code:    "ledger/canonical.go, or Command.CartDigest in ledger/cart.go",
+		code:    "ledger/command_canonical.go, or Command.CartDigest in ledger/order_command.go",
 		applies: func(ledger.Op) bool { return true },
 		keeps:   oneWay(canonical),
 		omits: []omission{
