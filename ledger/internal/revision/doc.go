@@ -16,7 +16,7 @@
 // moves nothing yet. The other changes take the standing, and say what must move.
 //
 // Orders without a total have no equation, and are judged by which payments stand. The interface totalRules in total.go is
-// the seam, and without_total.go has their rules. Skip that file, quotes.go and format3.go to read about priced lines.
+// the seam, and unpriced_rules.go has their rules. Skip that file, unpriced_quotes.go and format3.go to read about priced lines.
 //
 // # One order
 //

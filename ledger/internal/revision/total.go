@@ -10,7 +10,7 @@ import (
 )
 
 // totalRules is what depends on whether a revision states a total. With a total, the equation of package account decides.
-// The rules without one are in without_total.go.
+// The rules without one are in unpriced_rules.go.
 type totalRules interface {
 	// compare compares the paid revision with what the customer has given, and describe gives the evidence.
 	compare(s Standing) account.Gap
