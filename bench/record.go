@@ -124,8 +124,8 @@ func (t *tally) add(c *ledger.Command, r *Reply) {
 	if r.short {
 		t.short++
 	}
-	if c.Op == ledger.OpHoldOrder && c.Cart.Revision == 1 && r.Code == "" {
-		t.budget(c.Cart.Benefits[0].Budget).granted++
+	if c.Op == ledger.OpHoldOrder && c.Order.Revision == 1 && r.Code == "" {
+		t.budget(c.Order.Benefits[0].Budget).granted++
 	}
 	if c.Op != ledger.OpReserve && c.Op != ledger.OpHold {
 		return

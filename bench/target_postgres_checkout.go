@@ -34,17 +34,17 @@ func (p *postgres) checkCode(ctx context.Context, c *ledger.Command) Reply {
 
 // doOrder runs a command on a whole order of the workload checkout or storefront.
 func (p *postgres) doOrder(ctx context.Context, c *ledger.Command) Reply {
-	order, revision := c.Key.Order, c.Cart.Revision
+	order, revision := c.Key.Order, c.Order.Revision
 	switch c.Op {
 	case ledger.OpCommitOrder:
-		if paid := c.Cart.Amount; paid != nil { // only a priced cart has an amount to pay
+		if paid := c.Order.Amount; paid != nil { // only a priced cart has an amount to pay
 			return p.call(ctx, c, pgPayCart, order, revision, c.ID, *paid)
 		}
 		return p.call(ctx, c, pgSettleOrder, order, revision, "C", c.ID)
 	case ledger.OpReleaseOrder:
 		return p.call(ctx, c, pgSettleOrder, order, revision, "L", "")
 	}
-	discount, credit := &c.Cart.Benefits[0], &c.Cart.Benefits[1]
+	discount, credit := &c.Order.Benefits[0], &c.Order.Benefits[1]
 	customer, wallet := c.Attributes[0].Value, p.budget(credit.Budget).number
 	request := sha256.Sum256(fmt.Appendln(nil, discount.Code, customer, discount.Amount, wallet, credit.Amount))
 	return p.call(ctx, c, pgHoldOrder, order, revision, request[:], discount.Code, customer, pgRoute(c),

@@ -28,10 +28,10 @@ func (c *cart) task(i uint64) task {
 	r := c.rand(i)
 	hold := ledger.Command{
 		Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: c.names.order(i)}, TTL: holdTTL,
-		Cart: &ledger.Cart{Revision: 1, Benefits: make([]ledger.CartBenefit, len(c.specs))},
+		Order: &ledger.OrderCommand{Revision: 1, Benefits: make([]ledger.CartBenefit, len(c.specs))},
 	}
 	for n := range c.specs {
-		hold.Cart.Benefits[n] = ledger.CartBenefit{Key: benefit + strconv.Itoa(n), Budget: c.specs[n].id, Amount: amount(r), Currency: currency}
+		hold.Order.Benefits[n] = ledger.CartBenefit{Key: benefit + strconv.Itoa(n), Budget: c.specs[n].id, Amount: amount(r), Currency: currency}
 	}
 	return task{{op: "hold", commands: []ledger.Command{hold}}}
 }

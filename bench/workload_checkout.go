@@ -166,11 +166,11 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 
 	c := o.command(ledger.OpHoldOrder)
 	c.TTL, c.Attributes = o.ttl, o.attributes
-	c.Cart.Benefits = make([]ledger.CartBenefit, len(o.benefits))
+	c.Order.Benefits = make([]ledger.CartBenefit, len(o.benefits))
 	effects := make([]effect, len(o.benefits))
 	for i := range o.benefits {
 		b := &o.benefits[i]
-		c.Cart.Benefits[i] = b.CartBenefit
+		c.Order.Benefits[i] = b.CartBenefit
 		effects[i] = effect{budget: b.payer, held: b.Amount}
 	}
 	for i := range previous {
@@ -182,7 +182,7 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 
 func (o *checkoutOrder) commit() step {
 	c := o.command(ledger.OpCommitOrder)
-	c.ID, c.Cart.Paid = "pay-"+o.key.Order, true
+	c.ID, c.Order.Paid = "pay-"+o.key.Order, true
 
 	s := step{op: "commit", settles: true, commands: []ledger.Command{c}}
 	for i := range o.benefits {
@@ -216,5 +216,5 @@ func (o *checkoutOrder) refund() step {
 }
 
 func (o *checkoutOrder) command(op ledger.Op) ledger.Command {
-	return ledger.Command{Op: op, Key: o.key, Cart: &ledger.Cart{Revision: o.revision}}
+	return ledger.Command{Op: op, Key: o.key, Order: &ledger.OrderCommand{Revision: o.revision}}
 }

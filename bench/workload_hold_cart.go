@@ -18,7 +18,7 @@ type cartTarget interface {
 // cartCall is a HoldCart. Its response sets the revision and the amount of the payment that follows.
 type cartCall struct {
 	request *cofferv1.HoldCartRequest
-	payment *ledger.Cart
+	payment *ledger.OrderCommand
 	// due is the amount that the response must leave to pay, in minor units.
 	due int64
 }
@@ -55,7 +55,7 @@ func (w holdCart) task(i uint64) task {
 
 	hold := o.hold("hold", discount, 9*discount)
 	commit := o.commit()
-	payment := commit.commands[0].Cart
+	payment := commit.commands[0].Order
 	payment.Amount = new(int64)
 
 	hold.cart = &cartCall{payment: payment, request: &cofferv1.HoldCartRequest{

@@ -28,7 +28,7 @@ func (w pricedByShop) task(i uint64) task {
 	request, hold := t[0].cart.request, &t[0].commands[0]
 	t[0].cart = nil
 
-	cart := hold.Cart
+	cart := hold.Order
 	cart.Currency, cart.Total = currency, new(int64)
 	cart.Benefits[1].UpTo = true
 	for _, l := range request.GetLines() {

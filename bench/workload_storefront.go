@@ -125,7 +125,7 @@ func (w storefront) cart(i uint64) *shownCart {
 		shoes:    8000 + 10*w.rand(i).Int64N(400),
 		socks:    2,
 		credit:   storeCredit,
-		payment:  &ledger.Cart{Paid: true, Amount: new(int64)},
+		payment:  &ledger.OrderCommand{Paid: true, Amount: new(int64)},
 	}
 }
 
@@ -192,7 +192,7 @@ type shownCart struct {
 	socks             int64 // their quantity
 	credit            int64 // what the wallet pays
 	// payment gets its revision and its amount from each response.
-	payment *ledger.Cart
+	payment *ledger.OrderCommand
 }
 
 // show returns a HoldCart of the cart as it is now.
@@ -221,7 +221,7 @@ func (c *shownCart) show(op string) step {
 // pay returns the commit of the revision that was shown last.
 func (c *shownCart) pay(id string) step {
 	s := c.order.commit()
-	s.commands[0].ID, s.commands[0].Cart = id, c.payment
+	s.commands[0].ID, s.commands[0].Order = id, c.payment
 
 	return s
 }

@@ -63,7 +63,7 @@ func (w shopping) task(i uint64) task {
 
 	commit := o.commit()
 	commit.commands[0].ID = w.names.uuid("payment", i)
-	commit.commands[0].Cart.Amount = new(int64(due))
+	commit.commands[0].Order.Amount = new(int64(due))
 
 	return append(t, commit)
 }
@@ -76,7 +76,7 @@ func (o *checkoutOrder) quotedHold(op string, share, due int64) step {
 		{ID: "scarf", Quantity: int64(o.revision), Amount: share / 4},
 	}}
 
-	cart := s.commands[0].Cart
+	cart := s.commands[0].Order
 	cart.Total, cart.Currency = new(due+2*share), currency
 	cart.Benefits[0].CodeType = ledger.CodeTypeCoupon
 	for i := range cart.Benefits {

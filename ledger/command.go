@@ -172,9 +172,9 @@ type Command struct {
 	// expects, or 0 for any.
 	Changes Changes
 	Version uint64
-	// Cart is set for a command on a whole order, and Step for each of its per-benefit steps.
-	Cart *Cart
-	Step *Step
+	// Order is set for a command on a whole order, and Step for each of its per-benefit steps.
+	Order *OrderCommand
+	Step  *Step
 	// Grant, if not nil, makes a Reserve a redemption: it is committed at once, and pays for this Fund of a wallet.
 	Grant *Command
 	// Correlation is a tracing ID. It does not affect the decision.

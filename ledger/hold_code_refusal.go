@@ -72,15 +72,15 @@ func (c *Command) HasCode() bool { return c.Code != "" || c.CodeID != "" }
 
 // LacksCodeBudget reports whether the command, or a benefit of its cart, has a CodeID but no budget yet.
 func (c *Command) LacksCodeBudget() bool {
-	if c.Cart != nil {
-		return slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.CodeID != "" && b.Budget.IsZero() })
+	if c.Order != nil {
+		return slices.ContainsFunc(c.Order.Benefits, func(b CartBenefit) bool { return b.CodeID != "" && b.Budget.IsZero() })
 	}
 	return c.CodeID != "" && c.Budget.IsZero() && c.Step == nil
 }
 
 // WithoutGuesses returns c, or a copy of it without the budgets that routing has guessed.
 func (c *Command) WithoutGuesses() *Command {
-	inCart := c.Cart != nil && slices.ContainsFunc(c.Cart.Benefits, func(b CartBenefit) bool { return b.BudgetGuessed })
+	inCart := c.Order != nil && slices.ContainsFunc(c.Order.Benefits, func(b CartBenefit) bool { return b.BudgetGuessed })
 	if !inCart && !c.BudgetGuessed {
 		return c
 	}
@@ -89,10 +89,10 @@ func (c *Command) WithoutGuesses() *Command {
 		plain.Budget, plain.BudgetGuessed = BudgetID{}, false
 		return &plain
 	}
-	plain.Cart = new(*c.Cart)
-	plain.Cart.Benefits = slices.Clone(c.Cart.Benefits)
-	for i := range plain.Cart.Benefits {
-		if b := &plain.Cart.Benefits[i]; b.BudgetGuessed {
+	plain.Order = new(*c.Order)
+	plain.Order.Benefits = slices.Clone(c.Order.Benefits)
+	for i := range plain.Order.Benefits {
+		if b := &plain.Order.Benefits[i]; b.BudgetGuessed {
 			b.Budget, b.BudgetGuessed = BudgetID{}, false
 		}
 	}

@@ -35,8 +35,8 @@ const (
 	MaxCartQuoteBytes = 48 << 10
 )
 
-// Cart holds the arguments of a command on a whole order.
-type Cart struct {
+// OrderCommand holds the arguments of a command on a whole order.
+type OrderCommand struct {
 	// Revision is the version of the cart, which puts an order's commands in sequence. Zero means the next revision for
 	// HoldOrder, and the current revision for other commands.
 	Revision uint64
@@ -148,7 +148,7 @@ type OrderBenefit struct {
 
 // PendingSteps lists the steps that must run before a command on a whole order is sent again.
 type PendingSteps struct {
-	// Steps may run in any order. Once they have run, the sender retries the command with Cart.Done set to Fence.
+	// Steps may run in any order. Once they have run, the sender retries the command with OrderCommand.Done set to Fence.
 	Steps []Command
 	Fence uint64
 	// Budget and Via, if set, select the bucket that runs the retry.
@@ -160,29 +160,29 @@ type PendingSteps struct {
 
 // ResumeOrder returns the command that completes the pending change of an order, if it has one.
 func ResumeOrder(tenant, order string) Command {
-	return Command{Op: OpHoldOrder, Key: OrderKey{Tenant: tenant, Order: order}, Cart: &Cart{Resume: true}}
+	return Command{Op: OpHoldOrder, Key: OrderKey{Tenant: tenant, Order: order}, Order: &OrderCommand{Resume: true}}
 }
 
 // RouteKey returns the key that selects the command's bucket within its budget.
 func (c *Command) RouteKey() OrderKey {
 	k := c.Key
-	if c.Cart != nil {
-		k.Benefit = c.Cart.Via
+	if c.Order != nil {
+		k.Benefit = c.Order.Via
 	}
 	return k
 }
 
-// normalizeCart routes a HoldOrder to the bucket of its first benefit, preferably not a wallet's, unless Cart.Via is
+// normalizeCart routes a HoldOrder to the bucket of its first benefit, preferably not a wallet's, unless OrderCommand.Via is
 // already set.
 func (c *Command) normalizeCart() {
 	switch {
-	case c.Cart == nil:
-		c.Cart = &Cart{}
-	case c.Op == OpHoldOrder && c.Cart.Via == "" && len(c.Cart.Benefits) > 0:
-		cart := *c.Cart
+	case c.Order == nil:
+		c.Order = &OrderCommand{}
+	case c.Op == OpHoldOrder && c.Order.Via == "" && len(c.Order.Benefits) > 0:
+		cart := *c.Order
 		i := max(0, slices.IndexFunc(cart.Benefits, func(b CartBenefit) bool { return !b.Wallet }))
 		c.Budget, cart.Via = cart.Benefits[i].Budget, cart.Benefits[i].Key
-		c.Cart = &cart
+		c.Order = &cart
 	}
 }
 
@@ -203,23 +203,23 @@ func (c *Command) validateCart() *Rejection {
 	if r := CheckAttributes(c.Attributes); r != nil {
 		return r
 	}
-	if r := cmp.Or(c.Cart.checkLines(), c.Cart.checkAmounts(), c.checkChannel(), c.checkCollectBy()); r != nil {
+	if r := cmp.Or(c.Order.checkLines(), c.Order.checkAmounts(), c.checkChannel(), c.checkCollectBy()); r != nil {
 		return r
 	}
-	field, benefits := "benefits", c.Cart.Benefits
+	field, benefits := "benefits", c.Order.Benefits
 	if c.Op == OpCommitOrder {
 		field = "quotes"
 	}
 	switch {
-	case c.Cart.Revision > math.MaxInt64:
-		return Invalid("revision", fmt.Sprint(c.Cart.Revision), "0 to 9223372036854775807", "is out of range")
+	case c.Order.Revision > math.MaxInt64:
+		return Invalid("revision", fmt.Sprint(c.Order.Revision), "0 to 9223372036854775807", "is out of range")
 	case len(benefits) > MaxCartBenefits:
 		return Invalid(field, fmt.Sprint(len(benefits)), fmt.Sprint(MaxCartBenefits), "exceeds the maximum count")
 	case c.Op == OpHoldOrder && len(benefits) > 0 && c.TTL < time.Millisecond:
 		return checkTTL(c.TTL)
-	case c.Cart.UpToTotal < 0:
-		return Invalid("up_to_total_minor", itoa(c.Cart.UpToTotal), "a positive amount, or 0 for none", "is negative")
-	case c.Cart.Paid && len(benefits) > 0:
+	case c.Order.UpToTotal < 0:
+		return Invalid("up_to_total_minor", itoa(c.Order.UpToTotal), "a positive amount, or 0 for none", "is negative")
+	case c.Order.Paid && len(benefits) > 0:
 		return Invalid(field, fmt.Sprint(len(benefits)), "none; send them with the revision", "cannot be combined with paid")
 	}
 	size := 0
@@ -238,8 +238,8 @@ func (c *Command) validateCart() *Rejection {
 
 // checkCartBenefit validates benefit i as the Reserve or Commit that it will become.
 func (c *Command) checkCartBenefit(i int) *Rejection {
-	b := &c.Cart.Benefits[i]
-	if slices.ContainsFunc(c.Cart.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
+	b := &c.Order.Benefits[i]
+	if slices.ContainsFunc(c.Order.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
 		return Invalid("benefit_key", Excerpt(b.Key), "each benefit once", "is repeated")
 	}
 	if b.CodeType != 0 && b.Code == "" && b.CodeID == "" {
@@ -252,11 +252,11 @@ func (c *Command) checkCartBenefit(i int) *Rejection {
 	}
 
 	// The quote of a cart with priced lines may have only funders.
-	if len(c.Cart.Lines) > 0 && b.Quote != nil && len(b.Quote.Lines) == 0 {
+	if len(c.Order.Lines) > 0 && b.Quote != nil && len(b.Quote.Lines) == 0 {
 		step.Quote = new(*b.Quote)
 		step.Quote.Lines = []QuoteLine{{ID: b.Key, Quantity: 1, Amount: b.Amount}}
 	}
-	return cmp.Or(step.Validate(), c.Cart.checkNamedLines(b))
+	return cmp.Or(step.Validate(), c.Order.checkNamedLines(b))
 }
 
 // size returns the approximate encoded size of a quote, which may be nil.
@@ -277,35 +277,35 @@ func (q *Quote) size() int {
 // CartDigest returns a fingerprint of a command on a whole order. It ignores the revision, and the sequence in which
 // the benefits are listed unless they share a total.
 func (c *Command) CartDigest() string {
-	benefits := make([]string, len(c.Cart.Benefits))
-	for i := range c.Cart.Benefits {
-		b := &c.Cart.Benefits[i]
+	benefits := make([]string, len(c.Order.Benefits))
+	for i := range c.Order.Benefits {
+		b := &c.Order.Benefits[i]
 		step := b.Reserve(c)
 		if b.CodeID != "" {
 			step.Budget = BudgetID{} // the coupon code determines the budget
 		}
 		benefits[i] = string(appendField(appendField(step.Canonical(), flagValue(b.Wallet)), b.Key))
 	}
-	if c.Cart.UpToTotal == 0 && c.Cart.Total == nil {
+	if c.Order.UpToTotal == 0 && c.Order.Total == nil {
 		slices.Sort(benefits)
 	}
 	b := appendField(append(make([]byte, 0, 128), byte(c.Op)), c.ID)
 	for _, benefit := range benefits {
 		b = appendField(b, benefit)
 	}
-	if c.Cart.Net || c.Cart.UpToTotal > 0 {
-		b = appendInt(appendField(b, flagValue(c.Cart.Net)), c.Cart.UpToTotal)
+	if c.Order.Net || c.Order.UpToTotal > 0 {
+		b = appendInt(appendField(b, flagValue(c.Order.Net)), c.Order.UpToTotal)
 	}
-	if amount := cmp.Or(c.Cart.Total, c.Cart.Amount); amount != nil {
-		b = appendField(appendInt(b, *amount), c.Cart.Currency)
+	if amount := cmp.Or(c.Order.Total, c.Order.Amount); amount != nil {
+		b = appendField(appendInt(b, *amount), c.Order.Currency)
 	}
-	if c.Cart.FromCart || c.Cart.MinimumCharge > 0 {
-		b = appendInt(appendField(b, flagValue(c.Cart.FromCart)), c.Cart.MinimumCharge)
+	if c.Order.FromCart || c.Order.MinimumCharge > 0 {
+		b = appendInt(appendField(b, flagValue(c.Order.FromCart)), c.Order.MinimumCharge)
 	}
-	if !c.Cart.CollectBy.IsZero() {
-		b = appendInt(b, c.Cart.CollectBy.UnixMilli())
+	if !c.Order.CollectBy.IsZero() {
+		b = appendInt(b, c.Order.CollectBy.UnixMilli())
 	}
-	return digest(c.Cart.appendLines(b))[:16]
+	return digest(c.Order.appendLines(b))[:16]
 }
 
 // RefuseCart combines the rejections of several benefits into one. The result has the code and details of the first

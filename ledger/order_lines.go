@@ -48,17 +48,17 @@ type OrderReturn struct {
 }
 
 // SellsGiftCard reports whether one of the cart's lines is a gift card. c may be nil.
-func (c *Cart) SellsGiftCard() bool {
+func (c *OrderCommand) SellsGiftCard() bool {
 	return c != nil && slices.ContainsFunc(c.Lines, func(l PricedLine) bool { return l.GiftCard })
 }
 
 // StatesTax reports whether one of the cart's lines states its tax. c may be nil.
-func (c *Cart) StatesTax() bool {
+func (c *OrderCommand) StatesTax() bool {
 	return c != nil && slices.ContainsFunc(c.Lines, func(l PricedLine) bool { return l.Tax != 0 })
 }
 
 // checkLines checks the priced lines of a HoldOrder.
-func (c *Cart) checkLines() *Rejection {
+func (c *OrderCommand) checkLines() *Rejection {
 	if len(c.Lines) == 0 {
 		return nil
 	}
@@ -93,7 +93,7 @@ func (l PricedLine) check(seen map[string]bool) *Rejection {
 }
 
 // CheckSize rejects a cart whose priced lines are too large to be stored with the shares of so many benefits.
-func (c *Cart) CheckSize(benefits int) *Rejection {
+func (c *OrderCommand) CheckSize(benefits int) *Rejection {
 	const lineBytes, shareBytes = 16, 8
 
 	size := 0
@@ -116,7 +116,7 @@ func (c *Cart) CheckSize(benefits int) *Rejection {
 }
 
 // checkNamedLines checks the priced lines that a benefit refers to.
-func (c *Cart) checkNamedLines(b *CartBenefit) *Rejection {
+func (c *OrderCommand) checkNamedLines(b *CartBenefit) *Rejection {
 	var quoted []QuoteLine
 	if b.Quote != nil && len(c.Lines) > 0 {
 		quoted = b.Quote.Lines
@@ -143,7 +143,7 @@ func (c *Cart) checkNamedLines(b *CartBenefit) *Rejection {
 	return nil
 }
 
-func (c *Cart) unitsOf(id string) int64 {
+func (c *OrderCommand) unitsOf(id string) int64 {
 	if i := slices.IndexFunc(c.Lines, func(l PricedLine) bool { return l.ID == id }); i >= 0 {
 		return c.Lines[i].Quantity
 	}
@@ -152,7 +152,7 @@ func (c *Cart) unitsOf(id string) int64 {
 
 // appendLines appends the priced lines to the input of a digest. It leaves out GiftCard and Tax, so that a hold from before
 // store format 9 can be repeated with them.
-func (c *Cart) appendLines(b []byte) []byte {
+func (c *OrderCommand) appendLines(b []byte) []byte {
 	for _, l := range c.Lines {
 		b = appendField(appendField(b, l.ID), flagValue(l.Shipping))
 		b = appendInt(appendInt(b, l.Quantity), l.Price)

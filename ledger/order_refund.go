@@ -72,10 +72,10 @@ type BenefitAmount struct {
 
 // refundRequest returns the command's refund, which is empty if it has none.
 func (c *Command) refundRequest() *RefundRequest {
-	if c.Cart == nil || c.Cart.Refund == nil {
+	if c.Order == nil || c.Order.Refund == nil {
 		return &RefundRequest{}
 	}
-	return c.Cart.Refund
+	return c.Order.Refund
 }
 
 // values returns the request's canonical fields. They are readable, because approvers see them.

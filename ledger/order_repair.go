@@ -13,7 +13,7 @@ type Repair struct {
 }
 
 // RepairsOrder reports whether the command is the repair of a whole order.
-func (c *Command) RepairsOrder() bool { return c.Cart != nil && c.Cart.Repair != nil }
+func (c *Command) RepairsOrder() bool { return c.Order != nil && c.Order.Repair != nil }
 
 // ApprovedAs is like [Op.ApprovedAs], and also covers repairs. One that commits an order takes ended holds again, as a
 // reclaim does.
@@ -33,5 +33,5 @@ func (c *Command) repairValues() []string {
 	if !c.RepairsOrder() {
 		return nil
 	}
-	return []string{fmt.Sprint(c.Cart.Revision), optionalValue(c.Cart.Amount)}
+	return []string{fmt.Sprint(c.Order.Revision), optionalValue(c.Order.Amount)}
 }

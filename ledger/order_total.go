@@ -61,7 +61,7 @@ func checkPrice(field string, amount *int64) *Rejection {
 }
 
 // checkAmounts checks the total of a HoldOrder, and the payment of a CommitOrder.
-func (c *Cart) checkAmounts() *Rejection {
+func (c *OrderCommand) checkAmounts() *Rejection {
 	if r := checkPrice("total_minor", c.Total); r != nil {
 		return r
 	}
@@ -94,10 +94,10 @@ func optionalValue(amount *int64) string {
 
 // checkChannel checks the channel of a CommitOrder. A statement can list a payment only by its ID.
 func (c *Command) checkChannel() *Rejection {
-	if c.Cart.Channel != "" && c.ID == "" {
-		return Invalid("channel", Excerpt(c.Cart.Channel), "none", "requires payment_id")
+	if c.Order.Channel != "" && c.ID == "" {
+		return Invalid("channel", Excerpt(c.Order.Channel), "none", "requires payment_id")
 	}
-	return checkOptionalID("channel", c.Cart.Channel)
+	return checkOptionalID("channel", c.Order.Channel)
 }
 
 // checkCollectBy checks a CommitOrder that names a date. An older node drops the date, and then rejects the amount 0. Without
@@ -105,7 +105,7 @@ func (c *Command) checkChannel() *Rejection {
 func (c *Command) checkCollectBy() *Rejection {
 	const withDate = "is not allowed with collect_by_time; commit each collection by itself"
 
-	switch cart := c.Cart; {
+	switch cart := c.Order; {
 	case cart.CollectBy.IsZero():
 		return nil
 	case c.Op != OpCommitOrder || c.RepairsOrder() || cart.CollectBy.Unix() <= 0:

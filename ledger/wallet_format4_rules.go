@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The files format4_*.go hold the rules of wallets up to store format 4, which infer what has paid for a charge from its
+// The files wallet_format4_*.go hold the rules of wallets up to store format 4, which infer what has paid for a charge from its
 // receipts and from lists in the wallet's row. They run until a store's format is raised.
 
 // format4Rules implements [creditRules] for those formats.

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// From store format 5 on, package lots decides which credits pay for what. The files lots_*.go check commands, call its
-// rules, and write their effect as entries. The files format4_*.go hold the rules of earlier formats.
+// From store format 5 on, package lots decides which credits pay for what. The files wallet_lots_*.go check commands, call its
+// rules, and write their effect as entries. The files wallet_format4_*.go hold the rules of earlier formats.
 
 // Bounds of a wallet's grants.
 const (

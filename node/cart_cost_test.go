@@ -29,19 +29,19 @@ func (s *flashSale) taughtCart(n int) (cmds []ledger.Command) {
 	for revision := range int64(2) {
 		share := 10 + revision
 		quote := &ledger.Quote{Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: share}}}
-		cart := &ledger.Cart{Revision: uint64(revision + 1), Total: new(due + 2*share), Currency: "BRL", Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Revision: uint64(revision + 1), Total: new(due + 2*share), Currency: "BRL", Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Code: "WELCOME", Amount: share, Currency: "BRL", Quote: quote},
 			{Key: "credit", Budget: wallet, Wallet: true, Amount: share, Currency: "BRL", Quote: quote},
 		}}
 		customer := []ledger.Attribute{{Name: "customer", Value: id}}
-		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Cart: cart, TTL: ttl, Attributes: customer})
+		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Order: cart, TTL: ttl, Attributes: customer})
 	}
 	if abandoned {
 		return cmds
 	}
 
-	paid := &ledger.Cart{Revision: 2, Paid: true, Amount: new(int64(due))}
-	return append(cmds, ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: "p" + id, Cart: paid})
+	paid := &ledger.OrderCommand{Revision: 2, Paid: true, Amount: new(int64(due))}
+	return append(cmds, ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: "p" + id, Order: paid})
 }
 
 // openMeteredShop creates the code of taughtCart, and starts three nodes. The meter also sees the commands.
@@ -166,12 +166,12 @@ func TestRevisedCartKeepsOneRowByState(t *testing.T) {
 }
 
 func quotedRevision(order string, revision int, amount int64) ledger.Command {
-	cart := &ledger.Cart{Revision: uint64(revision), Benefits: []ledger.CartBenefit{
+	cart := &ledger.OrderCommand{Revision: uint64(revision), Benefits: []ledger.CartBenefit{
 		{Key: "credit", Budget: storetest.Budget("w0"), Wallet: true, Amount: 1, Currency: "BRL"},
 	}}
 	if amount > 0 {
 		quote := &ledger.Quote{Lines: []ledger.QuoteLine{{ID: "hat", Quantity: 1, Amount: amount}}}
 		cart.Benefits = append(cart.Benefits, ledger.CartBenefit{Key: "sale", Budget: storetest.Budget("sale"), Amount: amount, Currency: "BRL", Quote: quote})
 	}
-	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, Cart: cart, TTL: time.Hour}
+	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: order}, Order: cart, TTL: time.Hour}
 }

@@ -135,12 +135,12 @@ func (s *flashSale) sell(n int) {
 	var holds, commits []ledger.Command
 	for range n {
 		key := ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o", s.orders)}
-		cart := &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("sale"), Amount: 1, Currency: "BRL"},
 			{Key: "credit", Budget: storetest.Budget(fmt.Sprint("w", s.orders%s.wallets)), Amount: 1, Currency: "BRL", Wallet: true},
 		}}
-		holds = append(holds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Cart: cart, TTL: time.Hour})
-		commits = append(commits, ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: key.Order, Cart: &ledger.Cart{Revision: 1, Paid: true}})
+		holds = append(holds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Order: cart, TTL: time.Hour})
+		commits = append(commits, ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: key.Order, Order: &ledger.OrderCommand{Revision: 1, Paid: true}})
 		s.orders++
 	}
 	s.do(holds)

@@ -79,7 +79,7 @@ func (c *call) tickets(ctx context.Context, cmds []ledger.Command) []*ticket {
 			t.cmd.Term = term
 		}
 
-		cart := cmds[i].Cart
+		cart := cmds[i].Order
 		if cart != nil {
 			t.placed = cart.Via != "" || len(cart.Buckets) > 0
 			t.cmd.CallErr = ctx.Err // lets the store drop a hold whose caller has given up

@@ -7,7 +7,7 @@ import (
 )
 
 // located reports whether t is a command on a whole order whose buckets have been looked up.
-func (t *ticket) located() bool { return t.cmd.Op.OnOrder() && len(t.cmd.Cart.Buckets) > 0 }
+func (t *ticket) located() bool { return t.cmd.Op.OnOrder() && len(t.cmd.Order.Buckets) > 0 }
 
 // placeCart sends a command on a whole order to its first benefit that is not in a wallet. That bucket may be hot, and
 // its batch can take the wallets along. A choice that another node or an earlier transaction has made stays.
@@ -16,7 +16,7 @@ func (d *definitions) placeCart(t *ticket) {
 		d.chooseBenefit(t)
 	}
 	if t.located() {
-		t.bucket = t.cmd.Cart.Buckets[0]
+		t.bucket = t.cmd.Order.Buckets[0]
 	}
 
 	// findOthers needs the definitions of the cart's campaigns.
@@ -33,7 +33,7 @@ func (d *definitions) placeCart(t *ticket) {
 // chooseBenefit records in a command which of its benefits decides its route. Normalize has copied the cart, so the
 // caller's stays as it is.
 func (d *definitions) chooseBenefit(t *ticket) {
-	cart := t.cmd.Cart
+	cart := t.cmd.Order
 
 	// A command such as a commit has the buckets that its order holds in. The chosen one moves to the front.
 	if t.located() {
@@ -56,7 +56,7 @@ func requestedBenefits(c *ledger.Command) []ledger.CartBenefit {
 	if c.Op != ledger.OpHoldOrder {
 		return nil
 	}
-	return c.Cart.Benefits
+	return c.Order.Benefits
 }
 
 // findOthers sets the further buckets of a routed ticket: the wallet of a redemption, or the campaigns of a cart that meet
@@ -70,7 +70,7 @@ func (d *definitions) findOthers(t *ticket) {
 		return
 	}
 
-	held := c.Cart.Buckets
+	held := c.Order.Buckets
 	if len(held) == 0 {
 		held = d.router.store.HeldBuckets(c.Key)
 	}

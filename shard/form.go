@@ -203,14 +203,14 @@ func (b *batch) claim(q *queue) {
 
 // bytesOf estimates what a command writes.
 func bytesOf(c *ledger.Command) int {
-	if c.Cart == nil {
+	if c.Order == nil {
 		return benefitBytes + quoteBytes(c.Quote)
 	}
 
-	bytes := benefitBytes * max(1, len(c.Cart.Benefits), len(c.Cart.Buckets))
-	bytes += lineBytes * len(c.Cart.Lines)
-	for i := range c.Cart.Benefits {
-		bytes += quoteBytes(c.Cart.Benefits[i].Quote)
+	bytes := benefitBytes * max(1, len(c.Order.Benefits), len(c.Order.Buckets))
+	bytes += lineBytes * len(c.Order.Lines)
+	for i := range c.Order.Benefits {
+		bytes += quoteBytes(c.Order.Benefits[i].Quote)
 	}
 	return bytes
 }

@@ -88,10 +88,10 @@ func (e *Executor) mayForward(c *chain) bool {
 // formatToForward returns the store format from which on every peer knows the fields of c. An older peer would refuse them,
 // together with the other commands in the same request.
 func formatToForward(c *ledger.Command) uint64 {
-	namesDate := c.Cart != nil && !c.Cart.CollectBy.IsZero()
+	namesDate := c.Order != nil && !c.Order.CollectBy.IsZero()
 
 	switch {
-	case c.Usage != nil, c.Delivered, c.Cart.SellsGiftCard(), c.Cart.StatesTax(), namesDate:
+	case c.Usage != nil, c.Delivered, c.Order.SellsGiftCard(), c.Order.StatesTax(), namesDate:
 		return schema.Format9
 	case c.Grant != nil:
 		return schema.Format6

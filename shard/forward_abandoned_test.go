@@ -13,12 +13,12 @@ import (
 func TestStalledPeerDoesNotRepeatAHold(t *testing.T) {
 	order := ledger.OrderKey{Tenant: tenant, Order: "o"}
 	hold := func(amount int64, fromCart bool) ledger.Command {
-		return ledger.Command{Op: ledger.OpHoldOrder, Key: order, TTL: time.Hour, Cart: &ledger.Cart{
+		return ledger.Command{Op: ledger.OpHoldOrder, Key: order, TTL: time.Hour, Order: &ledger.OrderCommand{
 			Total: new(int64(8800)), Currency: "BRL", FromCart: fromCart,
 			Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: budget("sale"), Amount: amount, Currency: "BRL"}},
 		}}
 	}
-	release := ledger.Command{Op: ledger.OpReleaseOrder, Key: order, Cart: &ledger.Cart{Revision: 1}}
+	release := ledger.Command{Op: ledger.OpReleaseOrder, Key: order, Order: &ledger.OrderCommand{Revision: 1}}
 
 	for name, tc := range map[string]struct {
 		stalled, next ledger.Command

@@ -21,7 +21,7 @@ func TestGiftCardLineIsForwardedOnlyToCurrentPeers(t *testing.T) {
 
 		a.must(ledger.Command{
 			Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: time.Hour,
-			Cart: &ledger.Cart{
+			Order: &ledger.OrderCommand{
 				Revision: 1, Total: new(int64(300)), Currency: "BRL",
 				Lines:    []ledger.PricedLine{{ID: "shoes", Quantity: 1, Price: 100}, {ID: "gift", Quantity: 1, Price: 200, GiftCard: true}},
 				Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: id, Amount: 10, Currency: "BRL"}},

@@ -13,7 +13,7 @@ import (
 // change of a cart.
 func finishes(c *ledger.Command) bool {
 	if c.Op == ledger.OpHoldOrder {
-		return c.Cart != nil && c.Cart.Done != 0
+		return c.Order != nil && c.Order.Done != 0
 	}
 
 	actsOnExisting := !c.Op.Opens() && !c.Op.OnBudget()

@@ -200,13 +200,13 @@ func TestCartsDoNotStarveTheirOtherCampaign(t *testing.T) {
 		cfg.BatchLimit = 2
 		h := open(t, cfg)
 		sale, shipping := h.funded("sale", 1, 100, ledger.Policy{}), h.funded("shipping", 1, 100, ledger.Policy{})
-		cart := &ledger.Cart{Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Benefits: []ledger.CartBenefit{
 			{Key: "sale", Budget: sale, Amount: 1, Currency: "BRL"}, {Key: "ship", Budget: shipping, Amount: 1, Currency: "BRL"},
 		}}
 
 		opened := h.gate.shut()
 		for i := 1; i <= 9; i++ {
-			h.submit(ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: orderKey(i).Order}, Cart: cart, TTL: time.Minute})
+			h.submit(ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: orderKey(i).Order}, Order: cart, TTL: time.Minute})
 		}
 		h.submit(reserve(shipping, 0, 1))
 

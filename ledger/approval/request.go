@@ -121,7 +121,7 @@ func appendKey(b []byte, c *ledger.Command) []byte {
 		return appendStrings(b, "budget", c.ID)
 	}
 	if c.RepairsOrder() { // approvers agree to the repair of the order as it is
-		b = appendStrings(b, "repair", strconv.FormatUint(c.Cart.Repair.Version, 10))
+		b = appendStrings(b, "repair", strconv.FormatUint(c.Order.Repair.Version, 10))
 	}
 	return appendStrings(b, c.Op.String(), c.Key.Order, c.Key.Benefit, strconv.Itoa(int(max(c.Attempt, 1))), c.ID)
 }

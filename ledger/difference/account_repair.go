@@ -36,9 +36,9 @@ func (o *Order) Repair(c *casefile.Case, single *ledger.Command) (_ *ledger.Comm
 
 	cmd := &p.command
 	cmd.Key, cmd.Correlation = ledger.OrderKey{Tenant: o.Tenant, Order: o.ID}, ledger.Truncate(c.ID(), ledger.MaxIDBytes)
-	cmd.Cart.Repair.Version = cmp.Or(p.version, w.standing.Version())
+	cmd.Order.Repair.Version = cmp.Or(p.version, w.standing.Version())
 	if cmd.Op == ledger.OpRefundOrder {
-		cmd.ID = fmt.Sprintf("repair-%016x", ledger.Hash64(cmd.Cart.Repair.Version, o.ID))
+		cmd.ID = fmt.Sprintf("repair-%016x", ledger.Hash64(cmd.Order.Repair.Version, o.ID))
 	}
 	return cmd, p.text
 }
@@ -107,7 +107,7 @@ func (w *whole) proposeCollection() *proposal {
 	}
 
 	text := fmt.Sprintf("spend %s, which the payment of order %s has bought", describeStakes(w.unspent(w.history.Revisions.Find(p.Revision))), w.ID)
-	return newProposal(ledger.OpCommitOrder, p.ID, ledger.Cart{Paid: true, Revision: p.Revision}, text)
+	return newProposal(ledger.OpCommitOrder, p.ID, ledger.OrderCommand{Paid: true, Revision: p.Revision}, text)
 }
 
 // proposeLateCommit returns the repair of an attempt's rejected commit. ofWholeOrder is set if that was a CommitOrder.
@@ -164,12 +164,12 @@ func (w *whole) proposeCommit(fitting []*revision.Revision, payment string, amou
 	for _, other := range fitting[1:] {
 		text += fmt.Sprintf("; revision %d fits too, with %s", other.Number, describeStakes(w.unspent(other)))
 	}
-	return newProposal(ledger.OpCommitOrder, payment, ledger.Cart{Paid: true, Revision: r.Number, Amount: &amount}, text)
+	return newProposal(ledger.OpCommitOrder, payment, ledger.OrderCommand{Paid: true, Revision: r.Number, Amount: &amount}, text)
 }
 
 func (w *whole) proposeRelease() *proposal {
 	text := fmt.Sprintf("release order %s, which holds %s", w.ID, describeStakes(w.held()))
-	return newProposal(ledger.OpReleaseOrder, "", ledger.Cart{Revision: w.history.Accepted}, text)
+	return newProposal(ledger.OpReleaseOrder, "", ledger.OrderCommand{Revision: w.history.Accepted}, text)
 }
 
 func (w *whole) proposeRefund() *proposal {
@@ -198,7 +198,7 @@ func (w *whole) proposeReversal(p account.Payment, wallets wallets) *proposal {
 
 	reversal := w.proposeReturn(ledger.RefundRequest{Reversal: true, Everything: true, Payment: p.ID, KeepWallets: wallets == walletsKeep}, text)
 	if reversal != nil {
-		reversal.command.Cart.Repair.AsksForWallets = wallets == walletsUnknown
+		reversal.command.Order.Repair.AsksForWallets = wallets == walletsUnknown
 	}
 	return reversal
 }
@@ -208,7 +208,7 @@ func (w *whole) proposeReturn(request ledger.RefundRequest, text string) *propos
 	if w.history.HasWaitingRefund() {
 		return nil
 	}
-	return newProposal(ledger.OpRefundOrder, "", ledger.Cart{Refund: &request}, text)
+	return newProposal(ledger.OpRefundOrder, "", ledger.OrderCommand{Refund: &request}, text)
 }
 
 // canUndo reports whether a refund or reversal of the order stands under the given ID.
@@ -219,10 +219,10 @@ func (w *whole) canUndo(id string) bool {
 
 func (w *whole) proposeUndo(id string) *proposal {
 	text := fmt.Sprintf("undo %s of order %s, and spend again what it has returned", quote(id), w.ID)
-	return newProposal(ledger.OpUndoRefund, id, ledger.Cart{}, text)
+	return newProposal(ledger.OpUndoRefund, id, ledger.OrderCommand{}, text)
 }
 
-func newProposal(op ledger.Op, id string, cart ledger.Cart, text string) *proposal {
+func newProposal(op ledger.Op, id string, cart ledger.OrderCommand, text string) *proposal {
 	cart.Repair = &ledger.Repair{}
-	return &proposal{command: ledger.Command{Op: op, ID: id, Cart: &cart}, text: text}
+	return &proposal{command: ledger.Command{Op: op, ID: id, Order: &cart}, text: text}
 }

@@ -46,7 +46,7 @@ func (f *Fact) validatePayment() *ledger.Rejection {
 	}
 
 	commit := f.orderCommand(ledger.OpCommitOrder)
-	commit.Cart.Amount = f.Amount
+	commit.Order.Amount = f.Amount
 	return commit.Validate()
 }
 
@@ -66,7 +66,7 @@ func (f *Fact) givesBack() bool {
 func (f *Fact) orderCommand(op ledger.Op) *ledger.Command {
 	return &ledger.Command{
 		Op: op, Key: ledger.OrderKey{Tenant: f.Tenant, Order: f.Order}, ID: f.Ref,
-		Correlation: f.Correlation, By: ledger.Caller{Person: f.By, Resent: f.Resent}, Cart: &ledger.Cart{},
+		Correlation: f.Correlation, By: ledger.Caller{Person: f.By, Resent: f.Resent}, Order: &ledger.OrderCommand{},
 	}
 }
 
@@ -82,7 +82,7 @@ func (f *Fact) refundCommand() *ledger.Command {
 	}
 
 	c := f.orderCommand(ledger.OpRefundOrder)
-	c.Cart.Refund = request
+	c.Order.Refund = request
 	return c
 }
 
@@ -94,7 +94,7 @@ func (p *planner) planGivingBack(f *Row) Verdict {
 
 	var st step
 	switch rej := p.view.refusal(c); {
-	case known != nil && known.Cancelled(), hasAmount && len(known.Request.Differing(c.Cart.Refund)) == 0:
+	case known != nil && known.Cancelled(), hasAmount && len(known.Request.Differing(c.Order.Refund)) == 0:
 		st = step{reason: "the order has recorded it as " + excerpt(f.Ref)}
 	case p.inOtherCurrency(f):
 		st = step{permanent: true, code: ledger.CurrencyMismatch, reason: "its payment is not in " + f.Currency}

@@ -17,7 +17,7 @@ type cart struct {
 func pendingCart(o *Order) cart { return cart{Change: o.Pending, order: o} }
 
 // benefits returns the requested benefits.
-func (c cart) benefits() []ledger.CartBenefit { return c.Command.Cart.Benefits }
+func (c cart) benefits() []ledger.CartBenefit { return c.Command.Order.Benefits }
 
 // active returns the attempt that holds or has spent money under the key of b, or nil.
 func (c cart) active(b *ledger.CartBenefit) *ledger.Attempt {

@@ -13,7 +13,7 @@ import (
 // repeatsGross reports whether b states what was paid before a refund. A caller that was written for format 3 means
 // "no change" by that, and any other means an increase.
 func (c cart) repeatsGross(b *ledger.CartBenefit, leg ledger.Leg) bool {
-	return leg.Reversed > 0 && b.Amount == leg.Committed && !c.Command.Cart.Net
+	return leg.Reversed > 0 && b.Amount == leg.Committed && !c.Command.Order.Net
 }
 
 // isAmbiguous reports whether a gross amount could mean either. It does not if the cart has another reason to be sent,
@@ -44,7 +44,7 @@ func (c cart) gross(b *ledger.CartBenefit) int64 {
 
 // grossNote tells the sender of an accepted HoldOrder which of its amounts were taken as gross.
 func grossNote(c call) string {
-	request := c.command.Cart
+	request := c.command.Order
 	if c.command.Op != ledger.OpHoldOrder || request.Net {
 		return ""
 	}

@@ -14,9 +14,9 @@ const wholeOrderLine = "order"
 // takeQuotedLines moves the lines of the cart's quotes into the change. The order's table is the only record of lines, so a
 // benefit keeps a quote only for its ID and its funders.
 func (c cart) takeQuotedLines() {
-	request := *c.Command.Cart // the original belongs to the caller
+	request := *c.Command.Order // the original belongs to the caller
 	request.Benefits = slices.Clone(request.Benefits)
-	c.Command.Cart = &request
+	c.Command.Order = &request
 	c.Quoted = make([][]ledger.QuoteLine, len(request.Benefits))
 
 	for i := range request.Benefits {
@@ -37,7 +37,7 @@ func (c cart) takeQuotedLines() {
 // dropLineDetails removes from the change what a store below format 9 cannot hold. It follows takeQuotedLines, which has
 // copied the request.
 func (c cart) dropLineDetails() {
-	request := c.Command.Cart
+	request := c.Command.Order
 	if c.order.History.Format9 {
 		return
 	}
@@ -48,7 +48,7 @@ func (c cart) dropLineDetails() {
 	}
 }
 
-func (c cart) hasLines() bool { return len(c.Command.Cart.Lines) > 0 }
+func (c cart) hasLines() bool { return len(c.Command.Order.Lines) > 0 }
 
 // paidLines returns the priced lines that the order has paid for, or nil.
 func (o *Order) paidLines() *revision.Lines {
@@ -79,8 +79,8 @@ func (c cart) checkLines() *ledger.Rejection {
 		return nil
 	case isEdit && !h.HasLines():
 		return ledger.Invalid("lines", "given", "none", "cannot be added to an order that was paid without priced lines")
-	case isEdit && c.Command.Cart.Currency != paid.Price.Currency:
-		return revision.OtherCurrency(c.Command.Cart.Currency, paid.Price)
+	case isEdit && c.Command.Order.Currency != paid.Price.Currency:
+		return revision.OtherCurrency(c.Command.Order.Currency, paid.Price)
 	}
 	return c.checkDivision()
 }
@@ -109,7 +109,7 @@ func (c cart) checkDivision() *ledger.Rejection {
 	for _, b := range c.benefits() {
 		most[b.Key] = c.gross(&b) - c.continued(&b).Committed
 	}
-	if r := c.Command.Cart.CheckSize(len(c.requestedPayers(most))); r != nil {
+	if r := c.Command.Order.CheckSize(len(c.requestedPayers(most))); r != nil {
 		return r
 	}
 
@@ -148,11 +148,11 @@ func (c cart) basket(r *revision.Revision) *revision.Basket {
 
 // taxes returns the tax of each line, or nil if the cart states none.
 func (c cart) taxes() (all []int64) {
-	if !c.Command.Cart.StatesTax() {
+	if !c.Command.Order.StatesTax() {
 		return nil
 	}
 
-	for _, l := range c.Command.Cart.Lines {
+	for _, l := range c.Command.Order.Lines {
 		all = append(all, l.Tax)
 	}
 	return all
@@ -197,13 +197,13 @@ func (c cart) payers(cost func(*ledger.Reservation) (int64, basket.Kind)) (benef
 }
 
 func (c cart) divide(benefits []basket.Benefit) (_ *basket.Table, unfit []string) {
-	return basket.Divide(c.Command.Cart.Lines, benefits, c.paidTable())
+	return basket.Divide(c.Command.Order.Lines, benefits, c.paidTable())
 }
 
 // paidTable returns the division that an edit keeps. HoldCart makes no edit: once the 60 for a have gone back, a gift card
 // of 50 pays 30 of a and 20 of b.
 func (c cart) paidTable() *basket.Table {
-	if paid := c.order.paidLines(); paid != nil && !c.Command.Cart.FromCart {
+	if paid := c.order.paidLines(); paid != nil && !c.Command.Order.FromCart {
 		return paid.Table()
 	}
 	return &basket.Table{}
@@ -212,7 +212,7 @@ func (c cart) paidTable() *basket.Table {
 // omittedLineNote warns the sender of an edit that lacks units which are paid and have not come back. Unlike an omitted
 // benefit, they do not stay.
 func omittedLineNote(c call, standing revision.Standing) string {
-	lines := c.command.Cart.Lines
+	lines := c.command.Order.Lines
 	if len(lines) == 0 || !c.History.HasLines() || !c.History.HasUnpaidEdit() {
 		return ""
 	}

@@ -32,7 +32,7 @@ func (c cart) fitToLines(b *ledger.CartBenefit, added additions) int64 {
 
 	benefits := c.requestedPayers(added)
 	if i := slices.IndexFunc(benefits, func(p basket.Benefit) bool { return p.Benefit == b.Key }); i >= 0 {
-		wanted -= basket.Excess(c.Command.Cart.Lines, benefits, c.paidTable(), i, min(wanted, benefits[i].Amount))
+		wanted -= basket.Excess(c.Command.Order.Lines, benefits, c.paidTable(), i, min(wanted, benefits[i].Amount))
 	}
 
 	if c.order.fitted == nil {

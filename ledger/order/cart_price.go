@@ -11,7 +11,7 @@ import (
 
 // price returns the total that the cart states, or nil.
 func (c cart) price() *account.Price {
-	request := c.Command.Cart
+	request := c.Command.Order
 	if request.Total == nil {
 		return nil
 	}
@@ -20,12 +20,12 @@ func (c cart) price() *account.Price {
 
 // paysTotal reports whether a benefit in the given currency counts towards the order's total. Points do not.
 func (c cart) paysTotal(currency string) bool {
-	return c.Command.Cart.Total != nil && currency == c.Command.Cart.Currency
+	return c.Command.Order.Total != nil && currency == c.Command.Order.Currency
 }
 
 // findRoom returns what the order's total leaves for its up-to benefits, or rejects a total that is too low.
 func (c cart) findRoom() (room int64, _ *ledger.Rejection) {
-	request, standing := c.Command.Cart, c.order.standing()
+	request, standing := c.Command.Order, c.order.standing()
 	if request.Total == nil {
 		return 0, nil
 	}
@@ -76,11 +76,11 @@ func (c cart) leastBenefits() (fixed, paidUpTo int64) {
 // oldQuoteNote warns the sender of an edit that has raised the total and a quoted benefit, without a new quote. The old
 // lines would share what the benefit pays for the new ones.
 func oldQuoteNote(c call) string {
-	if c.command.Cart.Total == nil || c.History.HasLines() || !c.History.Funding().RaisesTotal() {
+	if c.command.Order.Total == nil || c.History.HasLines() || !c.History.Funding().RaisesTotal() {
 		return ""
 	}
 
-	for _, b := range c.command.Cart.Benefits {
+	for _, b := range c.command.Order.Benefits {
 		cost, a := c.History.Current().Cost(b.Key), revision.Active(c.benefit(b.Key))
 		raised := cost != nil && a != nil && revision.IsPaid(a) && cost.Amount > a.Leg.Committed
 		if raised && a.Quoted() && b.Quote == nil {

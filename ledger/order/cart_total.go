@@ -9,12 +9,12 @@ import (
 
 // sharesTotal reports whether b is one of the benefits whose sum the revision caps.
 func (c cart) sharesTotal(b *ledger.CartBenefit) bool {
-	return b.UpTo && (c.Command.Cart.UpToTotal != 0 || c.paysTotal(b.Currency))
+	return b.UpTo && (c.Command.Order.UpToTotal != 0 || c.paysTotal(b.Currency))
 }
 
 // sharedTotal returns the most that those benefits take together. They have one currency.
 func (c cart) sharedTotal() int64 {
-	stated := c.Command.Cart.UpToTotal
+	stated := c.Command.Order.UpToTotal
 	capped := slices.ContainsFunc(c.benefits(), func(b ledger.CartBenefit) bool { return b.UpTo && c.paysTotal(b.Currency) })
 
 	switch {
@@ -55,7 +55,7 @@ func (c cart) shareOfTotal(b *ledger.CartBenefit) int64 {
 // leaveMinimumCharge lowers the room of the up-to benefits, once they hold all that they can get. A gift card of 99.80 would
 // leave 0.20 of 100.00, which no bank charges. With a minimum of 0.50, it pays 99.50.
 func (c cart) leaveMinimumCharge() {
-	minimum := c.Command.Cart.MinimumCharge
+	minimum := c.Command.Order.MinimumCharge
 	if minimum == 0 {
 		return
 	}
@@ -85,7 +85,7 @@ func (c cart) paidOfTotal() (sum int64) {
 
 // checkTotal rejects a shared total that does not fit the benefits.
 func (c cart) checkTotal() *ledger.Rejection {
-	total := c.Command.Cart.UpToTotal
+	total := c.Command.Order.UpToTotal
 	if total == 0 {
 		return nil
 	}

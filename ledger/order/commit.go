@@ -10,7 +10,7 @@ import (
 
 // runCommit runs a CommitOrder that can be rejected.
 func runCommit(c call) (ledger.Result, error) {
-	further, short := revision.CheckAmount(c.standing(), c.command.ID, c.command.Cart)
+	further, short := revision.CheckAmount(c.standing(), c.command.ID, c.command.Order)
 
 	switch {
 	case short != nil:
@@ -24,7 +24,7 @@ func runCommit(c call) (ledger.Result, error) {
 
 // amountOf returns the amount that a CommitOrder states for the given revision.
 func amountOf(c *ledger.Command, number uint64) revision.Amount {
-	return revision.AmountOf(c.Cart.Amount, c.Cart.Currency, number)
+	return revision.AmountOf(c.Order.Amount, c.Order.Currency, number)
 }
 
 // beginCommit checks a CommitOrder that can be rejected.
@@ -39,7 +39,7 @@ func beginCommit(c call) (*Change, error) {
 		return nil, rejection
 	}
 	if r == nil {
-		c.History.StateAmount(c.command.ID, amountOf(c.command, c.command.Cart.Revision))
+		c.History.StateAmount(c.command.ID, amountOf(c.command, c.command.Order.Revision))
 		return nil, nil
 	}
 	if refusals := checkSpend(c, r); refusals != nil {
@@ -54,7 +54,7 @@ func beginCommit(c call) (*Change, error) {
 // chooseRevision returns the revision that a CommitOrder is to spend, or nil if there is nothing to spend.
 func chooseRevision(c call) (*revision.Revision, *ledger.Rejection) {
 	before, wasPaid := c.History.Payments.LastPurchase()
-	r, rejection := revision.DecideCommit(c.standing(), c.command.ID, c.command.Cart.Revision)
+	r, rejection := revision.DecideCommit(c.standing(), c.command.ID, c.command.Order.Revision)
 	after, isPaid := c.History.Payments.LastPurchase()
 
 	// A revision with nothing to spend is bought without a change.
@@ -72,7 +72,7 @@ func checkSpend(c call, r *revision.Revision) (refusals refusalList) {
 		refusals.add(cost.Benefit, checkCost(c, cost))
 	}
 
-	for _, b := range c.command.Cart.Benefits {
+	for _, b := range c.command.Order.Benefits {
 		if b.Quote != nil {
 			refusals.add(b.Key, checkCommitQuote(c.Order, r, b.Key, b.Quote))
 		}
@@ -197,8 +197,8 @@ func wasLate(c call, p *revision.Payment) bool {
 
 func successMessage(h *revision.History, c *ledger.Command) revision.Message {
 	m := revision.Message{
-		ID: c.ID, Anonymous: c.ID == "", Revision: c.Cart.Revision, Outcome: revision.Succeeded,
-		Amount: amountOf(c, c.Cart.Revision),
+		ID: c.ID, Anonymous: c.ID == "", Revision: c.Order.Revision, Outcome: revision.Succeeded,
+		Amount: amountOf(c, c.Order.Revision),
 		Cause:  revision.Cause{By: c.By.Person, Correlation: c.Correlation, Resent: c.By.Resent},
 	}
 	if m.Anonymous {

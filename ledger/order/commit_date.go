@@ -8,7 +8,7 @@ import (
 // runDatedCommit runs a CommitOrder that names the date by which the rest is collected. It spends all of its revision or
 // nothing, like any commit without paid, but need not cover what is due.
 func runDatedCommit(c call) (ledger.Result, error) {
-	request := c.command.Cart
+	request := c.command.Order
 	if !c.exists() {
 		return ledger.Result{}, errNotFound(c.ID)
 	}
@@ -30,7 +30,7 @@ func runDatedCommit(c call) (ledger.Result, error) {
 // checkCollection rejects a collection without a payment ID. It would count as a repeat of the commit with the date, so
 // collections of 50 and 40 would leave 40 to collect.
 func checkCollection(c call) *ledger.Rejection {
-	request := c.command.Cart
+	request := c.command.Order
 	bringsMoney := request.Paid && (request.Amount == nil || *request.Amount > 0)
 
 	if bringsMoney && c.command.ID == "" && c.History.IsBoughtOnCredit(c.History.Resolve(request.Revision, 0)) {
@@ -41,7 +41,7 @@ func checkCollection(c call) *ledger.Rejection {
 
 // recordDate completes the purchase of a revision, if its commit has named a date.
 func recordDate(o *Order, commit *ledger.Command, number uint64) {
-	if date := commit.Cart.CollectBy; !date.IsZero() {
+	if date := commit.Order.CollectBy; !date.IsZero() {
 		o.History.RecordCredit(number, date)
 	}
 }

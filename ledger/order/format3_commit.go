@@ -20,7 +20,7 @@ func beginFormat3Commit(c call) (*Change, error) {
 	if repeatsCommit(&c.Row, c.command) {
 		return nil, nil
 	}
-	if number := c.command.Cart.Revision; number != 0 && number != c.Accepted {
+	if number := c.command.Order.Revision; number != 0 && number != c.Accepted {
 		return nil, revision.Stale(number, fmt.Sprint(c.Accepted), "is not the revision that the order holds")
 	}
 
@@ -72,7 +72,7 @@ func commitNothing(c call) error {
 func repeatsCommit(row *Row, c *ledger.Command) bool {
 	payment := ledger.Hash64(0, c.ID)
 	return identifiesCommit(c) && slices.ContainsFunc(row.Commits, func(done Committed) bool {
-		return done.Payment == payment && (c.Cart.Revision == 0 || c.Cart.Revision == done.Revision)
+		return done.Payment == payment && (c.Order.Revision == 0 || c.Order.Revision == done.Revision)
 	})
 }
 
@@ -90,7 +90,7 @@ func recordCommit(row *Row, c *ledger.Command) {
 
 // identifiesCommit reports whether a CommitOrder names a payment or a revision. Without either, a retry of the command
 // cannot be told from a new commit.
-func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Cart.Revision != 0 }
+func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Order.Revision != 0 }
 
 // checkFormat3Commit returns a rejection if a benefit cannot be committed.
 func checkFormat3Commit(p *Change, res *ledger.Reservation) *ledger.Rejection {
@@ -131,7 +131,7 @@ func format3CommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
 	}
 
 	// The command is a duplicate, unless it names a revision or has no payment ID. Then it pays for a later increase.
-	paysIncrease := c.ID == "" || c.Cart.Revision != 0
+	paysIncrease := c.ID == "" || c.Order.Revision != 0
 	return revision.AnonymousID(p.Revision), paysIncrease
 }
 

@@ -62,13 +62,13 @@ func beginHold(c call) (_ *Change, err error) {
 
 // isNewRevision reports whether a HoldOrder has an unused number. One without a number gets the next.
 func isNewRevision(c call) bool {
-	named := c.command.Cart.Revision
+	named := c.command.Order.Revision
 	return named == 0 || named > c.Revision
 }
 
 // newCart returns the change for a new revision, with what it needs to roll back.
 func newCart(c call) cart {
-	request := c.command.Cart
+	request := c.command.Order
 	p := c.Scratch.newChange(Change{
 		Command:  *c.command,
 		Revision: cmp.Or(request.Revision, c.Revision+1),
@@ -86,7 +86,7 @@ func newCart(c call) cart {
 
 // checkRetry returns the rejection for a revision that is not new, or nil if it is a retry of the accepted one.
 func checkRetry(c call) *ledger.Rejection {
-	number := c.command.Cart.Revision
+	number := c.command.Order.Revision
 	above := fmt.Sprint("above ", c.Revision)
 
 	switch {
@@ -126,7 +126,7 @@ func repeatsCart(c call) bool {
 		a := revision.Latest(c.benefit(b.Key))
 		return b.CodeID != "" && a != nil && b.CodeID == a.CodeID() && b.Budget != a.Leg.Bucket.Budget
 	}
-	return c.digest == last && !slices.ContainsFunc(c.command.Cart.Benefits, namesOtherBudget)
+	return c.digest == last && !slices.ContainsFunc(c.command.Order.Benefits, namesOtherBudget)
 }
 
 // rejectedDigest returns the digest to store for a rejected cart. It ignores the currency and amount of benefits with
@@ -134,15 +134,15 @@ func repeatsCart(c call) bool {
 // retry must get the same rejection as the original request.
 func rejectedDigest(c *ledger.Command) string {
 	masked := *c
-	masked.Cart = &ledger.Cart{Benefits: slices.Clone(c.Cart.Benefits), Net: c.Cart.Net, UpToTotal: c.Cart.UpToTotal}
-	masked.Cart.Total, masked.Cart.Currency = c.Cart.Total, c.Cart.Currency
-	masked.Cart.Lines, masked.Cart.MinimumCharge = c.Cart.Lines, c.Cart.MinimumCharge
-	for i := range masked.Cart.Benefits {
-		if b := &masked.Cart.Benefits[i]; b.CodeID != "" {
+	masked.Order = &ledger.OrderCommand{Benefits: slices.Clone(c.Order.Benefits), Net: c.Order.Net, UpToTotal: c.Order.UpToTotal}
+	masked.Order.Total, masked.Order.Currency = c.Order.Total, c.Order.Currency
+	masked.Order.Lines, masked.Order.MinimumCharge = c.Order.Lines, c.Order.MinimumCharge
+	for i := range masked.Order.Benefits {
+		if b := &masked.Order.Benefits[i]; b.CodeID != "" {
 			b.Amount, b.Currency = 0, ""
 		}
-		if len(c.Cart.Lines) > 0 { // the pending change no longer has the quotes as they came
-			masked.Cart.Benefits[i].Quote = nil
+		if len(c.Order.Lines) > 0 { // the pending change no longer has the quotes as they came
+			masked.Order.Benefits[i].Quote = nil
 		}
 	}
 	return masked.CartDigest()

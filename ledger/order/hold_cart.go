@@ -10,11 +10,11 @@ import (
 
 // HoldCart sends a HoldOrder with the mark FromCart, and without a number. Only its resending after a restore has both.
 
-func isHoldCart(request *ledger.Cart) bool { return request.FromCart && request.Revision == 0 }
+func isHoldCart(request *ledger.OrderCommand) bool { return request.FromCart && request.Revision == 0 }
 
 // checkUnpaid rejects a HoldCart for an order that is paid. A reload of its payment page would otherwise become an edit.
 func checkUnpaid(c call) *ledger.Rejection {
-	if !isHoldCart(c.command.Cart) {
+	if !isHoldCart(c.command.Order) {
 		return nil
 	}
 
@@ -30,7 +30,7 @@ func checkUnpaid(c call) *ledger.Rejection {
 // resendsKnownCart reports whether the restored store has the revision of a resent HoldCart. Its digest cannot tell, because
 // the resent call states the amounts that its gift cards have got.
 func resendsKnownCart(c call) bool {
-	request := c.command.Cart
+	request := c.command.Order
 	r := c.History.Revisions.Find(request.Revision)
 	if !request.FromCart || !c.command.By.Resent || r == nil || !r.FromCart {
 		return false
@@ -45,13 +45,13 @@ func resendsKnownCart(c call) bool {
 func (c cart) keepsRevision(r *revision.Revision) bool {
 	h := c.order.History
 	current := h.Current()
-	return isHoldCart(c.Command.Cart) && current != nil && h.Payments.Unpaid(current.Number) && current.OffersSameAs(r)
+	return isHoldCart(c.Command.Order) && current != nil && h.Payments.Unpaid(current.Number) && current.OffersSameAs(r)
 }
 
 // checkCartCommit rejects a CommitOrder that leaves open which cart was paid. Another tab may have changed the cart from
 // 120.00 to 100.00, so neither the current revision nor its amount due is a safe default.
 func checkCartCommit(c call) *ledger.Rejection {
-	request, current := c.command.Cart, c.History.Current()
+	request, current := c.command.Order, c.History.Current()
 	const required = "is required, because HoldCart has made the order's revision"
 
 	switch {

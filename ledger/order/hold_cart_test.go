@@ -22,7 +22,7 @@ func TestKeepsRevision(t *testing.T) {
 	// Each case changes one thing in a reload of the same cart.
 	type reload struct {
 		order         *Order
-		request       *ledger.Cart
+		request       *ledger.OrderCommand
 		current, next *revision.Revision
 	}
 
@@ -53,10 +53,10 @@ func TestKeepsRevision(t *testing.T) {
 		{"no more lines", func(r reload) { r.next.Basket = nil }, false},
 	} {
 		o := withRevision(newOrder(), shoes())
-		r := reload{o, &ledger.Cart{FromCart: true}, &o.History.Revisions[0], new(shoes())}
+		r := reload{o, &ledger.OrderCommand{FromCart: true}, &o.History.Revisions[0], new(shoes())}
 		c.change(r)
 
-		o.Pending = &Change{Command: ledger.Command{Cart: r.request}}
+		o.Pending = &Change{Command: ledger.Command{Order: r.request}}
 		expect(t, c.name, pendingCart(o).keepsRevision(r.next), c.want)
 	}
 }
@@ -69,17 +69,17 @@ func TestResendsKnownCart(t *testing.T) {
 	}{
 		{"the same cart", func(*ledger.Command, *revision.Revision) {}, true},
 		{"a call that is not resent", func(c *ledger.Command, _ *revision.Revision) { c.By.Resent = false }, false},
-		{"a call without the mark", func(c *ledger.Command, _ *revision.Revision) { c.Cart.FromCart = false }, false},
+		{"a call without the mark", func(c *ledger.Command, _ *revision.Revision) { c.Order.FromCart = false }, false},
 		{"a revision without the mark", func(_ *ledger.Command, r *revision.Revision) { r.FromCart = false }, false},
-		{"a lost revision", func(c *ledger.Command, _ *revision.Revision) { c.Cart.Revision++ }, false},
+		{"a lost revision", func(c *ledger.Command, _ *revision.Revision) { c.Order.Revision++ }, false},
 		{"another total", func(_ *ledger.Command, r *revision.Revision) { r.Price.Total++ }, false},
-		{"a benefit less", func(c *ledger.Command, _ *revision.Revision) { c.Cart.Benefits = c.Cart.Benefits[:1] }, false},
-		{"another benefit", func(c *ledger.Command, _ *revision.Revision) { c.Cart.Benefits[1].Key = "wallet" }, false},
-		{"a larger amount", func(c *ledger.Command, _ *revision.Revision) { c.Cart.Benefits[1].Amount++ }, false},
-		{"a smaller amount", func(c *ledger.Command, _ *revision.Revision) { c.Cart.Benefits[1].Amount-- }, false},
+		{"a benefit less", func(c *ledger.Command, _ *revision.Revision) { c.Order.Benefits = c.Order.Benefits[:1] }, false},
+		{"another benefit", func(c *ledger.Command, _ *revision.Revision) { c.Order.Benefits[1].Key = "wallet" }, false},
+		{"a larger amount", func(c *ledger.Command, _ *revision.Revision) { c.Order.Benefits[1].Amount++ }, false},
+		{"a smaller amount", func(c *ledger.Command, _ *revision.Revision) { c.Order.Benefits[1].Amount-- }, false},
 	} {
 		o := withRevision(newOrder(), shoes())
-		command := &ledger.Command{By: ledger.Caller{Resent: true}, Cart: &ledger.Cart{
+		command := &ledger.Command{By: ledger.Caller{Resent: true}, Order: &ledger.OrderCommand{
 			Revision: 1, FromCart: true, Total: new(int64(100)), Benefits: []ledger.CartBenefit{{Key: "coupon", Amount: 10}, {Key: "card", Amount: 50}},
 		}}
 		c.change(command, &o.History.Revisions[0])
@@ -97,21 +97,21 @@ func TestCheckCartCommit(t *testing.T) {
 		name    string
 		order   *Order
 		op      ledger.Op
-		request ledger.Cart
+		request ledger.OrderCommand
 		// lacks is the field that the rejection names, if there is one.
 		lacks string
 	}{
-		{"a full report", ofCart, ledger.OpCommitOrder, ledger.Cart{Revision: 1, Amount: oneCent, Paid: true}, ""},
-		{"no revision", ofCart, ledger.OpCommitOrder, ledger.Cart{Amount: oneCent, Paid: true}, "revision"},
-		{"no amount", ofCart, ledger.OpCommitOrder, ledger.Cart{Revision: 1, Paid: true}, "amount_minor"},
-		{"one cent that is not paid", ofCart, ledger.OpCommitOrder, ledger.Cart{Revision: 1, Amount: oneCent}, "paid"},
-		{"nothing to pay", ofCart, ledger.OpCommitOrder, ledger.Cart{Revision: 1, Amount: nothing}, ""},
-		{"a release", ofCart, ledger.OpReleaseOrder, ledger.Cart{}, ""},
-		{"an order without a revision", newOrder(), ledger.OpCommitOrder, ledger.Cart{}, ""},
-		{"a later revision of HoldOrder", edited, ledger.OpCommitOrder, ledger.Cart{}, ""},
+		{"a full report", ofCart, ledger.OpCommitOrder, ledger.OrderCommand{Revision: 1, Amount: oneCent, Paid: true}, ""},
+		{"no revision", ofCart, ledger.OpCommitOrder, ledger.OrderCommand{Amount: oneCent, Paid: true}, "revision"},
+		{"no amount", ofCart, ledger.OpCommitOrder, ledger.OrderCommand{Revision: 1, Paid: true}, "amount_minor"},
+		{"one cent that is not paid", ofCart, ledger.OpCommitOrder, ledger.OrderCommand{Revision: 1, Amount: oneCent}, "paid"},
+		{"nothing to pay", ofCart, ledger.OpCommitOrder, ledger.OrderCommand{Revision: 1, Amount: nothing}, ""},
+		{"a release", ofCart, ledger.OpReleaseOrder, ledger.OrderCommand{}, ""},
+		{"an order without a revision", newOrder(), ledger.OpCommitOrder, ledger.OrderCommand{}, ""},
+		{"a later revision of HoldOrder", edited, ledger.OpCommitOrder, ledger.OrderCommand{}, ""},
 	} {
 		var lacks string
-		if r := checkCartCommit(call{Order: c.order, command: &ledger.Command{Op: c.op, Cart: &c.request}}); r != nil {
+		if r := checkCartCommit(call{Order: c.order, command: &ledger.Command{Op: c.op, Order: &c.request}}); r != nil {
 			lacks = r.Field
 		}
 		expect(t, "the field that is missing in "+c.name, lacks, c.lacks)

@@ -83,7 +83,7 @@ func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 // recordRevision implements cartRules.
 func (withHistory) recordRevision(c cart) uint64 {
 	o := c.order
-	r := revision.Revision{Number: c.Revision, Price: c.price(), FromCart: c.Command.Cart.FromCart}
+	r := revision.Revision{Number: c.Revision, Price: c.price(), FromCart: c.Command.Order.FromCart}
 	for _, res := range o.Benefits {
 		if cost, ok := c.cost(res); ok {
 			r.Costs = append(r.Costs, cost)

@@ -19,7 +19,7 @@ func RenewedEnd(hold *ledger.Command, now, current time.Time) time.Time {
 
 	// A cart is held at 12:00:00 for 15 minutes. A reload at 12:00:59 leaves its end at 12:15, and one at 12:01 moves it.
 	gainsLittle := end.Sub(current) < minRenewal
-	if hold.Cart.RenewsLazily && gainsLittle {
+	if hold.Order.RenewsLazily && gainsLittle {
 		return current
 	}
 	return end

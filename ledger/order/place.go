@@ -54,7 +54,7 @@ func (c call) place(steps []ledger.Command, triedHere bool) (placement, error) {
 
 	target := &away[0]
 	lastBucket := len(home) == 0 && len(away) == 1
-	movedInVain := target.Budget == c.command.Budget && target.Key.Benefit == c.command.Cart.Via // as after a reshard
+	movedInVain := target.Budget == c.command.Budget && target.Key.Benefit == c.command.Order.Via // as after a reshard
 	if lastBucket && !movedInVain && !target.Budget.IsZero() {
 		return placement{site: otherBucket, target: target}, nil
 	}
@@ -65,7 +65,7 @@ func (c call) place(steps []ledger.Command, triedHere bool) (placement, error) {
 // the transaction has taken along, and the rest.
 func (c call) byOwner(steps []ledger.Command) (home, alongside, away []ledger.Command, err error) {
 	budget := c.command.Budget
-	if hints := c.command.Cart.Buckets; len(hints) > 0 {
+	if hints := c.command.Order.Buckets; len(hints) > 0 {
 		budget = hints[0].Budget
 	}
 
@@ -132,7 +132,7 @@ func (c call) finishPhase(steps []ledger.Command) (err error) {
 
 // bringsResults reports whether the command's sender has run the steps of the pending phase in parallel.
 func (c call) bringsResults() bool {
-	return c.command.Cart.Done == c.Fence && c.Pending.Phase != Swap
+	return c.command.Order.Done == c.Fence && c.Pending.Phase != Swap
 }
 
 // moveTo returns the instruction to send a command again, to the bucket of one of its steps.

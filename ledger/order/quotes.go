@@ -38,7 +38,7 @@ func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) 
 
 	for _, res := range c.Benefits {
 		a := revision.Active(res)
-		if !revision.ShapesNextQuote(a, c.Pending.Command.Cart) {
+		if !revision.ShapesNextQuote(a, c.Pending.Command.Order) {
 			continue
 		}
 

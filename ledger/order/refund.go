@@ -38,7 +38,7 @@ func runRefund(c call) (ledger.Result, error) {
 		return ledger.Result{}, err
 	}
 
-	f.repair = c.command.Cart.Repair
+	f.repair = c.command.Order.Repair
 	replayed, err := refundIntake{f}.record(c.command)
 	if err != nil {
 		return ledger.Result{}, err
@@ -91,7 +91,7 @@ func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 	}
 
 	free := MaxRefunds - len(f.History.Refunds)
-	everything := c.Op == ledger.OpRefundOrder && c.Cart.Refund.Everything && c.Cart.Refund.PaymentAmount == nil
+	everything := c.Op == ledger.OpRefundOrder && c.Order.Refund.Everything && c.Order.Refund.PaymentAmount == nil
 	if free > 1 || free == 1 && everything {
 		return nil
 	}
@@ -106,9 +106,9 @@ func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error {
 	requested := r.IsRequested()
 	if c.Op == ledger.OpRefundOrder && requested {
-		if fields := r.Request.Differing(c.Cart.Refund); len(fields) > 0 {
+		if fields := r.Request.Differing(c.Order.Refund); len(fields) > 0 {
 			conflict := refundConflict(r.ID, fields...)
-			if r.Reversal != nil && !c.Cart.Refund.Everything {
+			if r.Reversal != nil && !c.Order.Refund.Everything {
 				conflict.Instead += "; if this is the money of that reversal, undo the reversal first, or it counts twice"
 			}
 			return conflict
@@ -124,7 +124,7 @@ func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error 
 		}
 	}
 
-	resent := c.Cart.Via != "" // by the executor, which has just run the steps
+	resent := c.Order.Via != "" // by the executor, which has just run the steps
 	sameDirection := r.Cancelled() == (c.Op == ledger.OpUndoRefund)
 	if !resent && sameDirection {
 		f.retry(r)
@@ -151,7 +151,7 @@ func refundConflict(id string, fields ...string) *ledger.Rejection {
 
 // recordRefund records a new refund. A provider's report is priced later, so that it waits instead of being rejected.
 func (f refundIntake) recordRefund(c *ledger.Command) error {
-	r := revision.Refund{ID: c.ID, Request: *c.Cart.Refund}
+	r := revision.Refund{ID: c.ID, Request: *c.Order.Refund}
 	f.attribute(&r, c)
 
 	if c.RepairsOrder() {
@@ -251,13 +251,13 @@ func (f refunder) command(r *revision.Refund, by ledger.Caller) *ledger.Command 
 	c := f.undoCommand(r, by)
 	if !r.Undone {
 		c.Op = ledger.OpRefundOrder
-		c.Cart.Refund = new(r.Request)
+		c.Order.Refund = new(r.Request)
 	}
 	return c
 }
 
 func (f refunder) undoCommand(r *revision.Refund, by ledger.Caller) *ledger.Command {
-	return &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Cart: &ledger.Cart{Repair: f.repair}}
+	return &ledger.Command{Op: ledger.OpUndoRefund, Key: f.key(), ID: r.ID, Correlation: r.Correlation, By: by, Order: &ledger.OrderCommand{Repair: f.repair}}
 }
 
 func amountsOf(shares []revision.Share) (amounts []ledger.BenefitAmount) {

@@ -54,7 +54,7 @@ func (f refunder) checkPaymentAmount(request *ledger.RefundRequest) *ledger.Reje
 
 // addPaymentAmount records the payment's amount if only the repeat of a refund states it.
 func (f refundIntake) addPaymentAmount(c *ledger.Command, r *revision.Refund) *ledger.Rejection {
-	repeat := c.Cart.Refund
+	repeat := c.Order.Refund
 	if !addsPaymentAmount(repeat, r) || c.By.Proposes {
 		return nil
 	}
@@ -77,7 +77,7 @@ func addsPaymentAmount(repeat *ledger.RefundRequest, r *revision.Refund) bool {
 // noteProposedAmount tells a proposer that the amount of a repeat does not count. The refund's approval did not cover it.
 func noteProposedAmount(view *ledger.OrderRefund, c *ledger.Command, r *revision.Refund) {
 	proposesRefund := c.Op == ledger.OpRefundOrder && c.By.Proposes
-	if !proposesRefund || !addsPaymentAmount(c.Cart.Refund, r) {
+	if !proposesRefund || !addsPaymentAmount(c.Order.Refund, r) {
 		return
 	}
 

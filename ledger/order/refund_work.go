@@ -49,7 +49,7 @@ func (f refunder) startUndo(r *revision.Refund) error {
 	}
 
 	command := f.undoCommand(r, ledger.Caller{Person: r.By, Resent: r.Resent})
-	command.Cart.Benefits = standIns
+	command.Order.Benefits = standIns
 	f.tx.AddBenefits(command)
 
 	f.start(&Change{Command: *command, Revision: r.Revision, Phase: Refund})
@@ -84,7 +84,7 @@ func (f refunder) priceWaiting() (*revision.Refund, error) {
 // has nothing left to add to.
 func (f refunder) startRefund(r *revision.Refund) {
 	command := f.command(r, ledger.Caller{Person: r.By, Resent: r.Resent})
-	command.Cart.Refund = nil // the history has it
+	command.Order.Refund = nil // the history has it
 
 	if r.Whole() && !r.Released {
 		r.Released = true

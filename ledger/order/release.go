@@ -12,7 +12,7 @@ import (
 // beginRelease checks a ReleaseOrder. The release also ends its revision, so that a delayed HoldOrder of that revision
 // is rejected. An order that has nothing yet can therefore be released too.
 func beginRelease(c call) (*Change, error) {
-	number := cmp.Or(c.command.Cart.Revision, c.Revision, 1)
+	number := cmp.Or(c.command.Order.Revision, c.Revision, 1)
 	if number < c.Accepted {
 		return nil, revision.Stale(number, fmt.Sprint("at least ", c.Accepted), "is older than the revision that the order holds")
 	}

@@ -11,7 +11,7 @@ import (
 // runRepair runs the repair of a case. It is the ordinary command, but applies only to the order that its case has seen,
 // and may need an approval.
 func runRepair(c call) (ledger.Result, error) {
-	h, repair := c.History, c.command.Cart.Repair
+	h, repair := c.History, c.command.Order.Repair
 	fingerprint := fingerprintOf(c.command)
 	if slices.Contains(h.Repairs, fingerprint) {
 		return c.dispatch()
@@ -50,7 +50,7 @@ func runRepair(c call) (ledger.Result, error) {
 
 // fingerprintOf covers every field of a repair, since its retry needs neither a case nor an approval.
 func fingerprintOf(c *ledger.Command) uint64 {
-	cart := c.Cart
+	cart := c.Order
 	return ledger.Hash64(cart.Repair.Version, c.CartDigest(), string(c.Canonical()), fmt.Sprint(cart.Revision, cart.Paid))
 }
 
@@ -68,7 +68,7 @@ func refuseOutdated(c call, tx revision.RefundTransaction) error {
 
 // admitRepair checks the revision and the approval of a repair that commits or releases the order.
 func admitRepair(c call, tx revision.RefundTransaction) error {
-	h, number := c.History, c.command.Cart.Revision
+	h, number := c.History, c.command.Order.Revision
 
 	r := h.Revisions.Find(number)
 	if r == nil || r.End == revision.Void || c.command.ID == "" && !h.Payments.Unpaid(number) {

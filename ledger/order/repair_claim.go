@@ -94,7 +94,7 @@ func (f refundIntake) undoRepair(c *ledger.Command) {
 // stood in for it.
 func (f refundIntake) undoRepairLate(c *ledger.Command, r *revision.Refund) error {
 	if c.Op == ledger.OpRefundOrder && !c.By.Proposes {
-		f.History.ClaimRepair(&revision.Refund{ID: r.ID, Request: *c.Cart.Refund})
+		f.History.ClaimRepair(&revision.Refund{ID: r.ID, Request: *c.Order.Refund})
 	}
 	if f.repairToUndo(r.ID) == nil {
 		return nil

@@ -45,7 +45,7 @@ var stepOfRepair = map[ledger.Op]ledger.Op{
 // outcomeOfRepair returns the outcome of a repair's step on a. If it has had none, that is the state of a, with no amount.
 func outcomeOfRepair(c *ledger.Command, a *ledger.Attempt) (_ ledger.Outcome, moved bool) {
 	for _, rc := range slices.Backward(a.Receipts) {
-		isOwn := rc.ID == c.ID || rc.ID == revision.AnonymousID(c.Cart.Revision)
+		isOwn := rc.ID == c.ID || rc.ID == revision.AnonymousID(c.Order.Revision)
 		tookEffect := !rc.Void && rc.Rejection == ""
 		if rc.Op == stepOfRepair[c.Op] && isOwn && tookEffect {
 			return rc.Outcome, true

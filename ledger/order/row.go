@@ -66,7 +66,7 @@ type Committed struct{ Payment, Revision uint64 }
 
 // Change is a command in progress.
 type Change struct {
-	// Command is the original request. Its Cart.Revision may be 0. The work that a payment has left has no Digest.
+	// Command is the original request. Its OrderCommand.Revision may be 0. The work that a payment has left has no Digest.
 	Command  ledger.Command
 	Digest   string
 	Revision uint64
@@ -110,7 +110,7 @@ const (
 // cause decodes the change's cause, which the row stores as part of the command.
 func (p *Change) cause() cause {
 	switch {
-	case p.Command.Cart.Paid:
+	case p.Command.Order.Paid:
 		return bySuccess
 	case p.Phase != Trim:
 		return byRequest
@@ -123,7 +123,7 @@ func (p *Change) cause() cause {
 
 // requested returns the requested benefit with the given key, or nil.
 func (p *Change) requested(key string) *ledger.CartBenefit {
-	benefits := p.Command.Cart.Benefits
+	benefits := p.Command.Order.Benefits
 	if i := slices.IndexFunc(benefits, func(b ledger.CartBenefit) bool { return b.Key == key }); i >= 0 {
 		return &benefits[i]
 	}
@@ -133,19 +133,19 @@ func (p *Change) requested(key string) *ledger.CartBenefit {
 // requestedBy reports whether c is the command that started p, or a duplicate of it.
 func (p *Change) requestedBy(c *ledger.Command, digest string) bool {
 	// These commands start no change of their own. They only run what the history calls for.
-	if c.Cart.Resume || c.Cart.Paid {
+	if c.Order.Resume || c.Order.Paid {
 		return false
 	}
 
-	sameRevision := c.Cart.Revision == p.Command.Cart.Revision
-	resentWithNumber := p.Recorded && c.Cart.Revision == p.Revision
+	sameRevision := c.Order.Revision == p.Command.Order.Revision
+	resentWithNumber := p.Recorded && c.Order.Revision == p.Revision
 	return p.Digest == digest && (sameRevision || resentWithNumber) && p.hasBudgetsOf(c)
 }
 
 // hasBudgetsOf reports whether p requests each benefit of c from the same budget. Equal digests do not show this,
 // because a digest omits the budgets of benefits with a code.
 func (p *Change) hasBudgetsOf(c *ledger.Command) bool {
-	return !slices.ContainsFunc(c.Cart.Benefits, func(b ledger.CartBenefit) bool {
+	return !slices.ContainsFunc(c.Order.Benefits, func(b ledger.CartBenefit) bool {
 		requested := p.requested(b.Key)
 		return requested == nil || requested.Budget != b.Budget
 	})

@@ -37,12 +37,12 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 // recordForReconciliation records what statements and order files need to know of an accepted command.
 func (o *Order) recordForReconciliation(c *ledger.Command, replayed bool) {
 	h := o.History
-	if p := h.Payment(c.ID); p != nil && p.Channel == "" && c.Cart.Channel != "" {
-		p.Channel, p.Indexed = c.Cart.Channel, false
+	if p := h.Payment(c.ID); p != nil && p.Channel == "" && c.Order.Channel != "" {
+		p.Channel, p.Indexed = c.Order.Channel, false
 	}
 
 	// A statement resumes the order, and must not keep the order file that follows from being compared.
-	if !replayed && !c.Cart.Resume && h.Funding().HasTotal() {
+	if !replayed && !c.Order.Resume && h.Funding().HasTotal() {
 		h.Changed = o.Now
 	}
 }
@@ -51,7 +51,7 @@ func (c call) run() (ledger.Result, error) {
 	if p := c.Pending; p != nil {
 		own := p.requestedBy(c.command, c.digest)
 		if c.bringsResults() {
-			if err := c.advance(c.command.Cart.Refusals); err != nil {
+			if err := c.advance(c.command.Order.Refusals); err != nil {
 				return ledger.Result{}, err
 			}
 		}
@@ -64,7 +64,7 @@ func (c call) run() (ledger.Result, error) {
 	if elsewhere != nil || err != nil {
 		return c.pending(elsewhere), err
 	}
-	if c.command.Cart.Resume {
+	if c.command.Order.Resume {
 		return c.result(c.standing(), false), nil
 	}
 
@@ -92,11 +92,11 @@ func (c call) dispatch() (ledger.Result, error) {
 	switch op := c.command.Op; {
 	case op.RefundsOrder():
 		return runRefund(c)
-	case c.command.Cart.Paid: // the usual CommitOrder of a checkout
+	case c.command.Order.Paid: // the usual CommitOrder of a checkout
 		return reportSuccess(c)
 	case op == ledger.OpHoldOrder:
 		return c.perform(beginHold)
-	case !c.command.Cart.CollectBy.IsZero():
+	case !c.command.Order.CollectBy.IsZero():
 		return runDatedCommit(c)
 	case op == ledger.OpCommitOrder: // before the payment, or without one
 		return runCommit(c)

@@ -37,7 +37,7 @@ func startPaymentWork(o *Order) {
 	switch work := o.settlement().Next(); {
 	case work.Spend != nil:
 		command := workCommand(o, ledger.OpCommitOrder, work.Spend.ID)
-		command.Cart.Paid = true
+		command.Order.Paid = true
 		o.start(&Change{Command: command, Revision: work.Spend.Revision, Phase: Retake, Recorded: true})
 
 	case work.Lower != nil:
@@ -53,7 +53,7 @@ func startPaymentWork(o *Order) {
 func workCommand(o *Order, op ledger.Op, id string) ledger.Command {
 	sender := o.History.Cause
 	return ledger.Command{
-		Op: op, Key: o.key(), ID: id, Cart: &ledger.Cart{},
+		Op: op, Key: o.key(), ID: id, Order: &ledger.OrderCommand{},
 		Correlation: sender.Correlation, By: ledger.Caller{Person: sender.By, Resent: sender.Resent},
 	}
 }

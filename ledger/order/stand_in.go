@@ -104,7 +104,7 @@ func standInStep(o *Order, r *revision.Refund, b *ledger.CartBenefit, displaced 
 
 // holdsStandIn reports whether the pending undo has a stand-in whose commit is still to be tried.
 func holdsStandIn(o *Order, refusals []ledger.Refusal) bool {
-	return slices.ContainsFunc(o.Pending.Command.Cart.Benefits, func(b ledger.CartBenefit) bool {
+	return slices.ContainsFunc(o.Pending.Command.Order.Benefits, func(b ledger.CartBenefit) bool {
 		rejected := slices.ContainsFunc(refusals, func(f ledger.Refusal) bool { return f.Benefit == b.Key })
 		return !rejected && isHeld(revision.Active(o.benefit(b.Key)))
 	})

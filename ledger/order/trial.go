@@ -33,7 +33,7 @@ func (o *Order) Trial(c *ledger.Command) (hold *ledger.Command, own int64) {
 
 	return &ledger.Command{
 		Op: ledger.OpHoldOrder, Key: o.key(), TTL: c.TTL, Attributes: c.Attributes, By: c.By,
-		Cart: &ledger.Cart{Benefits: []ledger.CartBenefit{b}, Net: true},
+		Order: &ledger.OrderCommand{Benefits: []ledger.CartBenefit{b}, Net: true},
 	}, own
 }
 

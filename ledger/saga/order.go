@@ -47,10 +47,10 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 	ops := commands[c.Step.Command]
 	cmd := ledger.Command{
 		Op: map[Message]ledger.Op{Try: ops.try, Confirm: ops.confirm, Cancel: ops.cancel}[c.Message], Correlation: c.ID, By: ledger.Caller{Person: c.By},
-		Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmp.Or(r.OrderID, c.ID)}, Cart: &ledger.Cart{Revision: uint64(r.Revision)},
+		Key: ledger.OrderKey{Tenant: c.Tenant, Order: cmp.Or(r.OrderID, c.ID)}, Order: &ledger.OrderCommand{Revision: uint64(r.Revision)},
 	}
 	if ops.try == ledger.OpHoldOrder {
-		cmd.Cart.Revision = max(1, cmd.Cart.Revision) // a retry must send the same revision
+		cmd.Order.Revision = max(1, cmd.Order.Revision) // a retry must send the same revision
 	} else if len(r.Benefits)+len(r.Attributes) > 0 || r.TTL != 0 || r.Net || r.UpToTotal != 0 {
 		return cmd, invalid("with", "given", "order_id and revision", "has fields that only hold_order supports")
 	}
@@ -58,13 +58,13 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 		return cmd, invalid("with.paid", "true", "with commit_order, or hold_order and confirm", "requires a step that commits")
 	}
 	if cmd.Op == ledger.OpCommitOrder {
-		cmd.ID, cmd.Cart.Paid = c.StepKey(), r.Paid
+		cmd.ID, cmd.Order.Paid = c.StepKey(), r.Paid
 	}
 	if cmd.Op != ledger.OpHoldOrder {
 		return cmd, nil
 	}
 	cmd.TTL = time.Duration(r.TTL)
-	cmd.Cart.Net, cmd.Cart.UpToTotal = r.Net, int64(r.UpToTotal)
+	cmd.Order.Net, cmd.Order.UpToTotal = r.Net, int64(r.UpToTotal)
 	for _, name := range slices.Sorted(maps.Keys(r.Attributes)) {
 		cmd.Attributes = append(cmd.Attributes, ledger.Attribute{Name: name, Value: r.Attributes[name]})
 	}
@@ -72,7 +72,7 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 		if b.Budget != "" && b.Wallet != "" {
 			return cmd, invalid("with.benefits", quote(b.BenefitKey), "either a budget or a wallet", "has both")
 		}
-		cmd.Cart.Benefits = append(cmd.Cart.Benefits, ledger.CartBenefit{
+		cmd.Order.Benefits = append(cmd.Order.Benefits, ledger.CartBenefit{
 			Key: b.BenefitKey, Budget: ledger.ParseBudget(c.Tenant, cmp.Or(b.Budget, b.Wallet)), Wallet: b.Wallet != "",
 			Amount: int64(b.AmountMinor), Currency: cmp.Or(b.Currency, r.Currency), UpTo: b.UpTo, ZeroCost: b.ZeroCost,
 			Quote: b.Quote.quote(),

@@ -17,12 +17,12 @@ func TestOrderOptions(t *testing.T) {
 		step    Step
 		message Message
 		with    string
-		want    *ledger.Cart // nil if the step is rejected
+		want    *ledger.OrderCommand // nil if the step is rejected
 	}{
-		{confirmed, Try, all, &ledger.Cart{Revision: 1, Net: true, UpToTotal: 70}},
-		{confirmed, Confirm, all, &ledger.Cart{Revision: 1, Paid: true}},
-		{confirmed, Cancel, all, &ledger.Cart{Revision: 1}},
-		{commit, Try, `{"paid":true,"revision":2}`, &ledger.Cart{Revision: 2, Paid: true}},
+		{confirmed, Try, all, &ledger.OrderCommand{Revision: 1, Net: true, UpToTotal: 70}},
+		{confirmed, Confirm, all, &ledger.OrderCommand{Revision: 1, Paid: true}},
+		{confirmed, Cancel, all, &ledger.OrderCommand{Revision: 1}},
+		{commit, Try, `{"paid":true,"revision":2}`, &ledger.OrderCommand{Revision: 2, Paid: true}},
 		{hold, Try, `{"paid":true}`, nil},
 		{release, Try, `{"paid":true}`, nil},
 		{commit, Try, `{"net":true}`, nil},
@@ -31,10 +31,10 @@ func TestOrderOptions(t *testing.T) {
 		call := Call{Key: Key{Tenant: "t", ID: "o"}, Step: &tc.step, Message: tc.message, With: []byte(tc.with)}
 		cmd, r := call.Command()
 		if r != nil {
-			cmd.Cart = nil
+			cmd.Order = nil
 		}
-		if !reflect.DeepEqual(cmd.Cart, tc.want) { //nolint:govet // the carts have no refusals
-			t.Errorf("%s of %s with %s: %+v, %v; want %+v", tc.message, tc.step.Command, tc.with, cmd.Cart, r, tc.want)
+		if !reflect.DeepEqual(cmd.Order, tc.want) { //nolint:govet // the carts have no refusals
+			t.Errorf("%s of %s with %s: %+v, %v; want %+v", tc.message, tc.step.Command, tc.with, cmd.Order, r, tc.want)
 		}
 	}
 }

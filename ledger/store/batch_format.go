@@ -65,7 +65,7 @@ func (b *batch) checkBudgetFormat(c *ledger.Command) error {
 
 // checkCartFormat rejects a command on a whole order with a field that the store's format does not allow.
 func (b *batch) checkCartFormat(c *ledger.Command) error {
-	cart, refund := c.Cart, c.Cart.Refund
+	cart, refund := c.Order, c.Order.Refund
 
 	if !cart.CollectBy.IsZero() {
 		return b.require(schema.Format9, "a date to collect by")
@@ -105,7 +105,7 @@ func (b *batch) checkCartFormat(c *ledger.Command) error {
 }
 
 // statesMoney reports whether a request has a part in the equation of its order's total.
-func statesMoney(c *ledger.Cart) bool {
+func statesMoney(c *ledger.OrderCommand) bool {
 	ofPayment := c.Refund != nil && (c.Refund.Reversal || c.Refund.PaymentAmount != nil)
 	return c.Total != nil || c.Amount != nil || ofPayment
 }

@@ -20,7 +20,7 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 	runErr := b.runOrder(c, out)
 
 	// The customer has paid 40 that the order has no room to record, so the rejection also opens a case.
-	losesPayment := runErr != nil && c.Cart.Paid && isOverfull(runErr)
+	losesPayment := runErr != nil && c.Order.Paid && isOverfull(runErr)
 	if losesPayment {
 		if err := b.reportRejectedPayment(c); err != nil {
 			return b.abort(err)
@@ -32,7 +32,7 @@ func (b *batch) runWholeOrder(c *ledger.Command, out *Applied) error {
 // isAbandonedHold reports whether the sender of a hold without a revision has given up, and may have run it elsewhere. If
 // that has held 8.80, and the shop has since cancelled the order, this copy would hold the 8.80 again.
 func isAbandonedHold(c *ledger.Command) bool {
-	isUnnumbered := c.Op == ledger.OpHoldOrder && c.Cart.Revision == 0 && !c.Cart.Resume
+	isUnnumbered := c.Op == ledger.OpHoldOrder && c.Order.Revision == 0 && !c.Order.Resume
 	return isUnnumbered && c.CallErr != nil && c.CallErr() != nil
 }
 

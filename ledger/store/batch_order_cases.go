@@ -21,7 +21,7 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 	}
 	var reports []fact.Fact
 	switch archived := runErr != nil && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}); {
-	case archived && c.Cart.Paid:
+	case archived && c.Order.Paid:
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
 	case archived && reportsRefund(c) && o.History.Format5:
 		reports = append(reports, archivedRefundFact(c))
@@ -75,7 +75,7 @@ func (b *batch) factView(o *rows.Order) *fact.View {
 func archivedRefundFact(c *ledger.Command) fact.Fact {
 	f := fact.OfArchivedRefund(c.Key.Tenant, c.Key.Order, c.ID, c.Op == ledger.OpUndoRefund)
 
-	r := c.Cart.Refund
+	r := c.Order.Refund
 	onlyMoney := c.Op == ledger.OpRefundOrder && !r.Everything && len(r.Lines)+len(r.Amounts) == 0
 	if onlyMoney && r.PaymentAmount != nil {
 		f.Payment, f.Amount = r.Payment, r.PaymentAmount
@@ -87,7 +87,7 @@ func archivedRefundFact(c *ledger.Command) fact.Fact {
 // chargeback, or an undo.
 func reportsRefund(c *ledger.Command) bool {
 	if c.Op == ledger.OpRefundOrder {
-		return c.Cart.Refund.Payment != "" || c.Cart.Refund.KeepWallets
+		return c.Order.Refund.Payment != "" || c.Order.Refund.KeepWallets
 	}
 	return c.Op == ledger.OpUndoRefund
 }

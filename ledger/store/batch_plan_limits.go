@@ -27,8 +27,8 @@ func holdRequests(cmds []*ledger.Command) iter.Seq2[*ledger.Command, holdRequest
 				continue
 			}
 
-			for i := range c.Cart.Benefits {
-				benefit := &c.Cart.Benefits[i]
+			for i := range c.Order.Benefits {
+				benefit := &c.Order.Benefits[i]
 				key := c.Key
 				key.Benefit = benefit.Key
 				if !yield(c, holdRequest{key, benefit.Budget, benefit.Amount}) {

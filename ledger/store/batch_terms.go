@@ -16,12 +16,12 @@ import (
 // confirmTerms returns [ledger.UnconfirmedTerms] unless each benefit of c that states its terms would pass a check.
 func (b *batch) confirmTerms(c *ledger.Command, o *rows.Order) error {
 	// The order has given the command its number, so an earlier transaction has confirmed the terms.
-	if c.Cart.Revision != 0 {
+	if c.Order.Revision != 0 {
 		return nil
 	}
 
-	for i := range c.Cart.Benefits {
-		benefit := &c.Cart.Benefits[i]
+	for i := range c.Order.Benefits {
+		benefit := &c.Order.Benefits[i]
 		if benefit.Terms == "" {
 			continue
 		}

@@ -54,11 +54,11 @@ func (b *batch) prefetchNamedWallets(cmds []*ledger.Command) {
 		if !c.Op.OnOrder() {
 			continue
 		}
-		for _, id := range c.Cart.Buckets {
+		for _, id := range c.Order.Buckets {
 			b.prefetchWallet(id.Budget)
 		}
-		for i := 0; c.Op == ledger.OpHoldOrder && i < len(c.Cart.Benefits); i++ {
-			b.prefetchWallet(c.Cart.Benefits[i].Budget)
+		for i := 0; c.Op == ledger.OpHoldOrder && i < len(c.Order.Benefits); i++ {
+			b.prefetchWallet(c.Order.Benefits[i].Budget)
 		}
 	}
 }

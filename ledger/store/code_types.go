@@ -10,7 +10,7 @@ import (
 
 // withoutMistypedCodes returns the cart c, or a copy in which the codes of the wrong type are unknown.
 func (b *batch) withoutMistypedCodes(c *ledger.Command) (*ledger.Command, error) {
-	for i, benefit := range c.Cart.Benefits {
+	for i, benefit := range c.Order.Benefits {
 		if benefit.CodeType == 0 {
 			continue
 		}

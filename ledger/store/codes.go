@@ -19,7 +19,7 @@ import (
 // IdentifyCode replaces the text of a command's code, or of the codes in its cart, with the code's ID. Call it on every
 // command before Apply. The error is a *ledger.Rejection.
 func (s *Store) IdentifyCode(ctx context.Context, c *ledger.Command) error {
-	if c.Cart == nil || !slices.ContainsFunc(c.Cart.Benefits, func(b ledger.CartBenefit) bool { return b.Code != "" }) {
+	if c.Order == nil || !slices.ContainsFunc(c.Order.Benefits, func(b ledger.CartBenefit) bool { return b.Code != "" }) {
 		return s.identify(ctx, c.Key.Tenant, "code", &c.Code, &c.CodeID)
 	}
 	for i, b := range cloneBenefits(c) {
@@ -52,8 +52,8 @@ func (s *Store) identify(ctx context.Context, tenant, field string, text, id *st
 // cloneBenefits replaces c's cart with a copy, because the caller may still use the original, and returns pointers to
 // the copy's benefits.
 func cloneBenefits(c *ledger.Command) []*ledger.CartBenefit {
-	cart := *c.Cart
-	cart.Benefits, c.Cart = slices.Clone(cart.Benefits), &cart
+	cart := *c.Order
+	cart.Benefits, c.Order = slices.Clone(cart.Benefits), &cart
 	benefits := make([]*ledger.CartBenefit, len(cart.Benefits))
 	for i := range benefits {
 		benefits[i] = &cart.Benefits[i]
@@ -70,7 +70,7 @@ type impliedBudget struct {
 
 // appendImpliedBudgets appends the budget fields of c that must be filled in from its codes.
 func appendImpliedBudgets(all []impliedBudget, c *ledger.Command) []impliedBudget {
-	if c.Cart == nil {
+	if c.Order == nil {
 		return append(all, impliedBudget{redeem.Key{Tenant: c.Key.Tenant, ID: c.CodeID}, &c.Budget, &c.BudgetGuessed})
 	}
 	for _, b := range cloneBenefits(c) {
@@ -78,7 +78,7 @@ func appendImpliedBudgets(all []impliedBudget, c *ledger.Command) []impliedBudge
 			continue
 		}
 		all = append(all, impliedBudget{redeem.Key{Tenant: c.Key.Tenant, ID: b.CodeID}, &b.Budget, &b.BudgetGuessed})
-		if b.Key == c.Cart.Via && c.Budget.IsZero() {
+		if b.Key == c.Order.Via && c.Budget.IsZero() {
 			all = append(all, impliedBudget{redeem.Key{Tenant: c.Key.Tenant, ID: b.CodeID}, &c.Budget, &b.BudgetGuessed})
 		}
 	}
@@ -227,7 +227,7 @@ func (b *batch) withImpliedBudgets(c *ledger.Command) (*ledger.Command, error) {
 			*field.budget = code.Budget
 		}
 	}
-	if c.Cart != nil {
+	if c.Order != nil {
 		resolved.Budget = c.Budget // a cart's own budget only says where the command was routed
 	}
 	return &resolved, nil
@@ -239,8 +239,8 @@ func (b *batch) guessedReusedCode(c *ledger.Command) bool {
 		code, _ := b.codes.Code(redeem.Key{Tenant: c.Key.Tenant, ID: id}) // after an error, the caller reads it again
 		return code == nil || code.Successor != ""
 	}
-	for i := 0; c.Cart != nil && i < len(c.Cart.Benefits); i++ {
-		if benefit := &c.Cart.Benefits[i]; benefit.BudgetGuessed && reused(benefit.CodeID) {
+	for i := 0; c.Order != nil && i < len(c.Order.Benefits); i++ {
+		if benefit := &c.Order.Benefits[i]; benefit.BudgetGuessed && reused(benefit.CodeID) {
 			return true
 		}
 	}
@@ -258,7 +258,7 @@ func (b *batch) presentedCode(c *ledger.Command, id string) (*coupon.Code, error
 
 // attemptWithCode returns the attempt with which the order of the cart c holds or has spent a code, or nil.
 func (b *batch) attemptWithCode(c *ledger.Command, id string) *ledger.Attempt {
-	if c.Cart == nil {
+	if c.Order == nil {
 		return nil
 	}
 	o := b.rows.Order(c.Key)

@@ -52,7 +52,7 @@ func (c openCart) holds(reserve *ledger.Command) bool {
 
 // looksReloadedBy reports whether hold is a HoldCart that will probably change nothing.
 func (c openCart) looksReloadedBy(hold *ledger.Command, now time.Time) bool {
-	request := hold.Cart
+	request := hold.Order
 	if hold.Op != ledger.OpHoldOrder || !request.FromCart || len(c.buckets) == 0 {
 		return false
 	}

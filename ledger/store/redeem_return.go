@@ -177,7 +177,7 @@ func (b *batch) afterReturn(c *ledger.Command) *ledger.Command {
 		return &harmless
 	}
 
-	harmless.Cart = new(*c.Cart)
-	harmless.Cart.Refund = &ledger.RefundRequest{Everything: true}
+	harmless.Order = new(*c.Order)
+	harmless.Order.Refund = &ledger.RefundRequest{Everything: true}
 	return &harmless
 }

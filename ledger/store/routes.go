@@ -49,7 +49,7 @@ func (s *Store) RecentDefinitions(ctx context.Context, ids []ledger.BudgetID) ([
 }
 
 // Routes returns the bucket of each command's reservation, or the zero ID if it has none. For a command on a whole order
-// it returns one of the order's buckets, and replaces the command's Cart with a copy that lists them all.
+// it returns one of the order's buckets, and replaces the command's Order with a copy that lists them all.
 func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.BucketID, error) {
 	routes := s.rememberedRoutes(cmds)
 	if !slices.Contains(routes, ledger.BucketID{}) {
@@ -59,7 +59,7 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 	// Most carts have never had a benefit, so a hold without one expects no bucket.
 	missing := func() bool {
 		for i, c := range cmds {
-			isEmptyCart := c.Op == ledger.OpHoldOrder && !c.Cart.Resume
+			isEmptyCart := c.Op == ledger.OpHoldOrder && !c.Order.Resume
 			if routes[i] == (ledger.BucketID{}) && !isEmptyCart {
 				return true
 			}
@@ -94,7 +94,7 @@ func (s *Store) Routes(ctx context.Context, cmds []*ledger.Command) ([]ledger.Bu
 func (s *Store) rememberedRoutes(cmds []*ledger.Command) []ledger.BucketID {
 	routes, now := make([]ledger.BucketID, len(cmds)), s.db.Now()
 	for i, c := range cmds {
-		if !c.Op.OnOrder() || c.Cart == nil {
+		if !c.Op.OnOrder() || c.Order == nil {
 			continue
 		}
 		if buckets := s.hints.carts.of(c.Key, now).buckets; len(buckets) > 0 {
@@ -112,9 +112,9 @@ func (s *Store) HeldBuckets(order ledger.OrderKey) []ledger.BucketID {
 
 // setBuckets replaces a command's cart with a copy that lists buckets, and returns the first.
 func setBuckets(c *ledger.Command, buckets []ledger.BucketID) ledger.BucketID {
-	cart := *c.Cart
+	cart := *c.Order
 	cart.Buckets = buckets
-	c.Cart = &cart
+	c.Order = &cart
 	return buckets[0]
 }
 
@@ -134,7 +134,7 @@ func routeBenefit(c *ledger.Command, read kv.Value) (bucket ledger.BucketID, err
 	return bucket, nil
 }
 
-// routeOrder waits for the reservations of the order of c, sets Cart.Buckets and returns the first. Open holds come
+// routeOrder waits for the reservations of the order of c, sets OrderCommand.Buckets and returns the first. Open holds come
 // first. A benefit that was removed from the cart counts only if there is no other.
 func (s *Store) routeOrder(c *ledger.Command, read kv.Rows) (bucket ledger.BucketID, err error) {
 	stored, _, err := read.Wait()
@@ -158,7 +158,7 @@ func (s *Store) routeOrder(c *ledger.Command, read kv.Rows) (bucket ledger.Bucke
 			}
 		}
 	}
-	if all := slices.Concat(held, ended); len(all) > 0 && c.Cart != nil {
+	if all := slices.Concat(held, ended); len(all) > 0 && c.Order != nil {
 		bucket = setBuckets(c, all)
 	}
 	return bucket, nil

@@ -197,10 +197,10 @@ func TestParkedMilestones(t *testing.T) {
 			return nil
 		})
 		_, stop := w.run(testConfig(), w.st.Outbox, "n1")
-		hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: hook.Tenant, Order: "o"}, Cart: &ledger.Cart{}}
+		hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: hook.Tenant, Order: "o"}, Order: &ledger.OrderCommand{}}
 		commit := hold
 		commit.Op = ledger.OpCommitOrder
-		w.apply(ledger.BucketID{Budget: budget}, hold, commit, ledger.Command{Op: hold.Op, Key: hold.Key, Cart: &ledger.Cart{Revision: 2}}, commit)
+		w.apply(ledger.BucketID{Budget: budget}, hold, commit, ledger.Command{Op: hold.Op, Key: hold.Key, Order: &ledger.OrderCommand{Revision: 2}}, commit)
 		var keys []schema.ParkedKey
 		w.wait("the key to park", func() bool {
 			keys, _, _ = w.st.Outbox.ParkedKeys(ctx, hook, db.Page{})

@@ -29,8 +29,8 @@ func (w *world) payTwice(n int) {
 	var cmds []ledger.Command
 	for i := range 2 * n {
 		key := ledger.OrderKey{Tenant: hook.Tenant, Order: fmt.Sprint("o-", i/2)}
-		cart := &ledger.Cart{Revision: uint64(1 + i%2)}
-		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Cart: cart}, ledger.Command{Op: ledger.OpCommitOrder, Key: key, Cart: cart})
+		cart := &ledger.OrderCommand{Revision: uint64(1 + i%2)}
+		cmds = append(cmds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, Order: cart}, ledger.Command{Op: ledger.OpCommitOrder, Key: key, Order: cart})
 	}
 
 	for batch := range slices.Chunk(cmds, 128) {

@@ -83,11 +83,11 @@ func holdWallet(w string) ledger.Command {
 }
 
 func holdCart(w string) ledger.Command {
-	cart := &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{
+	cart := &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{
 		{Key: "card", Budget: storetest.Budget(w), Amount: 5, Currency: "BRL", Wallet: true},
 		{Key: "coupon", Budget: storetest.Budget("hot"), Amount: 5, Currency: "BRL"},
 	}}
-	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: w}, Cart: cart, TTL: time.Minute}
+	return ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: w}, Order: cart, TTL: time.Minute}
 }
 
 func subscribe(w string) ledger.Command {
@@ -152,7 +152,7 @@ func TestOutdatedRowExpiresNothing(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		l.each(func(wallet string) ledger.Command {
 			c := holdCart(wallet)
-			c.Cart.Revision = 2
+			c.Order.Revision = 2
 			return c
 		})
 		e, err := New(DefaultConfig(), l.Store, l.exec, zerolog.Nop())

@@ -156,7 +156,7 @@ func (s *cartService) holdWhatFits(
 		if r != nil {
 			return nil, r
 		}
-		hold.Cart.RenewsLazily = m.GetTtl() == nil && s.peersAreCurrent()
+		hold.Order.RenewsLazily = m.GetTtl() == nil && s.peersAreCurrent()
 		priced.StateTerms(&hold)
 
 		result, err := execute(ctx, s.ungated, hold)
@@ -240,12 +240,12 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 
 // checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.
 func (by *caller) checkFromCart(c *ledger.Command) *ledger.Rejection {
-	if c.Cart == nil || !c.Cart.FromCart {
+	if c.Order == nil || !c.Order.FromCart {
 		return nil
 	}
 
 	// After a restore, the shop resends the HoldOrder that HoldCart has returned, which has the mark.
-	resendsCart := by.Resent && c.Cart.Revision > 0
+	resendsCart := by.Resent && c.Order.Revision > 0
 	if resendsCart {
 		return nil
 	}

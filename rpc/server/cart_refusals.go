@@ -51,14 +51,14 @@ func (f *cartRefusals) note(hold *ledger.Command, r *ledger.Rejection) {
 func rejectedBenefits(hold *ledger.Command, r *ledger.Rejection) (all []rejectedBenefit) {
 	for _, refusal := range r.Refusals {
 		if i := benefitIndex(hold, refusal.Benefit); i >= 0 {
-			all = append(all, rejectedBenefit{hold.Cart.Benefits[i].Reserve(hold), refusal.Rejection})
+			all = append(all, rejectedBenefit{hold.Order.Benefits[i].Reserve(hold), refusal.Rejection})
 		}
 	}
 	return all
 }
 
 func benefitIndex(hold *ledger.Command, key string) int {
-	return slices.IndexFunc(hold.Cart.Benefits, func(b ledger.CartBenefit) bool { return b.Key == key })
+	return slices.IndexFunc(hold.Order.Benefits, func(b ledger.CartBenefit) bool { return b.Key == key })
 }
 
 // recordLeftOut records what is missing from the hold that the order has accepted.

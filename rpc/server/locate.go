@@ -73,7 +73,7 @@ func (l locator) checkOrder(ctx context.Context, id string, s *order.Summary) er
 		return nil
 	}
 
-	commit := ledger.Command{Op: ledger.OpCommitOrder, Key: ledger.OrderKey{Tenant: tenantOf(ctx), Order: id}, Cart: &ledger.Cart{}}
+	commit := ledger.Command{Op: ledger.OpCommitOrder, Key: ledger.OrderKey{Tenant: tenantOf(ctx), Order: id}, Order: &ledger.OrderCommand{}}
 	return l.redirect(ctx, commit, ledger.Reply{Result: ledger.Result{Order: s.Order}}).Err
 }
 

@@ -114,7 +114,7 @@ func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	case err != nil && !unknown:
 		return err
 	case c.RepairsOrder(): // the order itself recognizes a retry, and ends the request for an approval
-		c.Cart.Repair.Outdated = unknown || !slices.ContainsFunc(openCases, func(open casefile.Case) bool {
+		c.Order.Repair.Outdated = unknown || !slices.ContainsFunc(openCases, func(open casefile.Case) bool {
 			suggested, _, ok := explanation.Repair(&open)
 			return ok && isSuggested(c, &suggested)
 		})

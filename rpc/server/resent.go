@@ -111,7 +111,7 @@ func (e standbyExecutor) DoAll(ctx context.Context, cmds []ledger.Command) []led
 
 // isCart reports whether c is the hold of a HoldCart, which leaves the number of its revision to the store.
 func isCart(c *ledger.Command) bool {
-	return c.Op == ledger.OpHoldOrder && c.Cart != nil && c.Cart.FromCart && c.Cart.Revision == 0
+	return c.Op == ledger.OpHoldOrder && c.Order != nil && c.Order.FromCart && c.Order.Revision == 0
 }
 
 // explainResentCart replaces the refusal of a store in standby, which asks for the mark that a resent cart already has.
@@ -134,7 +134,7 @@ func explainResentCart(err error) error {
 func isNewSpending(c *ledger.Command) bool {
 	switch c.Op {
 	case ledger.OpHoldOrder: // a cart without benefits is the fallback during an outage
-		return c.Cart != nil && len(c.Cart.Benefits) > 0
+		return c.Order != nil && len(c.Order.Benefits) > 0
 	case ledger.OpReserve, ledger.OpHold, ledger.OpCharge, ledger.OpReclaim, ledger.OpReclaimCharge:
 		return !c.Delivered
 	case ledger.OpTransferCredits, ledger.OpVoidGrant, ledger.OpDefund, ledger.OpClose: // closing includes merging

@@ -135,7 +135,7 @@ func (in *Intake) onAccepted(c *ledger.Command, moved int64) {
 	in.mu.RUnlock()
 
 	reclaimed := moved > 0 && (c.Op == ledger.OpReclaim || c.Op == ledger.OpReclaimCharge)
-	returnedPayment := c.Op == ledger.OpRefundOrder && c.Cart.Refund.Everything && c.Cart.Refund.Payment != ""
+	returnedPayment := c.Op == ledger.OpRefundOrder && c.Order.Refund.Everything && c.Order.Refund.Payment != ""
 	if watched || reclaimed || returnedPayment || casefile.IsRepair(c) {
 		in.queue.add(o)
 	}

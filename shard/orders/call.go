@@ -73,9 +73,9 @@ func (c *call) follow(res *ledger.Result) {
 	p := res.Order.Pending
 	c.sent = c.sent.Normalize()
 
-	cart := *c.sent.Cart // the original belongs to the caller
+	cart := *c.sent.Order // the original belongs to the caller
 	cart.Done, cart.Refusals = p.Fence, nil
-	c.sent.Cart = &cart
+	c.sent.Order = &cart
 
 	if p.Own {
 		c.started = true
@@ -89,7 +89,7 @@ func (c *call) follow(res *ledger.Result) {
 
 // attach adds the rejections of the call's steps to its next command. It fails the call if a step is undecided.
 func (c *call) attach(results []ledger.Reply) {
-	cart := c.sent.Cart
+	cart := c.sent.Order
 	for i := range results {
 		err := results[i].Err
 		if err == nil {
@@ -143,8 +143,8 @@ func (c *call) receive(reply ledger.Reply) {
 // overtaken reports whether a HoldOrder without a revision has lost the number that it was given to another call. It
 // then becomes the next revision again.
 func (c *call) overtaken() bool {
-	unnumbered := c.original.Cart == nil || c.original.Cart.Revision == 0
-	gotNumber := c.sent.Op == ledger.OpHoldOrder && c.sent.Cart.Revision != 0
+	unnumbered := c.original.Order == nil || c.original.Order.Revision == 0
+	gotNumber := c.sent.Op == ledger.OpHoldOrder && c.sent.Order.Revision != 0
 	lostNumber := isCode(c.reply.Err, ledger.StaleRevision) || isCode(c.reply.Err, ledger.IdempotencyConflict)
 	return unnumbered && gotNumber && lostNumber
 }

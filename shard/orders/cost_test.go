@@ -32,12 +32,12 @@ func TestCostOfCheckouts(t *testing.T) {
 // stateTotal adds all that a shop can say about the price of a checkout whose benefits pay 15.
 func stateTotal(c *ledger.Command) {
 	if c.Op == ledger.OpCommitOrder {
-		c.Cart.Amount, c.Cart.Channel = new(int64(85)), "psp"
+		c.Order.Amount, c.Order.Channel = new(int64(85)), "psp"
 		return
 	}
 
-	c.Cart.Total, c.Cart.Currency = new(int64(100)), c.Cart.Benefits[0].Currency
-	c.Cart.Benefits[0].CodeType = ledger.CodeTypeCoupon
+	c.Order.Total, c.Order.Currency = new(int64(100)), c.Order.Benefits[0].Currency
+	c.Order.Benefits[0].CodeType = ledger.CodeTypeCoupon
 }
 
 // indexWrites is the number of writes by which statements find the payment.
@@ -69,7 +69,7 @@ func checkCostOfCheckouts(t *testing.T, complete func(*ledger.Command), indexWri
 		{"revision", 3.3, 4.3, func(id string) ledger.Command { return own(id, 2, more, card(id, 9)) }},
 		{"commit", 3.3, 5.4 + indexWrites + eventWrites, func(id string) ledger.Command {
 			c := whole(ledger.OpCommitOrder, id, 2)
-			c.ID, c.Cart.Paid = "pay-"+id, true
+			c.ID, c.Order.Paid = "pay-"+id, true
 			return c
 		}},
 	}

@@ -152,7 +152,7 @@ func TestSharedBudgetKeepsTheRoundTrips(t *testing.T) {
 		s.heartbeat()
 
 		paid := whole(ledger.OpCommitOrder, "a", 1)
-		paid.ID, paid.Cart.Paid = "pay", true
+		paid.ID, paid.Order.Paid = "pay", true
 
 		s.runsIn(2, atHome(own("a", 1, card("credit", 10), shared)))
 		s.runsIn(2, paid)
@@ -192,7 +192,7 @@ func TestRoundTripsOfCheckout(t *testing.T) {
 		shared.Amount++
 		s.runsIn(2, own("a", 2, card("credit", 9), shared))
 		paid := whole(ledger.OpCommitOrder, "a", 2)
-		paid.ID, paid.Cart.Paid = "pay", true
+		paid.ID, paid.Order.Paid = "pay", true
 		s.runsIn(2, paid)
 		s.want("a", "credit 0+9, sale 0+6")
 

@@ -38,7 +38,7 @@ func TestQuoteOfAnEditWaitsForItsCommit(t *testing.T) {
 	}
 	requote := func(o string) {
 		c := whole(ledger.OpCommitOrder, o, 0)
-		c.Cart.Benefits = []ledger.CartBenefit{{Key: "A", Quote: quote(1450, 50)}}
+		c.Order.Benefits = []ledger.CartBenefit{{Key: "A", Quote: quote(1450, 50)}}
 		s.must(c)
 	}
 	type steps []func(string)

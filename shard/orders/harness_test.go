@@ -114,12 +114,12 @@ func upTo(b ledger.CartBenefit) ledger.CartBenefit {
 // hold returns a HoldOrder for the customer ann.
 func hold(order string, revision uint64, benefits ...ledger.CartBenefit) ledger.Command {
 	c := whole(ledger.OpHoldOrder, order, revision)
-	c.Cart.Benefits, c.TTL, c.Attributes = benefits, ttl, []ledger.Attribute{{Name: "customer", Value: "ann"}}
+	c.Order.Benefits, c.TTL, c.Attributes = benefits, ttl, []ledger.Attribute{{Name: "customer", Value: "ann"}}
 	return c
 }
 
 func whole(op ledger.Op, order string, revision uint64) ledger.Command {
-	return ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: order}, Cart: &ledger.Cart{Revision: revision}}
+	return ledger.Command{Op: op, Key: ledger.OrderKey{Tenant: tenant, Order: order}, Order: &ledger.OrderCommand{Revision: revision}}
 }
 
 // on returns a command on one benefit.

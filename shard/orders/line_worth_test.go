@@ -23,13 +23,13 @@ func TestSharesOfATotalAddUpToEachLine(t *testing.T) {
 
 		revise := func(pairs int64, quoted bool) {
 			c := hold(id, 0)
-			c.Cart.UpToTotal = shoes + pairs*socks
+			c.Order.UpToTotal = shoes + pairs*socks
 			for _, wallet := range []string{id, "second"} {
 				b := upTo(itemized(card(wallet, 0), 1, shoes, pairs, pairs*socks))
 				if !quoted {
 					b.Quote = nil
 				}
-				c.Cart.Benefits = append(c.Cart.Benefits, b)
+				c.Order.Benefits = append(c.Order.Benefits, b)
 			}
 			s.must(c)
 		}

@@ -15,16 +15,16 @@ import (
 
 // withPrices gives a HoldOrder lines and their total.
 func withPrices(c ledger.Command, lines ...ledger.PricedLine) ledger.Command {
-	c.Cart.Lines, c.Cart.Total, c.Cart.Currency = lines, new(int64), "BRL"
+	c.Order.Lines, c.Order.Total, c.Order.Currency = lines, new(int64), "BRL"
 	for _, l := range lines {
-		*c.Cart.Total += l.Price
+		*c.Order.Total += l.Price
 	}
 	return c
 }
 
 func payFor(order string) ledger.Command {
 	c := whole(ledger.OpCommitOrder, order, 0)
-	c.ID, c.Cart.Paid = "pay", true
+	c.ID, c.Order.Paid = "pay", true
 	return c
 }
 
@@ -57,8 +57,8 @@ func TestRandomCartsReturnEveryShare(t *testing.T) {
 		}
 
 		cart := withPrices(hold(id, 1, slices.Clone(payers[:seed+1])...), lines...)
-		for i := range cart.Cart.Benefits {
-			cart.Cart.Benefits[i].Amount = 1 + rng.Int64N(*cart.Cart.Total/int64(seed+1))
+		for i := range cart.Order.Benefits {
+			cart.Order.Benefits[i].Amount = 1 + rng.Int64N(*cart.Order.Total/int64(seed+1))
 		}
 		paid := *s.must(cart).Order.Bill.Due
 		s.must(payFor(id))
@@ -90,7 +90,7 @@ func largeCart(order string, revision int, withLines bool) ledger.Command {
 
 	c := withPrices(hold(order, uint64(revision), from("sale", int64(200*(100+revision))), card("gift", 200*500)), lines...)
 	if !withLines {
-		c.Cart.Lines, c.Cart.Benefits[0].Quote, c.Cart.Benefits[1].Quote = nil, coupon, gift
+		c.Order.Lines, c.Order.Benefits[0].Quote, c.Order.Benefits[1].Quote = nil, coupon, gift
 	}
 	return c
 }
@@ -136,7 +136,7 @@ func TestLimitsOfPricedLines(t *testing.T) {
 	cart := func(lines, benefits int) ledger.Command {
 		c := hold("o", 0)
 		for i := range benefits {
-			c.Cart.Benefits = append(c.Cart.Benefits, named(fmt.Sprint(i), "sale", 1<<48))
+			c.Order.Benefits = append(c.Order.Benefits, named(fmt.Sprint(i), "sale", 1<<48))
 		}
 
 		var all []ledger.PricedLine

@@ -86,7 +86,7 @@ func TestOldStepsAreFenced(t *testing.T) {
 		_, err := s.shard.Do(context.Background(), step)
 		storetest.WantCode(t, ledger.OrderPending, err)
 	}
-	old.Cart.Done = first.Order.Pending.Fence
+	old.Order.Done = first.Order.Pending.Fence
 	s.refused(ledger.StaleRevision, old)
 	s.want("o", "A 10")
 }

@@ -53,13 +53,13 @@ func (s *shop) buyBasket(id string) {
 
 func paidBy(id, payment string, revision uint64) ledger.Command {
 	c := whole(ledger.OpCommitOrder, id, revision)
-	c.ID, c.Cart.Paid = payment, true
+	c.ID, c.Order.Paid = payment, true
 	return c
 }
 
 func refundOf(id, refund string, r ledger.RefundRequest) ledger.Command {
 	c := whole(ledger.OpRefundOrder, id, 0)
-	c.ID, c.Cart.Refund = refund, &r
+	c.ID, c.Order.Refund = refund, &r
 	return c
 }
 

@@ -40,7 +40,7 @@ func (b *basket) pay() {
 	benefit := from("A", b.total())
 	benefit.Quote = &ledger.Quote{Funders: funders, Lines: slices.Clone(b.lines)}
 	c := hold(b.order, 0, benefit)
-	c.Cart.Net = true
+	c.Order.Net = true
 	b.must(c)
 	b.must(whole(ledger.OpCommitOrder, b.order, 0))
 }

@@ -46,7 +46,7 @@ func TestSharesOfAReversalReadTogether(t *testing.T) {
 		cart = append(cart, itemized(named(fmt.Sprint("b", i), "sale", 0), 1, 1, 1, 1))
 	}
 	priced := hold("o", 1, cart...)
-	priced.Cart.Total, priced.Cart.Currency = new(int64(100)), "BRL"
+	priced.Order.Total, priced.Order.Currency = new(int64(100)), "BRL"
 
 	s.must(priced)
 	s.must(paidBy("o", "p1", 1))

@@ -22,7 +22,7 @@ func (s *shop) wantRows(table string, want int) {
 
 func paidFor(order string, revision uint64) ledger.Command {
 	c := whole(ledger.OpCommitOrder, order, revision)
-	c.ID, c.Cart.Paid = "pay-"+order, true
+	c.ID, c.Order.Paid = "pay-"+order, true
 	return c
 }
 

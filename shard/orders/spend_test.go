@@ -43,7 +43,7 @@ func TestLateCommitRecoversAfterEveryStep(t *testing.T) {
 					s.must(storetest.OnBudget(ledger.OpDefund, id, "defund "+id, 1))
 				}
 				commit := whole(ledger.OpCommitOrder, id, 1)
-				commit.ID, commit.Cart.Paid = "p", tc.paid
+				commit.ID, commit.Order.Paid = "p", tc.paid
 				if interrupted = s.crashAfter(n, commit); interrupted {
 					complete(commit)
 				}

@@ -22,16 +22,16 @@ func (s *shop) sell(n int, channel string) (charges []payment.Booking) {
 		id, due := fmt.Sprint("o", i), int64(90)
 
 		cart := hold(id, 1, from("sale", 10))
-		cart.Cart.Total, cart.Cart.Currency = new(int64(100)), cart.Cart.Benefits[0].Currency
+		cart.Order.Total, cart.Order.Currency = new(int64(100)), cart.Order.Benefits[0].Currency
 		if i%2 == 1 {
-			cart.Cart.Benefits, due = nil, 100
+			cart.Order.Benefits, due = nil, 100
 		}
 
 		commit := paying(id, due)
-		commit.ID, commit.Cart.Channel = "pay-"+id, channel
+		commit.ID, commit.Order.Channel = "pay-"+id, channel
 
 		holds, commits = append(holds, cart), append(commits, commit)
-		charges = append(charges, payment.Booking{Payment: commit.ID, Amount: due, Currency: cart.Cart.Currency, Day: payment.Day(s.Clock.Now())})
+		charges = append(charges, payment.Booking{Payment: commit.ID, Amount: due, Currency: cart.Order.Currency, Day: payment.Day(s.Clock.Now())})
 	}
 
 	for batch := range slices.Chunk(slices.Concat(holds, commits), 100) {

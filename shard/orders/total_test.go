@@ -15,7 +15,7 @@ func withTotal(c ledger.Command) ledger.Command {
 
 func paying(order string, amount int64) ledger.Command {
 	c := whole(ledger.OpCommitOrder, order, 0)
-	c.ID, c.Cart.Paid, c.Cart.Amount = "pay", true, &amount
+	c.ID, c.Order.Paid, c.Order.Amount = "pay", true, &amount
 	return c
 }
 
@@ -49,7 +49,7 @@ func TestUnbalancedOrdersReadTogether(t *testing.T) {
 
 			reversal := whole(ledger.OpRefundOrder, id, 0)
 			reversal.ID = "back"
-			reversal.Cart.Refund = &ledger.RefundRequest{Reversal: true, Everything: true, Payment: "pay"}
+			reversal.Order.Refund = &ledger.RefundRequest{Reversal: true, Everything: true, Payment: "pay"}
 
 			holds = append(holds, withTotal(own(id, 1, shared, gift)))
 			payments = append(payments, paying(id, 89))

@@ -218,6 +218,6 @@ const walletBenefit = "wallet"
 // isCartRound reports whether a benefit has rejected one of the holds of a HoldCart. That call tries again without the
 // benefit, and passes each refusal to RefusedInCart once it has ended.
 func isCartRound(c *ledger.Command, rej *ledger.Rejection) bool {
-	isHoldCart := c.Cart != nil && c.Cart.FromCart && c.Cart.Revision == 0
+	isHoldCart := c.Order != nil && c.Order.FromCart && c.Order.Revision == 0
 	return isHoldCart && len(rej.Refusals) > 0
 }

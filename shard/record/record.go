@@ -163,8 +163,8 @@ func detailOf(c *ledger.Command, r *ledger.Rejection) string {
 
 // refusedCode returns the masked form of the coupon code that r rejects.
 func refusedCode(c *ledger.Command, r *ledger.Rejection) string {
-	for i := 0; len(r.Refusals) > 0 && i < len(c.Cart.Benefits); i++ {
-		if b := &c.Cart.Benefits[i]; b.Key == r.Refusals[0].Benefit {
+	for i := 0; len(r.Refusals) > 0 && i < len(c.Order.Benefits); i++ {
+		if b := &c.Order.Benefits[i]; b.Key == r.Refusals[0].Benefit {
 			return coupon.Mask(b.Code)
 		}
 	}

@@ -72,13 +72,13 @@ func (b *refusalBuffer) record(c *ledger.Command, err error, now time.Time) {
 	if !c.Op.Opens() && c.Op != ledger.OpHoldOrder || !errors.As(err, &rej) || rej.Replayed {
 		return
 	}
-	if c.Cart == nil {
+	if c.Order == nil {
 		b.recordBenefit(c, rej, now)
 		return
 	}
 	for _, refusal := range rej.Refusals {
-		if i := slices.IndexFunc(c.Cart.Benefits, func(cb ledger.CartBenefit) bool { return cb.Key == refusal.Benefit }); i >= 0 {
-			b.recordBenefit(new(c.Cart.Benefits[i].Reserve(c)), refusal.Rejection, now)
+		if i := slices.IndexFunc(c.Order.Benefits, func(cb ledger.CartBenefit) bool { return cb.Key == refusal.Benefit }); i >= 0 {
+			b.recordBenefit(new(c.Order.Benefits[i].Reserve(c)), refusal.Rejection, now)
 		}
 	}
 }

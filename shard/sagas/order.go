@@ -63,15 +63,15 @@ func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		}
 		amounts[b.Key], total = strconv.FormatInt(amount, 10), total+amount
 	}
-	if res.Replayed && cmd.Op == ledger.OpHoldOrder && lacksBenefit(cmd.Cart, amounts) {
-		reply.Answer, reply.Text = saga.Rejected, fmt.Sprintf("revision %d already exists, and a benefit was released since; use another revision", cmd.Cart.Revision)
+	if res.Replayed && cmd.Op == ledger.OpHoldOrder && lacksBenefit(cmd.Order, amounts) {
+		reply.Answer, reply.Text = saga.Rejected, fmt.Sprintf("revision %d already exists, and a benefit was released since; use another revision", cmd.Order.Revision)
 		return
 	}
 	reply.Result, _ = json.Marshal(map[string]any{"amount_minor": strconv.FormatInt(total, 10), "benefits": amounts}) // cannot fail
 }
 
 // lacksBenefit reports whether amounts omits a benefit of the cart. Up-to benefits that share a total may be omitted.
-func lacksBenefit(cart *ledger.Cart, amounts map[string]string) bool {
+func lacksBenefit(cart *ledger.OrderCommand, amounts map[string]string) bool {
 	return slices.ContainsFunc(cart.Benefits, func(b ledger.CartBenefit) bool {
 		return amounts[b.Key] == "" && (!b.UpTo || cart.UpToTotal == 0)
 	})
@@ -129,7 +129,7 @@ func (r *Runner) reversePayment(ctx context.Context, c *saga.Call, order ledger.
 
 	reversal := commit
 	reversal.Op = ledger.OpRefundOrder
-	reversal.Cart = &ledger.Cart{Refund: &ledger.RefundRequest{Reversal: true, Everything: true, Payment: commit.ID}}
+	reversal.Order = &ledger.OrderCommand{Refund: &ledger.RefundRequest{Reversal: true, Everything: true, Payment: commit.ID}}
 	_, err = r.do(ctx, reversal)
 	return true, err
 }

@@ -26,7 +26,7 @@ func TestStepsOnWholeOrders(t *testing.T) {
 			`{"benefit_key":"credit","wallet":"CREDITS","amount_minor":7000,"up_to":true}]}}`
 	)
 	other := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: storetest.Reserve("", "", 0).TTL}
-	other.Cart = &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}}}
+	other.Order = &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}}}
 	for name, tc := range map[string]struct {
 		steps          string
 		taken, refused bool // another client has revision 1; the last step is rejected
@@ -80,11 +80,11 @@ func TestCancelledCommitRefundsOnlyItsEdit(t *testing.T) {
 	hold := func(amount int64) ledger.Command {
 		quote := &ledger.Quote{Lines: []ledger.QuoteLine{{ID: "shirt", Quantity: 1, Amount: amount}}}
 		cart := []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: amount, Currency: "BRL", Quote: quote}}
-		return ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: storetest.Reserve("", "", 0).TTL, Cart: &ledger.Cart{Benefits: cart}}
+		return ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: storetest.Reserve("", "", 0).TTL, Order: &ledger.OrderCommand{Benefits: cart}}
 	}
 	n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor {
 		next = orders.New(next, st.Store)
-		for _, c := range []ledger.Command{hold(700), {Op: ledger.OpCommitOrder, Key: key, ID: "p", Cart: &ledger.Cart{}}, hold(900)} {
+		for _, c := range []ledger.Command{hold(700), {Op: ledger.OpCommitOrder, Key: key, ID: "p", Order: &ledger.OrderCommand{}}, hold(900)} {
 			if err := next.DoAll(t.Context(), []ledger.Command{c})[0].Err; err != nil {
 				t.Fatal(err)
 			}
@@ -113,7 +113,7 @@ func TestResultOfACommitOmitsALaterEdit(t *testing.T) {
 	n := newNode(t, st, &services{}, func(next sagas.Executor) sagas.Executor {
 		next = orders.New(next, st.Store)
 		for _, cart := range [][]ledger.CartBenefit{{benefit("a", 700)}, {benefit("a", 900), benefit("b", 100)}} {
-			hold.Cart = &ledger.Cart{Benefits: cart}
+			hold.Order = &ledger.OrderCommand{Benefits: cart}
 			if err := next.DoAll(t.Context(), []ledger.Command{hold})[0].Err; err != nil {
 				t.Fatal(err)
 			}
@@ -136,7 +136,7 @@ func TestCancelledCommitLeavesATotalUnpaid(t *testing.T) {
 	to.Before = func(saga.Body) int { return http.StatusConflict }
 
 	hold := ledger.Command{Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: storetest.Reserve("", "", 0).TTL}
-	hold.Cart = &ledger.Cart{
+	hold.Order = &ledger.OrderCommand{
 		Revision: 1, Total: new(int64(10000)), Currency: "BRL",
 		Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}},
 	}

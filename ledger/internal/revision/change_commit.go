@@ -173,7 +173,7 @@ func (c commit) recordSecond(number uint64) {
 
 // CheckAmount rejects a CommitOrder without paid that would leave its revision underpaid. further is set if the commit
 // names a payment for a revision that is paid already, which counts like a reported success.
-func CheckAmount(s Standing, id string, cart *ledger.Cart) (further bool, _ *ledger.Rejection) {
+func CheckAmount(s Standing, id string, cart *ledger.OrderCommand) (further bool, _ *ledger.Rejection) {
 	h := s.history
 	p := h.Payment(id)
 	succeeded := p != nil && p.Outcome == Succeeded

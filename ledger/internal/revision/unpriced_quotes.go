@@ -73,7 +73,7 @@ func Deduct(quoted, returned []ledger.QuoteLine) (lines []ledger.QuoteLine) {
 
 // ShapesNextQuote reports whether a command on the order may need the allocation of a, which may be nil: to merge a
 // quote with its refunds, or to divide the lines of a shared total.
-func ShapesNextQuote(a *ledger.Attempt, cart *ledger.Cart) bool {
+func ShapesNextQuote(a *ledger.Attempt, cart *ledger.OrderCommand) bool {
 	hasAllocation := a != nil && IsPaid(a) && a.Quoted()
 	return hasAllocation && (cart.UpToTotal > 0 || cart.Total != nil || HasRefunds(a))
 }

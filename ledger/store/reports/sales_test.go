@@ -16,11 +16,11 @@ import (
 func pay(t *testing.T, st *store.Store, tenant, id string, total *int64) {
 	t.Helper()
 	key := ledger.OrderKey{Tenant: tenant, Order: id}
-	hold := &ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: time.Minute, Cart: &ledger.Cart{Revision: 1, Total: total}}
+	hold := &ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: time.Minute, Order: &ledger.OrderCommand{Revision: 1, Total: total}}
 	if total != nil {
-		hold.Cart.Currency = "USD"
+		hold.Order.Currency = "USD"
 	}
-	commit := &ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: "p", Cart: &ledger.Cart{Revision: 1, Paid: true, Amount: total}}
+	commit := &ledger.Command{Op: ledger.OpCommitOrder, Key: key, ID: "p", Order: &ledger.OrderCommand{Revision: 1, Paid: true, Amount: total}}
 
 	applied, err := st.Apply(t.Context(), nil, []*ledger.Command{hold, commit})
 	if err != nil {

@@ -246,7 +246,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.walletFields(&r.Command)
 	}
 	e.tagged(approvalQuote, r.Command.Quote != nil, func() { e.quote(r.Command.Quote) })
-	cart := r.Command.Cart
+	cart := r.Command.Order
 	e.tagged(approvalRefund, cart != nil && cart.Refund != nil, func() { e.refundRequest(cart.Refund) })
 	e.caps(approvalCaps, r.Policy)
 	e.alert(approvalAlert, p)
@@ -269,7 +269,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	e.proposedRepair(&r.Command)
 	e.proposedReturn(&r.Command)
 	e.tagged(approvalPrice, r.Command.Price.Stated(), func() { e.salePrice(r.Command.Price) })
-	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
 		e.goodwillLine(approvalLine, cart.Refund)
 	}
 	e.mark(approvalForfeit, terms != nil && terms.Forfeit)
@@ -313,7 +313,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.walletFields(&r.Command)
 	}
 	d.tagged(approvalQuote, func() { r.Command.Quote = d.quote() })
-	d.tagged(approvalRefund, func() { r.Command.Cart = &ledger.Cart{Refund: new(d.refundRequest())} })
+	d.tagged(approvalRefund, func() { r.Command.Order = &ledger.OrderCommand{Refund: new(d.refundRequest())} })
 	d.caps(approvalCaps, r.Policy)
 	d.alert(approvalAlert, &r.Command.Policy)
 	if terms := r.Command.Terms; terms != nil {
@@ -325,7 +325,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.tagged(approvalNotice, func() { terms.Notice = d.duration() })
 		d.tagged(approvalPaidBy, func() { terms.PaidBy = d.str() })
 	}
-	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
 		d.refundedPayment(approvalPayment, cart.Refund)
 	}
 	if terms := r.Command.Terms; terms != nil {
@@ -335,7 +335,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	d.proposedRepair(&r.Command)
 	d.proposedReturn(&r.Command)
 	d.tagged(approvalPrice, func() { r.Command.Price = d.salePrice() })
-	if cart := r.Command.Cart; cart != nil && cart.Refund != nil {
+	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
 		d.goodwillLine(approvalLine, cart.Refund)
 	}
 	if terms := r.Command.Terms; terms != nil {

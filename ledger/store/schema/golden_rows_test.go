@@ -312,8 +312,8 @@ func withCart(o *order.Row, _ filler) {
 		o.Refusals[i].Rejection = cmp.Or(o.Refusals[i].Rejection, &ledger.Rejection{})
 	}
 	if p := o.Pending; p != nil {
-		p.Refusals, p.Command.Cart = o.Refusals, cmp.Or(p.Command.Cart, &ledger.Cart{})
-		p.Before = p.Before[:min(len(p.Before), len(p.Command.Cart.Benefits))]
+		p.Refusals, p.Command.Order = o.Refusals, cmp.Or(p.Command.Order, &ledger.OrderCommand{})
+		p.Before = p.Before[:min(len(p.Before), len(p.Command.Order.Benefits))]
 	}
 }
 

@@ -243,7 +243,7 @@ func (e *enc) orderTags(o *order.Row) {
 	p := o.Pending
 	e.tagged(orderDue, p == nil && !o.Due.IsZero(), func() { e.time(o.Due) })
 	e.tagged(orderRecorded, p != nil && p.Recorded, func() {
-		cart := p.Command.Cart
+		cart := p.Command.Order
 		e.flag(cart.Net)
 		e.flag(cart.Paid)
 		e.svarint(cart.UpToTotal)
@@ -263,8 +263,8 @@ func (e *enc) orderTags(o *order.Row) {
 	e.changeTotal(p)
 	e.changeLines(p)
 	e.mark(orderResent, p != nil && p.Command.By.Resent)
-	e.mark(orderFromCart, p != nil && p.Command.Cart.FromCart)
-	e.tagged(orderMinimumCharge, p != nil && p.Command.Cart.MinimumCharge != 0, func() { e.svarint(p.Command.Cart.MinimumCharge) })
+	e.mark(orderFromCart, p != nil && p.Command.Order.FromCart)
+	e.tagged(orderMinimumCharge, p != nil && p.Command.Order.MinimumCharge != 0, func() { e.svarint(p.Command.Order.MinimumCharge) })
 	e.orderRecord(o)
 	e.changeDate(p)
 	e.changeGiftCards(p)
@@ -283,8 +283,8 @@ func (d *dec) orderTags(o *order.Row) {
 	d.changeLines(o.Pending)
 	if o.Pending != nil {
 		o.Pending.Command.By.Resent = d.mark(orderResent)
-		o.Pending.Command.Cart.FromCart = d.mark(orderFromCart)
-		d.tagged(orderMinimumCharge, func() { o.Pending.Command.Cart.MinimumCharge = d.svarint() })
+		o.Pending.Command.Order.FromCart = d.mark(orderFromCart)
+		d.tagged(orderMinimumCharge, func() { o.Pending.Command.Order.MinimumCharge = d.svarint() })
 	}
 	d.orderRecord(o)
 	d.changeDate(o.Pending)
@@ -295,7 +295,7 @@ func (d *dec) orderTags(o *order.Row) {
 
 func (d *dec) recordedChange(p *order.Change) {
 	d.tagged(orderRecorded, func() {
-		cart := p.Command.Cart
+		cart := p.Command.Order
 		p.Recorded, cart.Net, cart.Paid, cart.UpToTotal = true, d.flag(), d.flag(), d.svarint()
 		for range d.bounded(2 * order.MaxBenefits) {
 			t := revision.Target{Benefit: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts)), Amount: d.svarint(), Keep: d.flag()}

@@ -104,17 +104,17 @@ func (d *dec) refundAccount(r *revision.Refund) {
 // proposedRepair writes what an approval request needs of a repair, apart from its refund.
 func (e *enc) proposedRepair(c *ledger.Command) {
 	e.tagged(approvalRepair, c.RepairsOrder(), func() {
-		e.uvarint(c.Cart.Repair.Version)
-		e.uvarint(c.Cart.Revision)
-		e.flag(c.Cart.Paid)
-		e.optionalAmount(c.Cart.Amount)
+		e.uvarint(c.Order.Repair.Version)
+		e.uvarint(c.Order.Revision)
+		e.flag(c.Order.Paid)
+		e.optionalAmount(c.Order.Amount)
 	})
 }
 
 func (d *dec) proposedRepair(c *ledger.Command) {
 	d.tagged(approvalRepair, func() {
-		c.Cart = cmp.Or(c.Cart, &ledger.Cart{})
-		c.Cart.Repair = &ledger.Repair{Version: d.uvarint()}
-		c.Cart.Revision, c.Cart.Paid, c.Cart.Amount = d.uvarint(), d.flag(), d.optionalAmount()
+		c.Order = cmp.Or(c.Order, &ledger.OrderCommand{})
+		c.Order.Repair = &ledger.Repair{Version: d.uvarint()}
+		c.Order.Revision, c.Order.Paid, c.Order.Amount = d.uvarint(), d.flag(), d.optionalAmount()
 	})
 }

@@ -41,11 +41,11 @@ func (d *dec) collecting(c *revision.Collecting) {
 
 // changeDate appends the date of a pending commit. p may be nil.
 func (e *enc) changeDate(p *order.Change) {
-	e.tagged(orderCollectBy, p != nil && !p.Command.Cart.CollectBy.IsZero(), func() { e.time(p.Command.Cart.CollectBy) })
+	e.tagged(orderCollectBy, p != nil && !p.Command.Order.CollectBy.IsZero(), func() { e.time(p.Command.Order.CollectBy) })
 }
 
 func (d *dec) changeDate(p *order.Change) {
 	if p != nil {
-		d.tagged(orderCollectBy, func() { p.Command.Cart.CollectBy = d.time() })
+		d.tagged(orderCollectBy, func() { p.Command.Order.CollectBy = d.time() })
 	}
 }

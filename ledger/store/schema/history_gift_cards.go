@@ -60,8 +60,8 @@ func (d *dec) giftCards(t tag, table *basket.Table) {
 
 // changeGiftCards appends the marks of a pending hold. p may be nil.
 func (e *enc) changeGiftCards(p *order.Change) {
-	e.tagged(orderGiftCards, p != nil && p.Command.Cart.SellsGiftCard(), func() {
-		for _, l := range p.Command.Cart.Lines {
+	e.tagged(orderGiftCards, p != nil && p.Command.Order.SellsGiftCard(), func() {
+		for _, l := range p.Command.Order.Lines {
 			e.flag(l.GiftCard)
 		}
 	})
@@ -73,7 +73,7 @@ func (d *dec) changeGiftCards(p *order.Change) {
 	}
 
 	d.tagged(orderGiftCards, func() {
-		lines := p.Command.Cart.Lines
+		lines := p.Command.Order.Lines
 		for i := range lines {
 			lines[i].GiftCard = d.flag()
 		}

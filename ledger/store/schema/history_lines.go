@@ -183,8 +183,8 @@ func (d *dec) debt(owing *revision.Owing) {
 
 // changeLines writes the priced lines of a pending change, which may be nil.
 func (e *enc) changeLines(p *order.Change) {
-	e.tagged(orderLines, p != nil && len(p.Command.Cart.Lines) > 0, func() {
-		cart := p.Command.Cart
+	e.tagged(orderLines, p != nil && len(p.Command.Order.Lines) > 0, func() {
+		cart := p.Command.Order
 		e.uvarint(uint64(len(cart.Lines)))
 		for _, l := range cart.Lines {
 			e.str(l.ID)
@@ -206,7 +206,7 @@ func (d *dec) changeLines(p *order.Change) {
 	}
 
 	d.tagged(orderLines, func() {
-		cart := p.Command.Cart
+		cart := p.Command.Order
 		for range d.bounded(ledger.MaxQuoteLines) {
 			cart.Lines = append(cart.Lines, ledger.PricedLine{ID: d.str(), Quantity: d.svarint(), Price: d.svarint(), Shipping: d.flag()})
 		}
@@ -220,8 +220,8 @@ func (d *dec) changeLines(p *order.Change) {
 
 // proposedReturn writes what an approval request needs of a return, or of store credit.
 func (e *enc) proposedReturn(c *ledger.Command) {
-	if c.Cart != nil && c.Cart.Refund != nil {
-		e.feeAndGoodwill(approvalFee, c.Cart.Refund)
+	if c.Order != nil && c.Order.Refund != nil {
+		e.feeAndGoodwill(approvalFee, c.Order.Refund)
 	}
 	if c.Terms != nil {
 		e.tagged(approvalOrder, c.Terms.Order != "", func() { e.str(c.Terms.Order) })
@@ -229,8 +229,8 @@ func (e *enc) proposedReturn(c *ledger.Command) {
 }
 
 func (d *dec) proposedReturn(c *ledger.Command) {
-	if c.Cart != nil && c.Cart.Refund != nil {
-		d.feeAndGoodwill(approvalFee, c.Cart.Refund)
+	if c.Order != nil && c.Order.Refund != nil {
+		d.feeAndGoodwill(approvalFee, c.Order.Refund)
 	}
 	if c.Terms != nil {
 		d.tagged(approvalOrder, func() { c.Terms.Order = d.str() })

@@ -31,8 +31,8 @@ func (d *dec) revisionTaxes(b *revision.Basket) {
 
 // changeTaxes appends the taxes of a pending hold. p may be nil.
 func (e *enc) changeTaxes(p *order.Change) {
-	e.tagged(orderTaxes, p != nil && p.Command.Cart.StatesTax(), func() {
-		for _, l := range p.Command.Cart.Lines {
+	e.tagged(orderTaxes, p != nil && p.Command.Order.StatesTax(), func() {
+		for _, l := range p.Command.Order.Lines {
 			e.svarint(l.Tax)
 		}
 	})
@@ -44,7 +44,7 @@ func (d *dec) changeTaxes(p *order.Change) {
 	}
 
 	d.tagged(orderTaxes, func() {
-		lines := p.Command.Cart.Lines
+		lines := p.Command.Order.Lines
 		for i := range lines {
 			lines[i].Tax = d.svarint()
 		}

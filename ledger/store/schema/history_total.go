@@ -221,7 +221,7 @@ func (e *enc) changeTotal(p *order.Change) {
 		return
 	}
 
-	cart := p.Command.Cart
+	cart := p.Command.Order
 	e.tagged(orderTotal, cart.Total != nil || cart.Amount != nil, func() {
 		e.optionalAmount(cart.Total)
 		e.optionalAmount(cart.Amount)
@@ -235,7 +235,7 @@ func (d *dec) changeTotal(p *order.Change) {
 		return
 	}
 
-	cart := p.Command.Cart
+	cart := p.Command.Order
 	d.tagged(orderTotal, func() {
 		cart.Total = d.optionalAmount()
 		cart.Amount = d.optionalAmount()

@@ -117,10 +117,10 @@ func (e *enc) orderChange(p *order.Change) {
 	e.str(c.Correlation)
 	e.svarint(c.TTL.Milliseconds())
 	e.uses(&ledger.Attempt{Attributes: c.Attributes})
-	e.uvarint(c.Cart.Revision)
-	e.uvarint(uint64(len(c.Cart.Benefits)))
-	for i := range c.Cart.Benefits {
-		e.cartBenefit(&c.Cart.Benefits[i])
+	e.uvarint(c.Order.Revision)
+	e.uvarint(uint64(len(c.Order.Benefits)))
+	for i := range c.Order.Benefits {
+		e.cartBenefit(&c.Order.Benefits[i])
 	}
 	e.uvarint(uint64(len(p.Before)))
 	for _, h := range p.Before {
@@ -136,11 +136,11 @@ func (d *dec) orderChange(key ledger.OrderKey) *order.Change {
 	c := ledger.Command{Key: key, Op: d.op(), ID: d.str(), Correlation: d.str(), TTL: time.Duration(d.svarint()) * time.Millisecond}
 	var carrier ledger.Attempt // the attributes are encoded like those of an attempt
 	d.uses(&carrier)
-	c.Attributes, c.Cart = carrier.Attributes, &ledger.Cart{Revision: d.uvarint()}
+	c.Attributes, c.Order = carrier.Attributes, &ledger.OrderCommand{Revision: d.uvarint()}
 	for range d.bounded(ledger.MaxCartBenefits) {
-		c.Cart.Benefits = append(c.Cart.Benefits, d.cartBenefit(key.Tenant))
+		c.Order.Benefits = append(c.Order.Benefits, d.cartBenefit(key.Tenant))
 	}
-	for range d.bounded(uint64(len(c.Cart.Benefits))) {
+	for range d.bounded(uint64(len(c.Order.Benefits))) {
 		p.Before = append(p.Before, order.Hold{Attempt: uint32(d.bounded(ledger.MaxAttempts)), Live: d.flag(), Amount: d.svarint(), Expires: d.time()})
 	}
 	p.Command = c

@@ -16,15 +16,15 @@ import (
 func (m *mall) sell(from, to, wallets int) {
 	key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o-", i)} }
 	m.each(from, to, func(i int) ledger.Command {
-		cart := &ledger.Cart{Revision: 1, Total: new(int64(100)), Currency: "BRL", Benefits: []ledger.CartBenefit{
+		cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Currency: "BRL", Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10, Currency: "BRL"},
 			{Key: "credit", Budget: storetest.Budget(walletNumber(i * 97 % wallets)), Wallet: true, Amount: 1, Currency: "BRL"},
 		}}
-		return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Cart: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
+		return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Order: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
 	})
 	m.each(from, to, func(i int) ledger.Command {
-		cart := &ledger.Cart{Revision: 1, Paid: true, Amount: new(int64(89))}
-		return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Cart: cart}
+		cart := &ledger.OrderCommand{Revision: 1, Paid: true, Amount: new(int64(89))}
+		return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Order: cart}
 	})
 }
 

@@ -104,14 +104,14 @@ func TestOrdersAndSalesReadAsMuchInALargeStore(t *testing.T) {
 	costs := func(from, to int) [3]int64 {
 		key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprintf("o-%06d", i)} }
 		d.each(from, to, func(i int) ledger.Command {
-			cart := &ledger.Cart{Revision: 1, Total: new(int64(100)), Currency: "BRL"}
+			cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(100)), Currency: "BRL"}
 			if i%10 == 0 {
 				cart.Benefits = []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10, Currency: "BRL"}}
 			}
-			return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Cart: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
+			return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Order: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
 		})
 		d.each(from, to, func(i int) ledger.Command {
-			return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Cart: &ledger.Cart{Revision: 1, Paid: true}}
+			return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Order: &ledger.OrderCommand{Revision: 1, Paid: true}}
 		})
 		d.follow()
 

@@ -23,9 +23,9 @@ func (m *mall) sellOnCredit(first, end int) {
 		var holds, commits []ledger.Command
 		for i := first; i < first+perCall; i++ {
 			key := ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("invoice-", i)}
-			cart := &ledger.Cart{Revision: 1, Currency: "BRL", Total: new(int64(9000)), Lines: []ledger.PricedLine{{ID: "desk", Quantity: 1, Price: 9000}}}
-			holds = append(holds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: time.Hour, Cart: cart})
-			commits = append(commits, ledger.Command{Op: ledger.OpCommitOrder, Key: key, Cart: &ledger.Cart{Revision: 1, Amount: new(int64), CollectBy: date}})
+			cart := &ledger.OrderCommand{Revision: 1, Currency: "BRL", Total: new(int64(9000)), Lines: []ledger.PricedLine{{ID: "desk", Quantity: 1, Price: 9000}}}
+			holds = append(holds, ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: time.Hour, Order: cart})
+			commits = append(commits, ledger.Command{Op: ledger.OpCommitOrder, Key: key, Order: &ledger.OrderCommand{Revision: 1, Amount: new(int64), CollectBy: date}})
 		}
 
 		for _, cmds := range [][]ledger.Command{holds, commits} {

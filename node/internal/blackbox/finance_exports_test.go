@@ -44,14 +44,14 @@ func newFinanceDesk(t *testing.T) financeDesk {
 // buy pays an order of 90.00 with a coupon of 9.00, 30.00 of the large card, and 51.00 in money.
 func (d financeDesk) buy() {
 	key := ledger.OrderKey{Tenant: "t1", Order: "o"}
-	cart := &ledger.Cart{Revision: 1, Total: new(int64(9000)), Currency: "BRL", Benefits: []ledger.CartBenefit{
+	cart := &ledger.OrderCommand{Revision: 1, Total: new(int64(9000)), Currency: "BRL", Benefits: []ledger.CartBenefit{
 		{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 900, Currency: "BRL"},
 		{Key: "gift", Budget: storetest.Budget("large"), Wallet: true, Amount: 3000, Currency: "BRL"},
 	}}
 
 	for _, c := range []ledger.Command{
-		{Op: ledger.OpHoldOrder, Key: key, Cart: cart, TTL: time.Hour},
-		{Op: ledger.OpCommitOrder, Key: key, ID: "p", Cart: &ledger.Cart{Revision: 1, Paid: true, Amount: new(int64(5100))}},
+		{Op: ledger.OpHoldOrder, Key: key, Order: cart, TTL: time.Hour},
+		{Op: ledger.OpCommitOrder, Key: key, ID: "p", Order: &ledger.OrderCommand{Revision: 1, Paid: true, Amount: new(int64(5100))}},
 	} {
 		d.check(d.exec.DoAll(d.t.Context(), []ledger.Command{c})[0].Err)
 	}

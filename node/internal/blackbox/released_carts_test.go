@@ -84,7 +84,7 @@ func (w release) storyOfCarts() {
 	// The node stops after it has recorded a change, and before it has run the steps.
 	w.store.Must(ledger.Command{
 		Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: "cart-changing"}, TTL: 48 * time.Hour,
-		Cart: &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{
+		Order: &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{
 			{Key: "coupon", Budget: storetest.Budget("SHOP"), Amount: 1600, Currency: "BRL"},
 			{Key: "shipping", Budget: storetest.Budget(w.budget("SHIP", 1, 1000, nil)), Amount: 7, Currency: "BRL"},
 		}},

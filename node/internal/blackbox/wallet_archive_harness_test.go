@@ -127,15 +127,15 @@ func (m *mall) checkOut(from, to int) {
 	key := func(i int) ledger.OrderKey { return ledger.OrderKey{Tenant: "t1", Order: fmt.Sprint("o-", i)} }
 	for revision := range int64(2) {
 		m.each(from, to, func(i int) ledger.Command {
-			cart := &ledger.Cart{Revision: uint64(revision + 1), Benefits: []ledger.CartBenefit{
+			cart := &ledger.OrderCommand{Revision: uint64(revision + 1), Benefits: []ledger.CartBenefit{
 				{Key: "coupon", Budget: storetest.Budget("spring"), Amount: 10 + revision, Currency: "BRL"},
 				{Key: "credit", Budget: storetest.Budget(walletNumber(i)), Wallet: true, Amount: 20 + revision, Currency: "BRL"},
 			}}
-			return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Cart: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
+			return ledger.Command{Op: ledger.OpHoldOrder, Key: key(i), TTL: time.Hour, Order: cart, Attributes: []ledger.Attribute{customerNumber(i)}}
 		})
 	}
 	m.each(from, to, func(i int) ledger.Command {
-		return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Cart: &ledger.Cart{Revision: 2, Paid: true}}
+		return ledger.Command{Op: ledger.OpCommitOrder, Key: key(i), ID: fmt.Sprint("pay-", i), Order: &ledger.OrderCommand{Revision: 2, Paid: true}}
 	})
 }
 

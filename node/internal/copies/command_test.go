@@ -109,37 +109,37 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.PaidBy":    ops("FUND"),
 	"Terms.Free":      ops("FUND SET_PLAN"),
 
-	"Cart":                        ops("ORDERS"),
-	"Cart.Revision":               ops("HOLD_ORDER COMMIT_ORDER RELEASE_ORDER"),
-	"Cart.Refund":                 ops("REFUND_ORDER"),
-	"Cart.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
-	"Cart.Net":                    ops("HOLD_ORDER"),
-	"Cart.UpToTotal":              ops("HOLD_ORDER"),
-	"Cart.Lines":                  ops("HOLD_ORDER"),
-	"Cart.Benefits.Scope":         ops("HOLD_ORDER"),
-	"Cart.Total":                  ops("HOLD_ORDER"),
-	"Cart.MinimumCharge":          ops("HOLD_ORDER"),
-	"Cart.FromCart":               ops("HOLD_ORDER"),
-	"Cart.Amount":                 ops("COMMIT_ORDER"),
-	"Cart.Currency":               ops("HOLD_ORDER COMMIT_ORDER"),
-	"Cart.Channel":                ops("COMMIT_ORDER"),
-	"Cart.CollectBy":              ops("COMMIT_ORDER"),
-	"Cart.Repair":                 ops("COMMIT_ORDER RELEASE_ORDER REFUND_ORDER UNDO_REFUND"),
-	"Cart.Repair.AsksForWallets":  nil, // only the proposal of a case has it
-	"Cart.Paid":                   ops("COMMIT_ORDER"),
-	"Cart.Benefits":               ops("HOLD_ORDER COMMIT_ORDER"),
-	"Cart.Benefits.Budget":        ops("HOLD_ORDER"),
-	"Cart.Benefits.Amount":        ops("HOLD_ORDER"),
-	"Cart.Benefits.Currency":      ops("HOLD_ORDER"),
-	"Cart.Benefits.UpTo":          ops("HOLD_ORDER"),
-	"Cart.Benefits.ZeroCost":      ops("HOLD_ORDER"),
-	"Cart.Benefits.Wallet":        ops("HOLD_ORDER"),
-	"Cart.Benefits.Code":          ops("HOLD_ORDER"),
-	"Cart.Benefits.CodeID":        ops("HOLD_ORDER"),
-	"Cart.Benefits.CodeType":      ops("HOLD_ORDER"),
-	"Cart.Benefits.BudgetGuessed": ops("HOLD_ORDER"),
-	"Cart.Benefits.Terms":         ops("HOLD_ORDER"),
-	"Cart.RenewsLazily":           ops("HOLD_ORDER"),
+	"Order":                        ops("ORDERS"),
+	"Order.Revision":               ops("HOLD_ORDER COMMIT_ORDER RELEASE_ORDER"),
+	"Order.Refund":                 ops("REFUND_ORDER"),
+	"Order.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
+	"Order.Net":                    ops("HOLD_ORDER"),
+	"Order.UpToTotal":              ops("HOLD_ORDER"),
+	"Order.Lines":                  ops("HOLD_ORDER"),
+	"Order.Benefits.Scope":         ops("HOLD_ORDER"),
+	"Order.Total":                  ops("HOLD_ORDER"),
+	"Order.MinimumCharge":          ops("HOLD_ORDER"),
+	"Order.FromCart":               ops("HOLD_ORDER"),
+	"Order.Amount":                 ops("COMMIT_ORDER"),
+	"Order.Currency":               ops("HOLD_ORDER COMMIT_ORDER"),
+	"Order.Channel":                ops("COMMIT_ORDER"),
+	"Order.CollectBy":              ops("COMMIT_ORDER"),
+	"Order.Repair":                 ops("COMMIT_ORDER RELEASE_ORDER REFUND_ORDER UNDO_REFUND"),
+	"Order.Repair.AsksForWallets":  nil, // only the proposal of a case has it
+	"Order.Paid":                   ops("COMMIT_ORDER"),
+	"Order.Benefits":               ops("HOLD_ORDER COMMIT_ORDER"),
+	"Order.Benefits.Budget":        ops("HOLD_ORDER"),
+	"Order.Benefits.Amount":        ops("HOLD_ORDER"),
+	"Order.Benefits.Currency":      ops("HOLD_ORDER"),
+	"Order.Benefits.UpTo":          ops("HOLD_ORDER"),
+	"Order.Benefits.ZeroCost":      ops("HOLD_ORDER"),
+	"Order.Benefits.Wallet":        ops("HOLD_ORDER"),
+	"Order.Benefits.Code":          ops("HOLD_ORDER"),
+	"Order.Benefits.CodeID":        ops("HOLD_ORDER"),
+	"Order.Benefits.CodeType":      ops("HOLD_ORDER"),
+	"Order.Benefits.BudgetGuessed": ops("HOLD_ORDER"),
+	"Order.Benefits.Terms":         ops("HOLD_ORDER"),
+	"Order.RenewsLazily":           ops("HOLD_ORDER"),
 }
 
 // omission explains why a copy leaves out some fields.
@@ -150,10 +150,10 @@ type omission struct {
 }
 
 const (
-	progress = "Cart.Resume Cart.Done Cart.Refusals Cart.Via Cart.Buckets"
-	ofCarts  = "Cart.RenewsLazily Cart.Benefits.Terms" // only HoldCart sets them, and it never waits for approval
-	guesses  = "BudgetGuessed Cart.Benefits.BudgetGuessed"
-	codes    = "Code Cart.Benefits.Code"
+	progress = "Order.Resume Order.Done Order.Refusals Order.Via Order.Buckets"
+	ofCarts  = "Order.RenewsLazily Order.Benefits.Terms" // only HoldCart sets them, and it never waits for approval
+	guesses  = "BudgetGuessed Order.Benefits.BudgetGuessed"
+	codes    = "Code Order.Benefits.Code"
 )
 
 // commandCopy is one hand-written copy of a command.
@@ -179,7 +179,7 @@ var commandCopies = map[string]commandCopy{
 		applies: func(ledger.Op) bool { return true },
 		keeps:   oneWay(canonical),
 		omits: []omission{
-			{"Key Attempt Target Cart.Revision", nil, "they select the receipt that a retry is compared with"},
+			{"Key Attempt Target Order.Revision", nil, "they select the receipt that a retry is compared with"},
 			{"ID", ops("BENEFITS CHARGES BUDGETS REFUND_ORDER UNDO_REFUND"), "it selects the receipt"},
 			{"Budget", ops("CREATE"), "it selects the receipt"},
 			{"Budget", ops("COMMIT EXTEND RELEASE EXPIRE RECLAIM REVERSE REINSTATE RESOLVE ADJUST"), "it is a routing hint"},
@@ -190,16 +190,16 @@ var commandCopies = map[string]commandCopy{
 			{"Step " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
-			{"Cart.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
-			{"Cart.Channel Cart.Lines.GiftCard Cart.Lines.Tax", nil, "a retry may add them"},
+			{"Order.Benefits.Budget", nil, "CodeID determines it; TestCartDigestHasTheBudget covers a benefit without a code"},
+			{"Order.Channel Order.Lines.GiftCard Order.Lines.Tax", nil, "a retry may add them"},
 			{"Delivered Usage", nil, "an older node may have answered the first request without them"},
-			{"Cart.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
-			{"Cart.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},
-			{"Cart.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},
+			{"Order.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
+			{"Order.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},
+			{"Order.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},
 			{"Terms.Name", ops("FUND"), "the key of an opening balance determines its predecessor"},
 			{"Terms.Successor", nil, "the key of an opening balance determines its successor"},
 			{"Wallet", nil, "it only confirms the kind of Budget"},
-			{"ZeroCost Cart.Benefits.ZeroCost", nil, "an amount of 0 implies it"},
+			{"ZeroCost Order.Benefits.ZeroCost", nil, "an amount of 0 implies it"},
 		},
 	},
 	"approval request": {
@@ -209,7 +209,7 @@ var commandCopies = map[string]commandCopy{
 		omits: []omission{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
-			{"Cart.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
+			{"Order.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -222,11 +222,11 @@ var commandCopies = map[string]commandCopy{
 		keeps:   roundTrip(pending),
 		omits: []omission{
 			{"Budget Term NeedsLive " + progress + " " + ofCarts, nil, "they belong to one sending of the command, not to the change"},
-			{"Cart.Benefits.BudgetGuessed", nil, "the guess was verified"},
-			{"Cart.Benefits.CodeType", nil, "it was checked"},
+			{"Order.Benefits.BudgetGuessed", nil, "the guess was verified"},
+			{"Order.Benefits.CodeType", nil, "it was checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
-			{"Cart.Refund Cart.Channel Cart.Repair", nil, "the order's history has them"},
-			{"Cart.Benefits.Code", nil, "a code may be a secret, so CodeID stands for it"},
+			{"Order.Refund Order.Channel Order.Repair", nil, "the order's history has them"},
+			{"Order.Benefits.Code", nil, "a code may be a secret, so CodeID stands for it"},
 		},
 	},
 	"saga step": {
@@ -237,19 +237,19 @@ var commandCopies = map[string]commandCopy{
 		keeps: roundTrip(sagaStep),
 		omits: []omission{
 			{"ID Correlation", nil, "the saga's ID and the step's name determine them"},
-			{"Term NeedsLive Step CodeID Cart.Benefits.CodeID " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
+			{"Term NeedsLive Step CodeID Order.Benefits.CodeID " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
 			{"By.Resent", nil, "a saga runs only once the store is live, and its lost steps are resent as calls"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},
-			{"Cart.Benefits.CodeType", nil, "a step has no code"},
-			{"Cart.Repair", nil, "a repair comes from a case"},
-			{"Cart.Lines Cart.Benefits.Scope Cart.MinimumCharge Cart.FromCart", nil, "they require a total"},
-			{"Cart.Total Cart.Amount Cart.Currency Cart.Channel Cart.CollectBy", nil, "cancelling the step could not report what became of the payment"},
+			{"Order.Benefits.CodeType", nil, "a step has no code"},
+			{"Order.Repair", nil, "a repair comes from a case"},
+			{"Order.Lines Order.Benefits.Scope Order.MinimumCharge Order.FromCart", nil, "they require a total"},
+			{"Order.Total Order.Amount Order.Currency Order.Channel Order.CollectBy", nil, "cancelling the step could not report what became of the payment"},
 			{"Delivered Usage", nil, "a step is charged before its work, and cancelling it is a refund"},
 			{"Partial Increase", nil, "cancelling the step could not restore the hold"},
-			{"Cart.Benefits", ops("COMMIT_ORDER"), "the step commits the cart with the quotes that it was held with"},
+			{"Order.Benefits", ops("COMMIT_ORDER"), "the step commits the cart with the quotes that it was held with"},
 		},
 	},
 }
@@ -293,12 +293,12 @@ func TestCopiesOfAReversal(t *testing.T) {
 	} {
 		key := ledger.OrderKey{Tenant: tenant, Order: "o"}
 		for name, copyOf := range map[string]func(*ledger.Command) (*ledger.Command, error){"forwarded": forwarded, "proposed": proposed} {
-			got, err := copyOf(&ledger.Command{Op: ledger.OpRefundOrder, Key: key, ID: "back", Cart: &ledger.Cart{Refund: want}})
+			got, err := copyOf(&ledger.Command{Op: ledger.OpRefundOrder, Key: key, ID: "back", Order: &ledger.OrderCommand{Refund: want}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !reflect.DeepEqual(got.Cart.Refund, want) {
-				t.Errorf("%s %+v, want %+v", name, got.Cart.Refund, want)
+			if !reflect.DeepEqual(got.Order.Refund, want) {
+				t.Errorf("%s %+v, want %+v", name, got.Order.Refund, want)
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func proposed(c *ledger.Command) (*ledger.Command, error) {
 }
 
 func pending(c *ledger.Command) (*ledger.Command, error) {
-	quoted := make([][]ledger.QuoteLine, len(c.Cart.Benefits))
+	quoted := make([][]ledger.QuoteLine, len(c.Order.Benefits))
 	raw := schema.EncodeOrderRow(&order.Row{Pending: &order.Change{Command: *c, Recorded: true, Quoted: quoted}})
 	o, err := schema.DecodeOrderRow(tenant, c.Key.Order, raw)
 	if err != nil {
@@ -421,8 +421,8 @@ func TestOmissionsAreReal(t *testing.T) {
 func TestCartDigestHasTheBudget(t *testing.T) {
 	t.Parallel()
 	k := commandCopies["canonical form"]
-	skipped := append(k.omitted(ledger.OpHoldOrder), "Cart.Benefits.CodeID")
-	skipped = slices.DeleteFunc(skipped, func(path string) bool { return path == "Cart.Benefits.Budget" })
+	skipped := append(k.omitted(ledger.OpHoldOrder), "Order.Benefits.CodeID")
+	skipped = slices.DeleteFunc(skipped, func(path string) bool { return path == "Order.Benefits.Budget" })
 	if lost, err := k.lost(ledger.OpHoldOrder, skipped); err != nil || len(lost) > 0 {
 		t.Errorf("the digest of a cart without codes loses %v, %v", lost, err)
 	}

@@ -12,7 +12,7 @@ import (
 
 const tenant = "shop"
 
-// A path names a field by its selectors, without indexes, such as "Cart.Benefits.Quote.ID".
+// A path names a field by its selectors, without indexes, such as "Order.Benefits.Quote.ID".
 
 // within reports whether path is the field parent or one of its parts.
 func within(path, parent string) bool { return path == parent || strings.HasPrefix(path, parent+".") }

@@ -128,11 +128,11 @@ func cartFlags(c ledger.Command) (flags string) {
 	for _, a := range c.Attributes {
 		flags += flag(true, "attribute", a.Name+"="+a.Value)
 	}
-	for _, b := range c.Cart.Benefits {
+	for _, b := range c.Order.Benefits {
 		flags += flag(true, "benefit", benefitText(b))
 	}
-	return flags + flag(len(c.Cart.Benefits) == 0, "empty") + flag(c.Cart.Net, "net") +
-		flag(c.Cart.UpToTotal != 0, "up-to-total", "0.0", c.Cart.UpToTotal)
+	return flags + flag(len(c.Order.Benefits) == 0, "empty") + flag(c.Order.Net, "net") +
+		flag(c.Order.UpToTotal != 0, "up-to-total", "0.0", c.Order.UpToTotal)
 }
 
 // benefitText returns the value of --benefit. A quote's file is named after its lines, each of amount 1.

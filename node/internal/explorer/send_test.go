@@ -88,7 +88,7 @@ func paymentResponse(c payment.Change, err error) response {
 func orderCommand(m message) ledger.Command {
 	c := ledger.Command{
 		Op: ledger.OpCommitOrder, Key: ledger.OrderKey{Tenant: tenant, Order: orderID}, ID: paymentIDs[m.Payment],
-		Cart: &ledger.Cart{Revision: uint64(m.Revision), Paid: m.Kind == model.CommitPaid, Net: m.Cart.Net, UpToTotal: int64(m.Cart.Total)},
+		Order: &ledger.OrderCommand{Revision: uint64(m.Revision), Paid: m.Kind == model.CommitPaid, Net: m.Cart.Net, UpToTotal: int64(m.Cart.Total)},
 	}
 	switch m.Kind {
 	case model.Hold:
@@ -98,7 +98,7 @@ func orderCommand(m message) ledger.Command {
 	}
 	for k, item := range m.Cart.Items {
 		if item.Source != model.None {
-			c.Cart.Benefits = append(c.Cart.Benefits, cartBenefit(k, item))
+			c.Order.Benefits = append(c.Order.Benefits, cartBenefit(k, item))
 		}
 	}
 	return c
@@ -170,7 +170,7 @@ func (p *product) refundCommand(m message) ledger.Command {
 
 func orderRefundCommand(m message) ledger.Command {
 	c := ledger.Command{
-		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: orderID}, ID: fmt.Sprint("re-", m.Refund), Cart: &ledger.Cart{},
+		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: orderID}, ID: fmt.Sprint("re-", m.Refund), Order: &ledger.OrderCommand{},
 	}
 	if m.Kind == model.Undo {
 		return c
@@ -186,7 +186,7 @@ func orderRefundCommand(m message) ledger.Command {
 		r.Everything, r.KeepWallets = true, m.Extent == model.Reversal
 	}
 
-	c.Op, c.Cart.Refund = ledger.OpRefundOrder, &r
+	c.Op, c.Order.Refund = ledger.OpRefundOrder, &r
 	return c
 }
 

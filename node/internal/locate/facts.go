@@ -45,9 +45,9 @@ func (l *Locator) keepReport(ctx context.Context, c *ledger.Command, owner strin
 	var kind fact.Kind
 	var revision uint64
 	switch {
-	case c.Op == ledger.OpCommitOrder && c.Cart.Paid:
-		kind, revision = fact.PaymentSucceeded, c.Cart.Revision
-	case c.Op == ledger.OpRefundOrder && c.Cart.Refund.Payment != "":
+	case c.Op == ledger.OpCommitOrder && c.Order.Paid:
+		kind, revision = fact.PaymentSucceeded, c.Order.Revision
+	case c.Op == ledger.OpRefundOrder && c.Order.Refund.Payment != "":
 		kind = fact.RefundSucceeded
 	case c.Op == ledger.OpUndoRefund:
 		kind = fact.RefundCancelled

@@ -74,7 +74,7 @@ func foundNothing(c *ledger.Command, res *ledger.Result) bool {
 	// An order without benefits is ordinary too, and so is a released one.
 	switch c.Op {
 	case ledger.OpHoldOrder:
-		return c.Cart.Revision > 1 || ledger.AttributeValue(c.Attributes, ledger.HomeAttribute) != ""
+		return c.Order.Revision > 1 || ledger.AttributeValue(c.Attributes, ledger.HomeAttribute) != ""
 	case ledger.OpReleaseOrder:
 		return lacksRevision(c, res)
 	default:
@@ -83,12 +83,12 @@ func foundNothing(c *ledger.Command, res *ledger.Result) bool {
 }
 
 func lacksRevision(c *ledger.Command, res *ledger.Result) bool {
-	return res.Order.Revision == 0 || res.Order.Revision < c.Cart.Revision
+	return res.Order.Revision == 0 || res.Order.Revision < c.Order.Revision
 }
 
 // foundRevision reports whether a command has named a revision, and has acted on it.
 func foundRevision(c *ledger.Command, res *ledger.Result) bool {
-	return res.Order != nil && !lacksRevision(c, res) && c.Cart.Revision != 0 && res.Order.Note == ""
+	return res.Order != nil && !lacksRevision(c, res) && c.Order.Revision != 0 && res.Order.Note == ""
 }
 
 // missingSources returns the wallets and codes for whose absence c was rejected with r.
@@ -108,8 +108,8 @@ func missingSources(c *ledger.Command, r *ledger.Rejection) (sources []source) {
 	}
 
 	for _, refusal := range r.Refusals {
-		for i := range c.Cart.Benefits {
-			if b := &c.Cart.Benefits[i]; b.Key == refusal.Benefit {
+		for i := range c.Order.Benefits {
+			if b := &c.Order.Benefits[i]; b.Key == refusal.Benefit {
 				add(refusal.Rejection, b.Key, b.Budget, b.Code)
 			}
 		}

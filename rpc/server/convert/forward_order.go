@@ -9,7 +9,7 @@ import (
 
 // forwardOrderFields adds the internal fields of a command on a whole order, or of one of its steps, to m.
 func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
-	if cart := c.Cart; cart != nil {
+	if cart := c.Order; cart != nil {
 		m.Progress = &cofferv1.OrderProgress{
 			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
 			CodeIds: map[string]string{}, Outdated: c.RepairsOrder() && cart.Repair.Outdated,
@@ -50,19 +50,19 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 
 // readOrderFields is the inverse of forwardOrderFields.
 func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
-	if p := m.GetProgress(); p != nil && c.Cart != nil {
+	if p := m.GetProgress(); p != nil && c.Order != nil {
 		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
-		c.Cart.Resume, c.Cart.Done, c.Cart.Refusals, c.Cart.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
-		c.Cart.RenewsLazily = p.GetRenewsLazily()
+		c.Order.Resume, c.Order.Done, c.Order.Refusals, c.Order.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
+		c.Order.RenewsLazily = p.GetRenewsLazily()
 		if c.RepairsOrder() {
-			c.Cart.Repair.Outdated = p.GetOutdated()
+			c.Order.Repair.Outdated = p.GetOutdated()
 		}
 		for _, b := range p.GetBuckets() {
 			id := ledger.BucketID{Budget: optionalBudget(m.GetTenant(), b.GetBudget()), Index: uint16(b.GetIndex())}
-			c.Cart.Buckets = append(c.Cart.Buckets, id)
+			c.Order.Buckets = append(c.Order.Buckets, id)
 		}
-		for i := range c.Cart.Benefits {
-			b := &c.Cart.Benefits[i]
+		for i := range c.Order.Benefits {
+			b := &c.Order.Benefits[i]
 			b.CodeID, b.Terms = p.GetCodeIds()[b.Key], p.GetTerms()[b.Key]
 		}
 	}

@@ -20,14 +20,14 @@ type wholeOrderRequest interface {
 	GetCorrelationId() string
 }
 
-// wholeOrderCommand returns a command with the fields that all such requests have. Its key names no benefit, and its Cart
+// wholeOrderCommand returns a command with the fields that all such requests have. Its key names no benefit, and its Order
 // takes the other fields of the request.
 func wholeOrderCommand(op ledger.Op, tenant string, m wholeOrderRequest) ledger.Command {
 	return ledger.Command{
 		Op:          op,
 		Key:         ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId()},
 		Correlation: m.GetCorrelationId(),
-		Cart:        &ledger.Cart{Revision: m.GetRevision()},
+		Order:       &ledger.OrderCommand{Revision: m.GetRevision()},
 	}
 }
 
@@ -36,7 +36,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	c := wholeOrderCommand(ledger.OpHoldOrder, tenant, m)
 	c.Attributes = AttributesOf(m.GetAttributes())
 
-	cart := c.Cart
+	cart := c.Order
 	cart.Net = m.GetNet()
 	cart.UpToTotal = m.GetUpToTotalMinor()
 	cart.MinimumCharge = m.GetMinimumChargeMinor()
@@ -95,7 +95,7 @@ func CommitOrderOf(tenant string, m *cofferv1.CommitOrderRequest) ledger.Command
 	c := wholeOrderCommand(ledger.OpCommitOrder, tenant, m)
 	c.ID = m.GetPaymentId()
 
-	cart := c.Cart
+	cart := c.Order
 	cart.Paid = m.GetPaid()
 	cart.Currency = m.GetCurrency()
 	cart.Channel = m.GetChannel()

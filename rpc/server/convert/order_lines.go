@@ -9,7 +9,7 @@ import (
 )
 
 // addLines gives a HoldOrder its priced lines, whose sum is the default of its total.
-func addLines(c *ledger.Cart, m *cofferv1.HoldOrderRequest) {
+func addLines(c *ledger.OrderCommand, m *cofferv1.HoldOrderRequest) {
 	var sum int64
 	for _, l := range m.GetLines() {
 		c.Lines = append(c.Lines, ledger.PricedLine{

@@ -21,7 +21,7 @@ func wholeOrderMessage(c *ledger.Command) *cofferv1.Command {
 
 // holdOrderMessage is the inverse of HoldOrderOf.
 func holdOrderMessage(c *ledger.Command) *cofferv1.HoldOrderRequest {
-	cart := c.Cart
+	cart := c.Order
 	m := &cofferv1.HoldOrderRequest{
 		OrderId:            c.Key.Order,
 		Revision:           cart.Revision,
@@ -69,7 +69,7 @@ func cartBenefitMessage(b *ledger.CartBenefit) *cofferv1.CartBenefit {
 
 // commitOrderMessage is the inverse of CommitOrderOf.
 func commitOrderMessage(c *ledger.Command) *cofferv1.CommitOrderRequest {
-	cart := c.Cart
+	cart := c.Order
 
 	quotes := map[string]*cofferv1.Quote{}
 	for i := range cart.Benefits {
@@ -93,5 +93,5 @@ func commitOrderMessage(c *ledger.Command) *cofferv1.CommitOrderRequest {
 
 // releaseOrderMessage is the inverse of ReleaseOrderOf.
 func releaseOrderMessage(c *ledger.Command) *cofferv1.ReleaseOrderRequest {
-	return &cofferv1.ReleaseOrderRequest{OrderId: c.Key.Order, Revision: c.Cart.Revision, CorrelationId: c.Correlation}
+	return &cofferv1.ReleaseOrderRequest{OrderId: c.Key.Order, Revision: c.Order.Revision, CorrelationId: c.Correlation}
 }

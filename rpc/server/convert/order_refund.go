@@ -11,17 +11,17 @@ import (
 func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command {
 	c := ledger.Command{
 		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId()}, ID: m.GetRefundId(),
-		Correlation: m.GetCorrelationId(), Cart: &ledger.Cart{},
+		Correlation: m.GetCorrelationId(), Order: &ledger.OrderCommand{},
 	}
 	if !m.GetUndo() {
 		c.Op = ledger.OpRefundOrder
-		c.Cart.Refund = &ledger.RefundRequest{
+		c.Order.Refund = &ledger.RefundRequest{
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
 			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(), GoodwillLine: m.GetGoodwillLineId(),
 		}
 		if m != nil {
-			c.Cart.Refund.PaymentAmount = m.PaymentAmountMinor
+			c.Order.Refund.PaymentAmount = m.PaymentAmountMinor
 		}
 	}
 	return c
@@ -31,7 +31,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{
 		Op: ledger.OpUndoRefund, Key: ledger.OrderKey{Tenant: tenant, Order: m.GetOrderId()}, ID: m.GetReversalId(),
-		Correlation: m.GetCorrelationId(), Cart: &ledger.Cart{},
+		Correlation: m.GetCorrelationId(), Order: &ledger.OrderCommand{},
 	}
 	if r := ledger.CheckID("reversal_id", c.ID); r != nil || m.GetUndo() {
 		return c, r
@@ -44,7 +44,7 @@ func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.
 	}
 
 	c.Op = ledger.OpRefundOrder
-	c.Cart.Refund = &ledger.RefundRequest{
+	c.Order.Refund = &ledger.RefundRequest{
 		Reversal: true, Everything: true, KeepWallets: wallets == fact.WalletsKeep, Payment: m.GetPaymentId(), PaymentAmount: m.AmountMinor,
 	}
 	return c, nil
@@ -52,11 +52,11 @@ func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.
 
 // refundCommandMessage implements MessageOf for a refund, a reversal or the undo of either.
 func refundCommandMessage(c *ledger.Command) *cofferv1.Command {
-	if c.Op == ledger.OpUndoRefund || !c.Cart.Refund.Reversal {
+	if c.Op == ledger.OpUndoRefund || !c.Order.Refund.Reversal {
 		return &cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: refundOrderMessage(c)}}
 	}
 
-	r := c.Cart.Refund
+	r := c.Order.Refund
 	m := &cofferv1.ReversePaymentRequest{
 		OrderId: c.Key.Order, ReversalId: c.ID, PaymentId: r.Payment, AmountMinor: r.PaymentAmount, CorrelationId: c.Correlation,
 		Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
@@ -73,7 +73,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		OrderId: c.Key.Order, RefundId: c.ID, Undo: c.Op == ledger.OpUndoRefund, CorrelationId: c.Correlation,
 	}
 	if !m.Undo {
-		r := c.Cart.Refund
+		r := c.Order.Refund
 		m.Lines, m.AmountsMinor = refundLineMessages(r.Lines), r.Amounts
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
 		m.PaymentAmountMinor = r.PaymentAmount

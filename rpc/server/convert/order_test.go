@@ -32,13 +32,13 @@ func TestForwardWholeOrder(t *testing.T) {
 	for _, c := range append([]ledger.Command{
 		{
 			Op: ledger.OpHoldOrder, Key: order, Budget: budget, TTL: time.Minute, Attributes: []ledger.Attribute{{Name: "customer", Value: "ann"}}, Correlation: "c",
-			Cart: &ledger.Cart{Revision: 3, Done: 4, Refusals: refusals, Via: "a", Net: true, UpToTotal: 7, Benefits: []ledger.CartBenefit{
+			Order: &ledger.OrderCommand{Revision: 3, Done: 4, Refusals: refusals, Via: "a", Net: true, UpToTotal: 7, Benefits: []ledger.CartBenefit{
 				{Key: "a", Budget: budget, Amount: 5, Currency: "BRL", UpTo: true, Wallet: true, Quote: quote},
 				{Key: "b", Budget: budget, Currency: "BRL", ZeroCost: true},
 			}},
 		},
-		{Op: ledger.OpCommitOrder, Key: order, ID: "p", Cart: &ledger.Cart{Revision: 3, Paid: true, Benefits: []ledger.CartBenefit{{Key: "a", Quote: quote}}}},
-		{Op: ledger.OpReleaseOrder, Key: order, Cart: &ledger.Cart{Revision: 3}},
+		{Op: ledger.OpCommitOrder, Key: order, ID: "p", Order: &ledger.OrderCommand{Revision: 3, Paid: true, Benefits: []ledger.CartBenefit{{Key: "a", Quote: quote}}}},
+		{Op: ledger.OpReleaseOrder, Key: order, Order: &ledger.OrderCommand{Revision: 3}},
 		ledger.ResumeOrder("t", "o"),
 	}, steps...) {
 		got, err := ReadCommand(ForwardedOf(&c))

@@ -15,7 +15,7 @@ func repairOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Rejec
 		return c, ledger.Invalid("repair_version", "given", "none", "is not valid for "+c.Op.String())
 	}
 
-	c.Cart.Repair = &ledger.Repair{Version: m.GetRepairVersion()}
+	c.Order.Repair = &ledger.Repair{Version: m.GetRepairVersion()}
 	return c, nil
 }
 
@@ -25,8 +25,8 @@ func withRepair(m *cofferv1.Command, c *ledger.Command) *cofferv1.Command {
 		return m
 	}
 
-	m.RepairVersion = c.Cart.Repair.Version
-	if reversal := m.GetReversePayment(); reversal != nil && c.Cart.Repair.AsksForWallets {
+	m.RepairVersion = c.Order.Repair.Version
+	if reversal := m.GetReversePayment(); reversal != nil && c.Order.Repair.AsksForWallets {
 		reversal.Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_UNSPECIFIED
 	}
 	return m

@@ -65,7 +65,7 @@ func TestRetryOfAnUnfinishedCartComparesItsBudgets(t *testing.T) {
 			benefit := ledger.CartBenefit{Key: "a", Budget: budget, Amount: 100, Currency: "BRL", CodeID: codes["spring"]}
 			return ledger.Command{
 				Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: "t1", Order: "o"}, TTL: time.Minute,
-				Cart: &ledger.Cart{Revision: 1, Benefits: []ledger.CartBenefit{benefit}},
+				Order: &ledger.OrderCommand{Revision: 1, Benefits: []ledger.CartBenefit{benefit}},
 			}
 		}
 		if b.Must(hold(ledger.BudgetID{})).Order.Pending == nil {

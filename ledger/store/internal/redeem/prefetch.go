@@ -20,8 +20,8 @@ func Reserves(cmds []*ledger.Command, local func(ledger.BudgetID) bool) (reserve
 		if c.CodeID != "" {
 			reserves = append(reserves, c)
 		}
-		for i := 0; c.Cart != nil && i < len(c.Cart.Benefits); i++ {
-			if b := &c.Cart.Benefits[i]; b.CodeID != "" && (b.Budget.IsZero() || local(b.Budget)) {
+		for i := 0; c.Order != nil && i < len(c.Order.Benefits); i++ {
+			if b := &c.Order.Benefits[i]; b.CodeID != "" && (b.Budget.IsZero() || local(b.Budget)) {
 				reserves = append(reserves, new(b.Reserve(c)))
 			}
 		}

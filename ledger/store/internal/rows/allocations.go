@@ -73,9 +73,9 @@ func (s *Rows) prefetchForRetakes(o *Order) {
 func (s *Rows) prefetchForEdit(o *Order, c *ledger.Command) {
 	for _, res := range o.Benefits {
 		a := revision.Active(res)
-		forPending := o.Pending != nil && revision.ShapesNextQuote(a, o.Pending.Command.Cart)
+		forPending := o.Pending != nil && revision.ShapesNextQuote(a, o.Pending.Command.Order)
 		forPurchase := a != nil && revision.IsPaid(a) && o.History.HasUnpaidEdit()
-		if forPending || forPurchase || revision.ShapesNextQuote(a, c.Cart) {
+		if forPending || forPurchase || revision.ShapesNextQuote(a, c.Order) {
 			s.prefetchAllocationsOf(res, c)
 		}
 	}

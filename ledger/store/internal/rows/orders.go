@@ -205,8 +205,8 @@ func (s *Rows) loadHistory(o *Order) (err error) {
 
 // addBenefits adds an empty row to an order for each new benefit of the cart of c.
 func (s *Rows) addBenefits(o *Order, c *ledger.Command) {
-	for i := range c.Cart.Benefits {
-		k := ledger.OrderKey{Tenant: o.Tenant, Order: o.ID, Benefit: c.Cart.Benefits[i].Key}
+	for i := range c.Order.Benefits {
+		k := ledger.OrderKey{Tenant: o.Tenant, Order: o.ID, Benefit: c.Order.Benefits[i].Key}
 		if row := s.add(k, len(s.orders)); row != nil {
 			o.attach(&row.Value)
 		}
@@ -215,7 +215,7 @@ func (s *Rows) addBenefits(o *Order, c *ledger.Command) {
 
 // AddBenefits is like addBenefits for a command that an order has started by itself, after the rows were loaded.
 func (s *Rows) AddBenefits(c *ledger.Command) {
-	if len(c.Cart.Benefits) > 0 {
+	if len(c.Order.Benefits) > 0 {
 		s.addBenefits(s.orders[c.Key], c)
 		s.sort()
 	}

@@ -18,10 +18,10 @@ func (p *Priced) StateTerms(hold *ledger.Command) {
 			continue
 		}
 
-		i := slices.IndexFunc(hold.Cart.Benefits, func(held ledger.CartBenefit) bool { return held.Key == b.currentKey() })
-		held := &hold.Cart.Benefits[i]
+		i := slices.IndexFunc(hold.Order.Benefits, func(held ledger.CartBenefit) bool { return held.Key == b.currentKey() })
+		held := &hold.Order.Benefits[i]
 		held.Terms = b.assumed
-		hold.Budget, hold.Cart.Via = held.Budget, held.Key
+		hold.Budget, hold.Order.Via = held.Budget, held.Key
 	}
 }
 
