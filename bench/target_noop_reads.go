@@ -35,8 +35,8 @@ func (noop) Statement(context.Context, ledger.BudgetID, time.Time, time.Time, db
 	return nil, "", errNoReads
 }
 
-// Job implements server.Reader.
-func (noop) Job(context.Context, string, string) (*ledger.Reservation, error) {
+// Charge implements server.Reader.
+func (noop) Charge(context.Context, string, string) (*ledger.Reservation, error) {
 	return nil, errNoReads
 }
 

@@ -28,7 +28,7 @@ func (w *meter) task(i uint64) task {
 }
 
 func meteredCall(id string, wallet ledger.BudgetID, cost int64, ttl time.Duration, attributes []ledger.Attribute) task {
-	key := ledger.JobKey(tenant, id)
+	key := ledger.ChargeKey(tenant, id)
 
 	hold := ledger.Command{
 		Op: ledger.OpHold, Key: key, Budget: wallet, Amount: meterEstimate, Currency: currency, TTL: ttl, Attributes: attributes,

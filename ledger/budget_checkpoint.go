@@ -26,8 +26,8 @@ func CheckpointOf(cause string) (fileNumber uint64, digest [32]byte, ok bool) {
 }
 
 // archivedAdvice explains how to refund an archived order or charge.
-func archivedAdvice(isJob bool) string {
-	if isJob {
+func archivedAdvice(isCharge bool) string {
+	if isCharge {
 		return "read it from the archive (coffer archive read); to refund it, grant credits with a key that names the job (coffer wallet grant)"
 	}
 	return "read it from the archive (coffer archive read); to refund it, fund its budget with a key that names the order (coffer campaign fund)"
@@ -38,6 +38,6 @@ func (r *Reservation) Archived() *Rejection {
 	return &Rejection{
 		Code: Gone, Field: r.Key.field(), Value: Excerpt(r.Key.Order),
 		Message: fmt.Sprintf("was settled and moved to archive file %d", r.Archive),
-		Instead: archivedAdvice(r.Key.IsJob()),
+		Instead: archivedAdvice(r.Key.IsCharge()),
 	}
 }

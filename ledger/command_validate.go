@@ -42,7 +42,7 @@ func (c *Command) Validate() *Rejection {
 	}
 	if !c.Budget.IsZero() || c.Op.Opens() && !c.HasCode() {
 		field := "budget"
-		if c.Key.IsJob() || c.Wallet {
+		if c.Key.IsCharge() || c.Wallet {
 			field = "wallet"
 		}
 		if r := c.Budget.check(field); r != nil {
@@ -145,11 +145,11 @@ func (c *Command) checkNoID(op Op) *Rejection {
 func (c *Command) validateResolve() *Rejection {
 	const orderOps, chargeOps = "RESERVE, COMMIT, EXTEND, RELEASE, RECLAIM, REVERSE or REINSTATE", "CHARGE, REFUND, RECLAIM_CHARGE, HOLD, SETTLE, EXTEND or RELEASE"
 	allowed := orderOps
-	if c.Key.IsJob() {
+	if c.Key.IsCharge() {
 		allowed = chargeOps
 	}
 	toCharges, toOrdersToo := c.Target.appliesToCharges()
-	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!toOrdersToo && toCharges != c.Key.IsJob()) {
+	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!toOrdersToo && toCharges != c.Key.IsCharge()) {
 		return Invalid("operation", c.Target.String(), allowed, "cannot be resolved")
 	}
 	switch c.Target {

@@ -97,7 +97,7 @@ func TestBadInput(t *testing.T) {
 		{"payment id with NUL", OpCommit, func(c *Command) { c.ID = "\x00" }, "payment_id", `"\x00"`, "no control characters"},
 		{"long operation id", OpRelease, func(c *Command) { c.ID = long }, "operation_id", longValue, "128 bytes"},
 		{"reserve with an id", OpReserve, func(c *Command) { c.ID = "x" }, "id", `"x"`, "empty for RESERVE"},
-		{"hold with an id", OpHold, func(c *Command) { c.Key = JobKey("t1", "j") }, "id", `"id"`, "empty for HOLD"},
+		{"hold with an id", OpHold, func(c *Command) { c.Key = ChargeKey("t1", "j") }, "id", `"id"`, "empty for HOLD"},
 		{"refund without id", OpReverse, func(c *Command) { c.ID = "" }, "refund_id", `""`, "1 to 128 bytes"},
 		{"refund of 0", OpReverse, func(c *Command) { c.Amount = 0 }, "amount_minor", "0", amounts},
 		{"reinstate without id", OpReinstate, func(c *Command) { c.ID = "" }, "refund_id", `""`, "1 to 128 bytes"},

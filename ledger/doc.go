@@ -26,7 +26,7 @@
 // # Charges
 //
 // A charge, called a job in the API, is the unit of usage billing. It is unrelated to the queue tasks of package
-// work. A charge is stored as an order with the single benefit [JobBenefit] and a wallet as its budget, and uses the
+// work. A charge is stored as an order with the single benefit [ChargeBenefit] and a wallet as its budget, and uses the
 // same states and the same Decide. The Charge command reserves and commits in one step, and Reclaim reports that the
 // work succeeded:
 //

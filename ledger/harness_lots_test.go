@@ -30,7 +30,7 @@ func TestHarnessGivesWalletsLots(t *testing.T) {
 	}
 
 	charged := newWallet(t, 10, 0, 0)
-	charged.ok(charged.openJob(OpCharge, 1))
+	charged.ok(charged.openCharge(OpCharge, 1))
 	if charged.bucket.Lots == nil {
 		t.Error("a charge was decided without lots")
 	}

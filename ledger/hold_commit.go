@@ -214,7 +214,7 @@ func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool)
 
 	// Only a charge may put its wallet into debt, because its work was delivered.
 	var short *Decision
-	if c.Key.IsJob() {
+	if c.Key.IsCharge() {
 		short = checkDebtCap(v, v.Row.Attempt(next.Number), amount)
 	} else {
 		short = checkFunds(v, amount, false)

@@ -83,8 +83,8 @@ func (d *draws) n(n int) int {
 }
 
 var (
-	jobOps   = []Op{OpCharge, OpCharge, OpHold, OpHold, OpRefund, OpRefund, OpReclaimCharge, OpReclaimCharge, OpSettle, OpSettle, OpRelease, OpExpire, OpExtend}
-	orderOps = []Op{OpReserve, OpReserve, OpReserve, OpCommit, OpCommit, OpReverse, OpReverse, OpReverse, OpReverse, OpReinstate, OpReinstate, OpRelease, OpExpire, OpReclaim, OpExtend}
+	chargeOps = []Op{OpCharge, OpCharge, OpHold, OpHold, OpRefund, OpRefund, OpReclaimCharge, OpReclaimCharge, OpSettle, OpSettle, OpRelease, OpExpire, OpExtend}
+	orderOps  = []Op{OpReserve, OpReserve, OpReserve, OpCommit, OpCommit, OpReverse, OpReverse, OpReverse, OpReverse, OpReinstate, OpReinstate, OpRelease, OpExpire, OpReclaim, OpExtend}
 )
 
 // command draws a random command, which may be invalid or a duplicate.
@@ -93,7 +93,7 @@ func (m *model) command(d *draws) Command {
 	c := Command{Attempt: uint32(1 + d.n(2)), ID: ids[d.n(3)], Amount: int64(1 + d.n(40)), Currency: "BRL", TTL: time.Duration(1+d.n(20)) * time.Minute}
 	order := fmt.Sprint("o", d.n(5))
 	if m.wallet {
-		c.Op, c.Key = jobOps[d.n(len(jobOps))], JobKey("t1", order)
+		c.Op, c.Key = chargeOps[d.n(len(chargeOps))], ChargeKey("t1", order)
 	} else {
 		c.Op, c.Key = orderOps[d.n(len(orderOps))], OrderKey{"t1", order, "coupon"}
 	}
@@ -348,7 +348,7 @@ func testLedgerAgainstModel(t *testing.T, format uint64) {
 		t.Errorf("only %d steps", steps)
 	}
 	// The rarest command is accepted about 115 times. Far fewer would mean that the generator misses it.
-	for _, op := range append(jobOps, orderOps...) {
+	for _, op := range append(chargeOps, orderOps...) {
 		if accepted[op] < 25 && !t.Failed() {
 			t.Errorf("%s was accepted %d times only", op, accepted[op])
 		}

@@ -8,7 +8,7 @@ func reject(r *Rejection) Decision { return Decision{Rejection: r} }
 
 func attemptMissing(k OrderKey, attempt uint32) *Rejection {
 	message := fmt.Sprintf("has no reservation of benefit %s, attempt %d", Excerpt(k.Benefit), attempt)
-	if k.IsJob() {
+	if k.IsCharge() {
 		message = fmt.Sprintf("has no charge and no hold in attempt %d", attempt)
 	}
 
@@ -50,7 +50,7 @@ func illegalState(c *Command, a *Attempt, requiredState string) Decision {
 // suggestNextStep adds to the rejection r of an illegal command what its sender has probably meant.
 func suggestNextStep(r *Rejection, c *Command, a *Attempt) {
 	releasesSpentMoney := c.Op == OpRelease && a.State.refundable()
-	isCharge := c.Key.IsJob()
+	isCharge := c.Key.IsCharge()
 	isHeld := a.State == StateReserved
 
 	switch {

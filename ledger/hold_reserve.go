@@ -71,7 +71,7 @@ func checkRowAdmits(row *Reservation, c *Command, a *Attempt) *Rejection {
 		}
 	}
 
-	if c.Key.IsJob() {
+	if c.Key.IsCharge() {
 		if r := checkNotCharged(row, c); r != nil {
 			return r
 		}

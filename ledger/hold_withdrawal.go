@@ -33,7 +33,7 @@ func (a *Attempt) Lapsed() bool {
 // recordLateRelease adds a withdrawal receipt to a rejected release if the hold had already lapsed.
 func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Decision {
 	// A charge is in no cart, and after a fact's release the customer can still pay.
-	leavesCart := a.Lapsed() && !c.Key.IsJob() && !ownid.Lapses(c.ID)
+	leavesCart := a.Lapsed() && !c.Key.IsCharge() && !ownid.Lapses(c.ID)
 	if !leavesCart {
 		return rejection
 	}

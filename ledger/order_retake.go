@@ -78,7 +78,7 @@ func (v *View) frozenWallet() *Rejection {
 // checkMore returns a decision unless an order's benefit may cost more than was held for it. It may not once its code is
 // revoked or has ended, or its wallet is frozen.
 func checkMore(v *View, a *Attempt) *Decision {
-	if v.Row.Key.IsJob() {
+	if v.Row.Key.IsCharge() {
 		return nil
 	}
 	if v.needsCode(a) {

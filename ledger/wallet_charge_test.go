@@ -13,11 +13,11 @@ func newWallet(t testing.TB, available, overdraft, debtCap int64) *world {
 	w.budget.Kind = KindWallet
 	w.budget.Policy = Policy{LateCommit: LateReclaim, MaxLifetime: time.Hour, Overdraft: overdraft, DebtCap: debtCap}
 	w.bucket.Balances = Balances{Funded: available, Available: available}
-	w.row.Key = JobKey("t1", "j")
+	w.row.Key = ChargeKey("t1", "j")
 	return w
 }
 
-func (w *world) openJob(op Op, amount int64) Command {
+func (w *world) openCharge(op Op, amount int64) Command {
 	c := Command{Op: op, Budget: w.budget.ID, Amount: amount, Currency: "BRL"}
 	if op == OpHold {
 		c.TTL = 10 * time.Minute
@@ -25,11 +25,11 @@ func (w *world) openJob(op Op, amount int64) Command {
 	return c
 }
 
-func (w *world) chargeAnotherJob(amount int64) {
+func (w *world) addCharge(amount int64) {
 	w.t.Helper()
 	own := w.row
-	w.row = Reservation{Key: JobKey("t1", "other")}
-	w.ok(w.openJob(OpCharge, amount))
+	w.row = Reservation{Key: ChargeKey("t1", "other")}
+	w.ok(w.openCharge(OpCharge, amount))
 	w.row = own
 }
 
@@ -64,7 +64,7 @@ func TestEveryOrderOfFailureAndSuccess(t *testing.T) {
 	interleavings(5, func(order []bool) {
 		seen++
 		w := newWallet(t, 100, 0, 0)
-		w.ok(w.openJob(OpCharge, 30))
+		w.ok(w.openCharge(OpCharge, 30))
 		for i, success := range order {
 			op := OpRefund
 			if success {
@@ -99,7 +99,7 @@ func TestEveryOrderOfFailureAndSuccess(t *testing.T) {
 
 func TestChargeRefundReclaim(t *testing.T) {
 	w := newWallet(t, 50, 0, 0)
-	d := w.ok(w.openJob(OpCharge, 30))
+	d := w.ok(w.openCharge(OpCharge, 30))
 	if d.Entry.Type != EntryCharge || d.Entry.Delta != (Balances{Available: -30, Committed: 30}) || d.Result.Outcome.Amount != 30 {
 		t.Errorf("the charge is %+v", d.Entry)
 	}
@@ -110,13 +110,13 @@ func TestChargeRefundReclaim(t *testing.T) {
 		t.Errorf("the reclaim is %+v", d.Entry)
 	}
 	// A retry with a different cost is a conflict and changes nothing.
-	wantFields(t, w.refused(IdempotencyConflict, w.openJob(OpCharge, 31)), "amount_minor")
+	wantFields(t, w.refused(IdempotencyConflict, w.openCharge(OpCharge, 31)), "amount_minor")
 	for _, n := range []uint32{2, 7} {
-		c := w.openJob(OpCharge, 30)
+		c := w.openCharge(OpCharge, 30)
 		c.Attempt = n
 		w.refused(JobCharged, c)
 	}
-	w.refused(IllegalState, w.openJob(OpHold, 5))
+	w.refused(IllegalState, w.openCharge(OpHold, 5))
 	if r := w.do(Command{Op: OpRefund}); !r.Result.Replayed || r.Result.Outcome.Seq != 4 {
 		t.Errorf("a failure after all is %+v, %v", r.Result, r.Rejection)
 	}
@@ -125,8 +125,8 @@ func TestChargeRefundReclaim(t *testing.T) {
 // A refunded charge is not charged again; a later success reclaims the refund.
 func TestRefundedJobIsNotChargedAgain(t *testing.T) {
 	w := newWallet(t, 50, 0, 0)
-	w.ok(w.openJob(OpCharge, 30), Command{Op: OpRefund})
-	c := w.openJob(OpCharge, 30)
+	w.ok(w.openCharge(OpCharge, 30), Command{Op: OpRefund})
+	c := w.openCharge(OpCharge, 30)
 	c.Attempt = 2
 	if r := w.refused(JobCharged, c); r.State != "REVERSED" || r.Attempt != 1 {
 		t.Errorf("the refusal is %+v", r)
@@ -139,16 +139,16 @@ func TestRefundedJobIsNotChargedAgain(t *testing.T) {
 
 func TestRefusedChargeIsRecorded(t *testing.T) {
 	w := newWallet(t, 20, 5, 0)
-	if r := w.refused(InsufficientBudget, w.openJob(OpCharge, 26)); r.Available != 25 || r.Limit != "25" || !strings.HasPrefix(r.Message, "exceeds what wallet ") {
+	if r := w.refused(InsufficientBudget, w.openCharge(OpCharge, 26)); r.Available != 25 || r.Limit != "25" || !strings.HasPrefix(r.Message, "exceeds what wallet ") {
 		t.Errorf("the refusal is %+v", r)
 	}
 	w.fund(80)
-	if r := w.refused(InsufficientBudget, w.openJob(OpCharge, 26)); !r.Replayed {
+	if r := w.refused(InsufficientBudget, w.openCharge(OpCharge, 26)); !r.Replayed {
 		t.Error("a refused charge is not refused again")
 	}
 	w.refused(IllegalState, Command{Op: OpRefund})
 	w.refused(IllegalState, Command{Op: OpReclaimCharge})
-	c := w.openJob(OpCharge, 26)
+	c := w.openCharge(OpCharge, 26)
 	c.Attempt = 2
 	w.ok(c)
 	if w.bucket.Available != 74 {
@@ -158,13 +158,13 @@ func TestRefusedChargeIsRecorded(t *testing.T) {
 
 func TestOverdraftAndDebt(t *testing.T) {
 	w := newWallet(t, 20, 5, 12)
-	w.ok(w.openJob(OpCharge, 25)) // uses the whole overdraft
+	w.ok(w.openCharge(OpCharge, 25)) // uses the whole overdraft
 	if w.bucket.Available != -5 {
 		t.Fatalf("available is %d", w.bucket.Available)
 	}
 	w.ok(Command{Op: OpRefund})
 	// Meanwhile another charge spends the refund and more.
-	w.chargeAnotherJob(22)
+	w.addCharge(22)
 	r := w.refused(DebtCapReached, Command{Op: OpReclaimCharge})
 	if r.Requested != 25 || r.Available != 10 || r.Limit != "10" {
 		t.Errorf("the refusal is %+v", r)
@@ -196,7 +196,7 @@ func TestHoldAndSettle(t *testing.T) {
 		t.Run(fmt.Sprint(tc.settle), func(t *testing.T) {
 			w := newWallet(t, 100, 0, 0)
 			w.budget.Policy.OverCommit.Percent = 20
-			if d := w.ok(w.openJob(OpHold, 50)); d.Entry.Type != EntryHold || w.attempt().Expires != w.now.Add(10*time.Minute) {
+			if d := w.ok(w.openCharge(OpHold, 50)); d.Entry.Type != EntryHold || w.attempt().Expires != w.now.Add(10*time.Minute) {
 				t.Errorf("the hold is %+v", d.Entry)
 			}
 			w.refused(IllegalState, Command{Op: OpReclaimCharge})
@@ -220,7 +220,7 @@ func TestHoldAndSettle(t *testing.T) {
 	t.Run("more than there is", func(t *testing.T) {
 		w := newWallet(t, 50, 7, 0)
 		w.budget.Policy.OverCommit.Amount = 20
-		w.ok(w.openJob(OpHold, 50))
+		w.ok(w.openCharge(OpHold, 50))
 		w.refused(InsufficientBudget, Command{Op: OpSettle, Amount: 58})
 		w.ok(Command{Op: OpSettle, Amount: 57})
 		if w.bucket.Available != -7 {
@@ -241,10 +241,10 @@ func TestDeliveredAfterTheHold(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWallet(t, 50, 0, 60)
-			w.ok(w.openJob(OpHold, 50))
+			w.ok(w.openCharge(OpHold, 50))
 			w.now = w.now.Add(10 * time.Minute)
 			w.ok(tc.end)
-			w.chargeAnotherJob(50)
+			w.addCharge(50)
 			if d := w.ok(tc.pay); d.Entry.Type != EntryReclaim || w.bucket.Available != tc.want {
 				t.Errorf("%s leaves %d, want %d", d.Entry.Type, w.bucket.Available, tc.want)
 			}
@@ -261,7 +261,7 @@ func TestJobsStayApart(t *testing.T) {
 			continue
 		}
 		job, both := op.appliesToCharges()
-		for _, key := range []OrderKey{{Tenant: "t1", Order: "o", Benefit: "coupon"}, JobKey("t1", "j")} {
+		for _, key := range []OrderKey{{Tenant: "t1", Order: "o", Benefit: "coupon"}, ChargeKey("t1", "j")} {
 			c := Command{Op: op, Key: key, Budget: budget, Amount: 5, Currency: "BRL", TTL: time.Minute, Attempt: 1}
 			switch op {
 			case OpReverse, OpReinstate:
@@ -270,7 +270,7 @@ func TestJobsStayApart(t *testing.T) {
 				c.Target = OpRelease
 			}
 			r := c.Validate()
-			if legal := both || job == key.IsJob(); legal != (r == nil) {
+			if legal := both || job == key.IsCharge(); legal != (r == nil) {
 				t.Errorf("%s of %s: %v", op, key, r)
 			} else if !legal && r.Field != "benefit_key" {
 				t.Errorf("%s of %s is refused for %s", op, key, r.Field)
@@ -279,7 +279,7 @@ func TestJobsStayApart(t *testing.T) {
 	}
 	w := newWallet(t, 50, 0, 0)
 	w.budget.Kind = KindPromotion
-	w.refused(BudgetKindMismatch, w.openJob(OpCharge, 1))
+	w.refused(BudgetKindMismatch, w.openCharge(OpCharge, 1))
 	w = newWorld(t)
 	w.budget.Kind = KindWallet
 	w.refused(BudgetKindMismatch, Command{Op: OpReserve, Amount: 1})
@@ -289,9 +289,9 @@ func TestJobsStayApart(t *testing.T) {
 func TestCancelledJob(t *testing.T) {
 	w := newWallet(t, 50, 0, 0)
 	w.ok(Command{Op: OpRelease})
-	w.refused(CancelledBeforeReserve, w.openJob(OpCharge, 5))
-	w.refused(CancelledBeforeReserve, w.openJob(OpHold, 5))
-	c := w.openJob(OpCharge, 5)
+	w.refused(CancelledBeforeReserve, w.openCharge(OpCharge, 5))
+	w.refused(CancelledBeforeReserve, w.openCharge(OpHold, 5))
+	c := w.openCharge(OpCharge, 5)
 	c.Attempt = 2
 	w.ok(c)
 }
@@ -301,8 +301,8 @@ func TestResolveOfAJob(t *testing.T) {
 	if d := w.ok(Command{Op: OpResolve, Target: OpCharge}); !d.Result.Void || w.attempt().State != StateVoid {
 		t.Fatalf("%+v", d.Result)
 	}
-	w.refused(Voided, w.openJob(OpCharge, 5))
-	c := w.openJob(OpCharge, 5)
+	w.refused(Voided, w.openCharge(OpCharge, 5))
+	c := w.openCharge(OpCharge, 5)
 	c.Attempt = 2
 	w.ok(c)
 	// Voiding a hold does not affect the charge.

@@ -113,7 +113,7 @@ func (w *planWalk) open(id string) {
 		return
 	}
 	amount := w.upTo(plan)
-	d := &planDraw{row: Reservation{Key: JobKey("t1", id)}, held: amount}
+	d := &planDraw{row: Reservation{Key: ChargeKey("t1", id)}, held: amount}
 	c := Command{Op: OpHold, Budget: w.budget.ID, Currency: "BRL", Amount: amount, TTL: time.Hour}
 	switch w.random.n(3) {
 	case 0:
@@ -128,7 +128,7 @@ func (w *planWalk) open(id string) {
 // giveBack returns a part of what an order or charge has taken, by any of the routes.
 func (w *planWalk) giveBack(id string, d *planDraw) {
 	commit, refund := OpCommit, OpReverse
-	if d.row.Key.IsJob() {
+	if d.row.Key.IsCharge() {
 		commit, refund = OpSettle, OpRefund
 	}
 	switch route := w.random.n(5); {

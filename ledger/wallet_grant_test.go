@@ -32,7 +32,7 @@ func (p *testWallet) job(op Op, id string, amount int64, kind ...string) Decisio
 	p.t.Helper()
 	r := p.jobs[id]
 	if r == nil {
-		r = &Reservation{Key: JobKey("t1", id)}
+		r = &Reservation{Key: ChargeKey("t1", id)}
 		p.jobs[id] = r
 	}
 	p.row = *r

@@ -21,21 +21,21 @@ func (b *Budget) label() string {
 	return "budget " + b.ID.String()
 }
 
-// JobBenefit is the reserved benefit key of every charge. A charge is stored as an order with this single benefit, so
+// ChargeBenefit is the reserved benefit key of every charge. A charge is stored as an order with this single benefit, so
 // it shares receipts, attempts, expiry and auditing with orders.
-const JobBenefit = "$job"
+const ChargeBenefit = "$job"
 
-// JobKey returns the key of the charge with the given job ID.
-func JobKey(tenant, job string) OrderKey {
-	return OrderKey{Tenant: tenant, Order: job, Benefit: JobBenefit}
+// ChargeKey returns the key of the charge with the given job ID.
+func ChargeKey(tenant, job string) OrderKey {
+	return OrderKey{Tenant: tenant, Order: job, Benefit: ChargeBenefit}
 }
 
-// IsJob reports whether the key identifies a wallet charge.
-func (k OrderKey) IsJob() bool { return k.Benefit == JobBenefit }
+// IsCharge reports whether the key identifies a wallet charge.
+func (k OrderKey) IsCharge() bool { return k.Benefit == ChargeBenefit }
 
 // field returns the name of the request field that holds k.Order.
 func (k OrderKey) field() string {
-	if k.IsJob() {
+	if k.IsCharge() {
 		return "job_id"
 	}
 	return "order_id"
@@ -69,11 +69,11 @@ func (a *Attempt) Delivered() bool {
 // checkKeyKind rejects a charge command on an order, and an order command on a charge.
 func (c *Command) checkKeyKind() *Rejection {
 	toCharges, toOrdersToo := c.Op.appliesToCharges()
-	if toOrdersToo || toCharges == c.Key.IsJob() {
+	if toOrdersToo || toCharges == c.Key.IsCharge() {
 		return nil
 	}
 	if toCharges {
-		return Invalid("benefit_key", Excerpt(c.Key.Benefit), JobBenefit, fmt.Sprintf("is not the benefit key of a job, which %s requires", c.Op))
+		return Invalid("benefit_key", Excerpt(c.Key.Benefit), ChargeBenefit, fmt.Sprintf("is not the benefit key of a job, which %s requires", c.Op))
 	}
 	return Invalid("benefit_key", Excerpt(c.Key.Benefit), "another key", fmt.Sprintf("is reserved for jobs, which do not support %s", c.Op))
 }
@@ -82,7 +82,7 @@ func (c *Command) checkKeyKind() *Rejection {
 // Other commands require a promotion budget.
 func checkKind(b *Budget, c *Command) *Rejection {
 	want := KindPromotion
-	if c.Key.IsJob() || c.Wallet {
+	if c.Key.IsCharge() || c.Wallet {
 		want = KindWallet
 	}
 	// A code may be a gift card, which selects its wallet even though Command.Wallet is not set.

@@ -89,7 +89,7 @@ func (a *Attempt) usage(key OrderKey) lots.Usage {
 		return lots.Usage{}
 	}
 
-	u := lots.Usage{Taken: a.Leg.taken(), Held: a.Leg.Held, IsOrder: !key.IsJob()}
+	u := lots.Usage{Taken: a.Leg.taken(), Held: a.Leg.Held, IsOrder: !key.IsCharge()}
 	if a.Charge != nil {
 		u.Allocations = a.Charge.Allocations
 	}

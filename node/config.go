@@ -116,14 +116,14 @@ type HTTP struct {
 
 // Queue holds the per-tenant limits of task queues.
 type Queue struct {
-	// OpenJobs limits a tenant's ready, leased and dead-lettered tasks. Leases limits the concurrent leases per
+	// OpenTasks limits a tenant's ready, leased and dead-lettered tasks. Leases limits the concurrent leases per
 	// queue.
-	OpenJobs int `yaml:"open_jobs"`
-	Leases   int `yaml:"leases"`
+	OpenTasks int `yaml:"open_jobs"`
+	Leases    int `yaml:"leases"`
 }
 
 func (q Queue) limits() queues.Limits {
-	return queues.Limits{OpenJobs: int64(q.OpenJobs), Leases: int64(q.Leases)}
+	return queues.Limits{OpenTasks: int64(q.OpenTasks), Leases: int64(q.Leases)}
 }
 
 // Log configures logging.
@@ -162,7 +162,7 @@ func DefaultConfig() Config {
 		OIDC:     OIDC{Scopes: "openid email profile", PersonClaim: "sub", GroupsClaim: "groups"},
 		Executor: shard.DefaultConfig(),
 		Expiry:   scan.DefaultConfig(),
-		Queue:    Queue{OpenJobs: int(queues.DefaultLimits().OpenJobs), Leases: int(queues.DefaultLimits().Leases)},
+		Queue:    Queue{OpenTasks: int(queues.DefaultLimits().OpenTasks), Leases: int(queues.DefaultLimits().Leases)},
 		Guesses:  coupon.DefaultGuessPolicy(),
 		Facts:    facts.DefaultConfig(),
 		Work:     scan.DefaultWorkConfig(),
@@ -220,7 +220,7 @@ func (c Config) Validate() error {
 	problems.addSection("spending", c.Spending.Validate())
 	problems.addSection("scanners", bounds.Check("fail_after", c.Scanners.FailAfter, 0, 30*24*time.Hour))
 	problems.addSection("queue", errors.Join(
-		bounds.Check("open_jobs", c.Queue.OpenJobs, 1, 1<<30),
+		bounds.Check("open_jobs", c.Queue.OpenTasks, 1, 1<<30),
 		bounds.Check("leases", c.Queue.Leases, 1, 1<<20),
 	))
 	problems.addSection("api", c.API.Validate())

@@ -27,7 +27,7 @@ func (s *flashSale) meterCalls(op ledger.Op, first, n int) {
 	var wallets []ledger.BucketID
 	var cmds []*ledger.Command
 	for i := first; i < first+n; i++ {
-		c := ledger.Command{Op: op, Key: ledger.JobKey("t1", fmt.Sprint("j", i)), Budget: storetest.Budget(fmt.Sprint("w", i%s.wallets)), Amount: 3}
+		c := ledger.Command{Op: op, Key: ledger.ChargeKey("t1", fmt.Sprint("j", i)), Budget: storetest.Budget(fmt.Sprint("w", i%s.wallets)), Amount: 3}
 		if op == ledger.OpHold {
 			c.Currency, c.TTL, c.Attributes = "BRL", time.Hour, []ledger.Attribute{{Name: "model", Value: "small"}}
 		}

@@ -64,13 +64,13 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, er
 		Distance:         p.ledger.Distance,
 		MaybeSkipBenefit: p.exec.MaybeSkipBenefit,
 
-		Queue:        p.ledger.Jobs,
+		Queue:        p.ledger.Due,
 		Facts:        p.facts,
-		FactLists:    p.ledger.Jobs,
+		FactLists:    p.ledger.Due,
 		Payments:     p.payments,
-		PaymentStore: p.ledger.Jobs,
+		PaymentStore: p.ledger.Due,
 		Sagas:        p.sagas,
-		SagaLists:    p.ledger.Jobs,
+		SagaLists:    p.ledger.Due,
 
 		Events:          p.ledger.Outbox,
 		EventSignals:    p.signals,

@@ -28,7 +28,7 @@ func (paymentCollector) Describe(ch chan<- *prometheus.Desc) {
 func (c paymentCollector) Collect(ch chan<- prometheus.Metric) {
 	ctx, cancel := context.WithTimeout(context.Background(), scrapeTimeout)
 	defer cancel()
-	g, err := c.ledger.Jobs.PaymentGauges(ctx)
+	g, err := c.ledger.Due.PaymentGauges(ctx)
 	if err != nil {
 		return
 	}

@@ -45,7 +45,7 @@ func (c sagaCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 		ch <- prometheus.MustNewConstMetric(storeStandby, prometheus.GaugeValue, value)
 	}
-	g, err := c.ledger.Jobs.SagaGauges(ctx)
+	g, err := c.ledger.Due.SagaGauges(ctx)
 	if err != nil {
 		return
 	}

@@ -217,12 +217,12 @@ func (n *Node) buildScanners(p *components) (err error) {
 	if p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, p.internal, n.partLog("expiry")); err != nil {
 		return err
 	}
-	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Jobs, p.facts, n.partLog("work")); err != nil {
+	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Due, p.facts, n.partLog("work")); err != nil {
 		return err
 	}
 
-	p.sagas = sagas.New(p.ledger.Jobs, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
-	p.notes = scan.NewNotes(p.ledger.Jobs, p.internal, n.partLog("notes"))
+	p.sagas = sagas.New(p.ledger.Due, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
+	p.notes = scan.NewNotes(p.ledger.Due, p.internal, n.partLog("notes"))
 
 	// The work scanner has a lane for each kind of scheduled work.
 	p.work.Handle(due.LaneSagas, p.sagas.Due)

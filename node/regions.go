@@ -62,7 +62,7 @@ func (n *Node) newRegionScanners(p *components, exec server.Executor) (err error
 	remote := regions.New(n.cfg.Regions.Tokens, t, n.cfg.Insecure)
 	remote.Dial = n.deps.Dial
 	log := n.log.With().Str("part", "regions").Logger()
-	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Jobs, p.ledger.Regions, remote, log); err != nil {
+	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Due, p.ledger.Regions, remote, log); err != nil {
 		return err
 	}
 

@@ -21,10 +21,10 @@ import (
 
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
 func (n *Node) newScanners(p *components, exec server.Executor) (err error) {
-	p.payments = payments.New(p.ledger.Jobs, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
+	p.payments = payments.New(p.ledger.Due, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
 	p.expiry.BeforeExpire(p.payments.ExtendHolds)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
-	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Jobs, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {
+	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Due, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {
 		return err
 	}
 	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
@@ -114,8 +114,8 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		return nil
 	})
 	g.Go(func() error {
-		p.backfill(ctx, log, schema.Format7, p.ledger.Jobs.IndexEarlierCommits)
-		p.backfill(ctx, log, schema.Format8, p.ledger.Jobs.ListEarlierOrders)
+		p.backfill(ctx, log, schema.Format7, p.ledger.Due.IndexEarlierCommits)
+		p.backfill(ctx, log, schema.Format8, p.ledger.Due.ListEarlierOrders)
 		return nil
 	})
 	for _, s := range p.scanners() {

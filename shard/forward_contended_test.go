@@ -19,7 +19,7 @@ func TestContendedWalletDelaysNoOtherForwardedCommand(t *testing.T) {
 
 		hold := func(i int) ledger.Command {
 			c := reserve(wallet, i, 1)
-			c.Op, c.Key.Benefit = ledger.OpHold, ledger.JobBenefit
+			c.Op, c.Key.Benefit = ledger.OpHold, ledger.ChargeBenefit
 			return c
 		}
 

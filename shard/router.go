@@ -137,7 +137,7 @@ func (d *definitions) assignBucket(t *ticket, id ledger.BudgetID) {
 	}
 
 	// A charge goes to a wallet, which has one bucket. There are too many wallets to cache.
-	if t.cmd.Key.IsJob() {
+	if t.cmd.Key.IsCharge() {
 		t.bucket = ledger.BucketID{Budget: id}
 		return
 	}
@@ -219,7 +219,7 @@ func (r *router) learn(results []store.Applied) {
 	var last *ledger.Budget
 	for i := range results {
 		out := &results[i]
-		isCharge := out.Result.Key.IsJob() // its wallet is routed without a definition
+		isCharge := out.Result.Key.IsCharge() // its wallet is routed without a definition
 		if out.Budget != last && !isCharge {
 			last = out.Budget
 			r.updateCache(last)

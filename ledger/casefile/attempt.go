@@ -13,7 +13,7 @@ import (
 // attempts after the first.
 func SubjectOf(k ledger.OrderKey, attempt uint32) string {
 	s := k.String()
-	if k.IsJob() {
+	if k.IsCharge() {
 		s = k.Order
 	}
 	if attempt > 1 {
@@ -37,7 +37,7 @@ func OfAttempt(k ledger.OrderKey, a *ledger.Attempt) []Case {
 	if c.Amount < a.Leg.Lapsed {
 		format = "%s was paid after its hold had expired, and the budget requires manual review"
 	}
-	if k.IsJob() {
+	if k.IsCharge() {
 		c.Kind, format = UnpaidWork, "work was delivered, and its cost of %s exceeds the wallet's debt limit"
 		switch {
 		case a.Unpaid != nil:

@@ -94,7 +94,7 @@ func (o *order) do(c ledger.Command) {
 
 // A tracing ID that merely resembles a case's ID must not make a command wait for that case.
 func TestOnlyItsOwnCaseMakesARepair(t *testing.T) {
-	order, job := ledger.OrderKey{Order: "o-1", Benefit: "coupon"}, ledger.JobKey("", "j-1")
+	order, job := ledger.OrderKey{Order: "o-1", Benefit: "coupon"}, ledger.ChargeKey("", "j-1")
 	for _, tc := range []struct {
 		op              ledger.Op
 		key             ledger.OrderKey

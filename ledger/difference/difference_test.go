@@ -198,7 +198,7 @@ func TestOf(t *testing.T) {
 		"file: a sum of one, spent twice":            {tell(holds("a"), holds("b"), does(commits, "a", "p", 0), does(commits, "b", "p", 0), file(Line{State: Paid, Benefits: []fact.Line{line("", 3000)}})), "HELD_TWICE o/b 3000"},
 		"file: a sum above what is spent":            {tell(holds("a"), file(Line{State: Paid, Benefits: []fact.Line{line("", 3500)}})), "PAID_NOT_COMMITTED o 500, PAID_NOT_COMMITTED o/a 3000"},
 		"file: a sum below what is spent":            {tell(holds("a"), does(commits, "a", "p", 0), file(Line{State: Paid, Benefits: []fact.Line{line("", 1000)}})), "COMMITTED_NOT_PAID o 2000"},
-		"a job of a wallet is none of its parts":     {tell(holds("a"), func(s *scenario) { s.Reservations[0].Key.Benefit = ledger.JobBenefit }, pays("p", ok)), ""},
+		"a job of a wallet is none of its parts":     {tell(holds("a"), func(s *scenario) { s.Reservations[0].Key.Benefit = ledger.ChargeBenefit }, pays("p", ok)), ""},
 	} {
 		var got []string
 		for _, c := range Of(c.order) {

@@ -56,7 +56,7 @@ func (f *finder) collectBenefits() {
 	for i := range f.Reservations {
 		res := &f.Reservations[i]
 		known[res.Key.Benefit] = true
-		if !res.Key.IsJob() {
+		if !res.Key.IsCharge() {
 			f.collectAttempts(res)
 		}
 	}

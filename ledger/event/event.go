@@ -73,7 +73,7 @@ func (e *Event) Type() string {
 	if e.Milestone != nil {
 		return milestoneTypes[e.Milestone.Kind]
 	}
-	if name, ok := jobTypes[e.Entry.Type]; ok && e.orderKey().IsJob() {
+	if name, ok := jobTypes[e.Entry.Type]; ok && e.orderKey().IsCharge() {
 		return name
 	}
 	return types[e.Entry.Type]
@@ -102,7 +102,7 @@ func (e *Event) Subject() string {
 			s += url.PathEscape(f) + "/"
 		}
 		return s + url.PathEscape(e.Bucket.Budget.Key) + "/" + strconv.Itoa(int(e.Bucket.Index))
-	case k.IsJob():
+	case k.IsCharge():
 		return "jobs/" + url.PathEscape(k.Order)
 	default:
 		return "reservations/" + url.PathEscape(k.Order) + "/" + url.PathEscape(k.Benefit)

@@ -87,7 +87,7 @@ func TestEveryEntryHasAType(t *testing.T) {
 		t.Errorf("%d types, want %d: two entries share one", n, len(types)+len(jobTypes))
 	}
 	for et := range jobTypes {
-		e := Event{Entry: ledger.Entry{Type: et, Order: "j", Benefit: ledger.JobBenefit}}
+		e := Event{Entry: ledger.Entry{Type: et, Order: "j", Benefit: ledger.ChargeBenefit}}
 		if !strings.HasPrefix(e.Type(), "coffer.job.") {
 			t.Errorf("%s of a job has type %q", et, e.Type())
 		}
@@ -120,7 +120,7 @@ func TestKeyAndSequence(t *testing.T) {
 		},
 		{
 			"job",
-			ledger.Entry{Seq: 90, Type: ledger.EntryRelease, Order: "j", Benefit: ledger.JobBenefit, EventSeq: 2},
+			ledger.Entry{Seq: 90, Type: ledger.EntryRelease, Order: "j", Benefit: ledger.ChargeBenefit, EventSeq: 2},
 			"t%2F1/jobs/j", "coffer.job.released.v1", 2, 3,
 		},
 		{"budget", ledger.Entry{Seq: 90, Type: ledger.EntryFund}, "t%2F1/budgets/B/5", "coffer.budget.funded.v1", 90, 0},
@@ -208,7 +208,7 @@ func TestRoundTrip(t *testing.T) {
 		e.Entry.Type = entryTypeByName[name]
 		switch {
 		case strings.HasPrefix(name, "coffer.job."):
-			e.Entry.Benefit = ledger.JobBenefit
+			e.Entry.Benefit = ledger.ChargeBenefit
 		case strings.HasPrefix(name, "coffer.budget."):
 			e.Entry.Order, e.Entry.Benefit, e.Entry.Attempt, e.Entry.EventSeq = "", "", 0, 0
 			e.Bucket.Budget.Funder = ""

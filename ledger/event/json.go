@@ -110,7 +110,7 @@ func (e *Event) Data() *Data {
 		Delta: Balances(en.Delta), After: Balances(en.After), RefersTo: en.RefersTo, Cause: en.Cause, CorrelationID: en.Correlation,
 		CodeID: en.CodeID, Actor: en.Actor, Resent: en.Resent, Order: e.Order, Digest: en.Digest(e.Bucket),
 	}
-	if e.orderKey().IsJob() {
+	if e.orderKey().IsCharge() {
 		d.JobID = en.Order
 	} else {
 		d.OrderID, d.BenefitKey = en.Order, en.Benefit
@@ -272,7 +272,7 @@ func (d *Data) event(at Position, t ledger.EntryType, when time.Time) *Event {
 		},
 	}
 	if d.JobID != "" {
-		e.Entry.Order, e.Entry.Benefit = d.JobID, ledger.JobBenefit
+		e.Entry.Order, e.Entry.Benefit = d.JobID, ledger.ChargeBenefit
 	}
 	if d.Peer != nil {
 		e.Entry.Peer = &ledger.BucketID{Budget: ledger.ParseBudget(d.Tenant, d.Peer.Budget), Index: d.Peer.Bucket}

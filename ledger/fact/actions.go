@@ -117,10 +117,10 @@ func refundOfRefunded(s *subject) step {
 	return step{wait: true, reason: s.name() + ": it is already fully refunded"}
 }
 
-// jobRefund refunds a charge unless the job was delivered. If the job is known to have succeeded but the ledger does
+// chargeRefund refunds a charge unless the job was delivered. If the job is known to have succeeded but the ledger does
 // not show that yet, the fact waits: a refund would have to be charged again, and by then the wallet might be unable to
 // pay.
-func jobRefund(s *subject) step {
+func chargeRefund(s *subject) step {
 	switch {
 	case s.attempt.Delivered():
 		return step{reason: s.name() + ": the job was delivered, so nothing is refunded"}
@@ -130,8 +130,8 @@ func jobRefund(s *subject) step {
 	return step{send: s.command(ledger.OpRefund)}
 }
 
-// jobRelease releases the hold of a failed charge. Partial settlements stay spent.
-func jobRelease(s *subject) step {
+// chargeRelease releases the hold of a failed charge. Partial settlements stay spent.
+func chargeRelease(s *subject) step {
 	if s.succeeded {
 		return step{wait: true, reason: s.name() + ": the job succeeded, but its hold is not settled yet"}
 	}

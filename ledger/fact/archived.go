@@ -12,7 +12,7 @@ import (
 func (p *planner) archivedRejection(f *Row) *ledger.Rejection {
 	for i := range p.view.Reservations {
 		res := &p.view.Reservations[i]
-		if res.Archive == 0 || res.Key.IsJob() != f.Kind.isJob() {
+		if res.Archive == 0 || res.Key.IsCharge() != f.Kind.isCharge() {
 			continue
 		}
 
@@ -56,11 +56,11 @@ func wouldMove(kind Kind, a *ledger.Attempt) int64 {
 	spent := a.Leg.Committed - a.Leg.Reversed
 
 	switch {
-	case kind == OrderCompleted, kind.isJob() && a.Delivered():
+	case kind == OrderCompleted, kind.isCharge() && a.Delivered():
 		return 0
 	case kind == PaymentSucceeded:
 		return a.Returned()
-	case kind == JobSucceeded:
+	case kind == ChargeSucceeded:
 		return a.Leg.Amount - spent
 	case kind == RefundCancelled:
 		return a.Leg.Reversed
@@ -115,5 +115,5 @@ func (p *planner) doneInArchive(f *Row) bool {
 	applied := v.State == Applied && len(v.Send) == 0
 
 	// A fact about a charge can be applied without any effect: the failure of a delivered job changes nothing.
-	return applied && (len(v.Effects) > 0 || f.Kind.isJob())
+	return applied && (len(v.Effects) > 0 || f.Kind.isCharge())
 }

@@ -15,9 +15,9 @@ func TestFailureOfArchivedCharge(t *testing.T) {
 		view *View
 		want State
 	}{
-		"delivered": {jobView(ledger.StateCommitted, ledger.Receipt{Op: ledger.OpReclaimCharge}), Applied},
-		"refunded":  {jobView(ledger.StateReversed, ledger.Receipt{Op: ledger.OpRefund}), Applied},
-		"charged":   {jobView(ledger.StateCommitted), Exception},
+		"delivered": {chargeView(ledger.StateCommitted, ledger.Receipt{Op: ledger.OpReclaimCharge}), Applied},
+		"refunded":  {chargeView(ledger.StateReversed, ledger.Receipt{Op: ledger.OpRefund}), Applied},
+		"charged":   {chargeView(ledger.StateCommitted), Exception},
 	} {
 		v := tc.view
 		v.Facts, v.Archived = v.Facts[:1], slices.Clone(v.Reservations)

@@ -153,7 +153,7 @@ func findDelivery(s *subject) (step, bool) {
 	return step{}, false
 }
 
-func findJobFailure(s *subject) (step, bool) {
+func findChargeFailure(s *subject) (step, bool) {
 	if st, ok := s.doneStep(ledger.OpRefund, ""); ok {
 		if st.reason != "" && s.attempt.Delivered() {
 			st.reason += "; the job was delivered afterwards and charged again"

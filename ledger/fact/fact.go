@@ -31,8 +31,8 @@ const (
 	OrderCancelled
 	RefundSucceeded
 	RefundCancelled
-	JobSucceeded
-	JobFailed
+	ChargeSucceeded
+	ChargeFailed
 	OrderCompleted
 	PaymentDeclined // the payment may be tried again under the same ID
 	PaymentReversed // the payment has gone back; this and later kinds require store format 6
@@ -60,8 +60,8 @@ func (k Kind) AwaitsDate() bool { return k == OrderOwes || k == OrderToCollect }
 // Valid reports whether k is a known kind.
 func (k Kind) Valid() bool { return k > 0 && int(k) < len(kindNames) }
 
-// isJob reports whether facts of this kind concern a wallet charge.
-func (k Kind) isJob() bool { return k == JobSucceeded || k == JobFailed }
+// isCharge reports whether facts of this kind concern a wallet charge.
+func (k Kind) isCharge() bool { return k == ChargeSucceeded || k == ChargeFailed }
 
 // ID identifies a fact.
 type ID struct{ Tenant, Source, Event string }

@@ -51,9 +51,9 @@ func TestTableOfJobs(t *testing.T) {
 		latePolicy ledger.LateCommit
 		want       string
 	}{
-		{JobSucceeded, ledger.LateReclaim, "w w d d d d d x x x"},
-		{JobSucceeded, ledger.LateReject, "w w d d d d d x x x"},
-		{JobFailed, ledger.LateReject, "w r f f a a a a a a"},
+		{ChargeSucceeded, ledger.LateReclaim, "w w d d d d d x x x"},
+		{ChargeSucceeded, ledger.LateReject, "w w d d d d d x x x"},
+		{ChargeFailed, ledger.LateReject, "w r f f a a a a a a"},
 	} {
 		var got []string
 		for _, st := range states {
@@ -63,7 +63,7 @@ func TestTableOfJobs(t *testing.T) {
 				id := ledger.BudgetID{Tenant: "t", Key: "k"}
 				v.Budgets[id] = &ledger.Budget{ID: id, Policy: ledger.Policy{LateCommit: tc.latePolicy}}
 				v.Reservations = []ledger.Reservation{{
-					Key:      ledger.JobKey("t", "o"),
+					Key:      ledger.ChargeKey("t", "o"),
 					Attempts: []ledger.Attempt{{Number: 1, State: st, Leg: ledger.Leg{Bucket: ledger.BucketID{Budget: id}, Currency: "BRL", Committed: 30}}},
 				}}
 			}
@@ -107,8 +107,8 @@ func TestBounds(t *testing.T) {
 		"no amount":      {says(RefundSucceeded, "r", Line{Benefit: "b"}), "lines[0].amount_minor"},
 		"negative":       {says(PaymentSucceeded, "p", Line{Benefit: "b", Amount: -1}), "lines[0].amount_minor"},
 		"amount":         {says(OrderCancelled, "", Line{Benefit: "b", Amount: 1}), "lines[0].amount_minor"},
-		"lines of a job": {says(JobFailed, "", Line{Benefit: "b"}), "lines"},
-		"a job's line":   {says(OrderCancelled, "", Line{Benefit: ledger.JobBenefit}), "lines[0].benefit_key"},
+		"lines of a job": {says(ChargeFailed, "", Line{Benefit: "b"}), "lines"},
+		"a job's line":   {says(OrderCancelled, "", Line{Benefit: ledger.ChargeBenefit}), "lines[0].benefit_key"},
 		"twice":          {says(PaymentFailed, "", Line{Benefit: "b"}, Line{Benefit: "b", Attempt: 1}), "lines[1].benefit_key"},
 		"attempt":        {says(PaymentFailed, "", Line{Benefit: "b", Attempt: 17}), "lines[0].attempt"},
 		"currency":       {Fact{ID: ID{"t", "s", "e"}, Kind: PaymentFailed, Order: "o", Currency: "BR"}, "currency"},

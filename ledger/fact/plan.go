@@ -162,7 +162,7 @@ func (p *planner) learn(f *Row) {
 	switch {
 	case f.State == Resolved: // an operator has settled it elsewhere
 
-	case f.Kind == JobSucceeded:
+	case f.Kind == ChargeSucceeded:
 		p.succeeded[f.Attempt] = true
 
 	case appliedCancellation && wholeOrder:
@@ -256,7 +256,7 @@ func (p *planner) concernsUnread(f *Row, lines []Line) bool {
 		return false
 	}
 
-	wholeOrder := len(f.Lines) == 0 && !f.Kind.isJob()
+	wholeOrder := len(f.Lines) == 0 && !f.Kind.isCharge()
 	return wholeOrder || slices.ContainsFunc(lines, func(l Line) bool { return p.benefits[l.Benefit] == nil })
 }
 

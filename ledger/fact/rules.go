@@ -130,7 +130,7 @@ var rules = map[Kind]rule{
 	OrderOwes:       {rank: 7, findEffect: findNothing, on: neverActs},
 	OrderToCollect:  {rank: 7, findEffect: findNothing, on: neverActs},
 	OrderUnbalanced: {rank: 7, findEffect: findNothing, on: neverActs},
-	JobSucceeded: {
+	ChargeSucceeded: {
 		rank: 1, findEffect: findDelivery,
 		on: [...]action{
 			ledger.StateNone:           waitWith("nothing is charged yet"),
@@ -145,13 +145,13 @@ var rules = map[Kind]rule{
 			ledger.StateVoid:           failWith("was delivered, but its charge was voided"),
 		},
 	},
-	JobFailed: {
-		rank: 2, findEffect: findJobFailure,
+	ChargeFailed: {
+		rank: 2, findEffect: findChargeFailure,
 		on: [...]action{
 			ledger.StateNone:           waitWith("nothing is charged yet"),
-			ledger.StateReserved:       jobRelease,
-			ledger.StateCommitted:      jobRefund,
-			ledger.StatePartlyReversed: jobRefund,
+			ledger.StateReserved:       chargeRelease,
+			ledger.StateCommitted:      chargeRefund,
+			ledger.StatePartlyReversed: chargeRefund,
 			ledger.StateReversed:       noop,
 			ledger.StateReleased:       noop,
 			ledger.StateExpired:        noop,

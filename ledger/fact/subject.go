@@ -43,7 +43,7 @@ func (p *planner) subject(f *Row, l Line) *subject {
 	s.orderCancelled = p.cancelledWithOrder(l, a)
 
 	switch f.Kind {
-	case JobSucceeded, JobFailed:
+	case ChargeSucceeded, ChargeFailed:
 		s.succeeded = p.succeeded[l.Attempt]
 	case RefundSucceeded:
 		s.cancelled = p.cancelled[refundLine{f.Ref, l.Benefit, l.Attempt}] || p.cancelled[refundLine{ref: f.Ref}]

@@ -56,7 +56,7 @@ func (c Cart) repriced(benefit string, a *ledger.Attempt) bool {
 // ID.
 func (v *View) benefits(yield func(*ledger.Reservation) bool) {
 	for i := range v.Reservations {
-		if res := &v.Reservations[i]; !res.Key.IsJob() && !yield(res) {
+		if res := &v.Reservations[i]; !res.Key.IsCharge() && !yield(res) {
 			return
 		}
 	}

@@ -47,8 +47,8 @@ func (v *View) Select(f *Row) Selection {
 	switch binding := v.binding(&f.Fact); {
 	case binding != nil:
 		return Selection{Lines: v.bought(binding)}
-	case f.Kind.isJob():
-		return Selection{Lines: []Line{{Benefit: ledger.JobBenefit, Attempt: f.Attempt}}}
+	case f.Kind.isCharge():
+		return Selection{Lines: []Line{{Benefit: ledger.ChargeBenefit, Attempt: f.Attempt}}}
 	case len(f.Lines) > 0 && rules[f.Kind].ref: // a refund or its cancellation
 		return Selection{Lines: v.refundLines(f)}
 	case len(f.Lines) > 0:

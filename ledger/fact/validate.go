@@ -96,7 +96,7 @@ func (f *Fact) validateLines(rule *rule) *ledger.Rejection {
 	switch n := len(f.Lines); {
 	case n > MaxLines:
 		return invalid("lines", fmt.Sprint(n), fmt.Sprintf("0 to %d", MaxLines), "exceeds the maximum count")
-	case n > 0 && f.Kind.isJob():
+	case n > 0 && f.Kind.isCharge():
 		return invalid("lines", fmt.Sprint(n), "none for a job", "is not valid for "+f.Kind.String())
 	case n == 0 && rule.amount == amountRequired && f.Amount == nil:
 		return invalid("lines", "0", "the benefits that the refund is for, each with its amount", "is below the minimum count")
@@ -124,7 +124,7 @@ func (f *Fact) validateLine(prefix string, l Line, rule *rule) *ledger.Rejection
 	}
 
 	switch {
-	case l.Benefit == ledger.JobBenefit:
+	case l.Benefit == ledger.ChargeBenefit:
 		message := "is reserved for jobs, which " + f.Kind.String() + " does not apply to"
 		return invalid(prefix+"benefit_key", excerpt(l.Benefit), "another key", message)
 	case l.Attempt > ledger.MaxAttempts:

@@ -25,21 +25,21 @@ var workEvent = regexp.MustCompile(`^[0-9a-f]{32}-(done|dead)$`)
 //
 // The event ID depends only on the charge and the outcome. All tasks, replays and re-enqueues of one charge therefore
 // produce at most two distinct facts.
-func OfWork(j *queue.Job) (Fact, bool) {
-	kind, suffix := JobSucceeded, "done"
+func OfWork(j *queue.Task) (Fact, bool) {
+	kind, suffix := ChargeSucceeded, "done"
 	switch j.State {
 	case queue.Done:
 	case queue.Dead:
-		kind, suffix = JobFailed, "dead"
+		kind, suffix = ChargeFailed, "dead"
 	default:
 		return Fact{}, false
 	}
 	// The event ID contains a hash of the job ID, because the job ID itself could make the event ID too long.
-	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.Job))
+	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%s", j.Charge.Attempt, j.Charge.ID))
 	return Fact{
 		ID:   ID{Tenant: j.Key.Tenant, Source: SourceWork, Event: fmt.Sprintf("%x-%s", digest[:16], suffix)},
-		Kind: kind, Order: j.Charge.Job, Attempt: j.Charge.Attempt, Ref: j.Key.ID, Correlation: j.Correlation,
-	}.Normalize(), j.Charge.Job != ""
+		Kind: kind, Order: j.Charge.ID, Attempt: j.Charge.Attempt, Ref: j.Key.ID, Correlation: j.Correlation,
+	}.Normalize(), j.Charge.ID != ""
 }
 
 // checkSource rejects a caller's fact that impersonates a queue or a payment.

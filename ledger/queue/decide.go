@@ -12,7 +12,7 @@ import (
 
 // Decision is the effect of a command on a task.
 type Decision struct {
-	Job Job
+	Task Task
 	// Replayed is set if the command was a duplicate and changes nothing.
 	Replayed bool
 }
@@ -21,9 +21,9 @@ type Decision struct {
 func (d *Decision) Changed() bool { return !d.Replayed }
 
 // Enqueue creates a task from a normalized, valid request. cur is the stored task with the same key, or nil.
-func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
+func Enqueue(now time.Time, cur *Task, r Request) (Decision, *ledger.Rejection) {
 	if cur == nil {
-		return Decision{Job: Job{Request: r, State: Ready, Due: now.Add(r.Delay), Created: now}}, nil
+		return Decision{Task: Task{Request: r, State: Ready, Due: now.Add(r.Delay), Created: now}}, nil
 	}
 	if fields := diffFields(&cur.Request, &r); fields != nil {
 		return Decision{}, &ledger.Rejection{
@@ -31,7 +31,7 @@ func Enqueue(now time.Time, cur *Job, r Request) (Decision, *ledger.Rejection) {
 			Message: fmt.Sprintf("job %s was first enqueued with different values for %s", excerpt(r.Key.ID), strings.Join(fields, ", ")),
 		}
 	}
-	return Decision{Job: *cur, Replayed: true}, nil
+	return Decision{Task: *cur, Replayed: true}, nil
 }
 
 // diffFields returns the names of the fields in which two requests differ.
@@ -43,14 +43,14 @@ func diffFields(a, b *Request) []string {
 	d.Add("policy.backoff_max", a.Policy.Max == b.Policy.Max)
 	d.Add("policy.keep", a.Policy.Keep == b.Policy.Keep)
 	d.Add("delay", a.Delay == b.Delay)
-	d.Add("charge_job_id", a.Charge.Job == b.Charge.Job)
+	d.Add("charge_job_id", a.Charge.ID == b.Charge.ID)
 	d.Add("charge_attempt", a.Charge.Attempt == b.Charge.Attempt)
 	return d
 }
 
 // Grant leases a task. It returns false if the task is not ready or not due. A token must never be reused for the
 // same task.
-func Grant(now time.Time, j Job, worker, token string, d time.Duration) (Job, bool) {
+func Grant(now time.Time, j Task, worker, token string, d time.Duration) (Task, bool) {
 	if j.State != Ready || j.Due.After(now) {
 		return j, false
 	}
@@ -61,7 +61,7 @@ func Grant(now time.Time, j Job, worker, token string, d time.Duration) (Job, bo
 
 // ExpireLease ends an expired lease. It counts a failed attempt and makes the task due immediately. It returns false if
 // there is no expired lease.
-func ExpireLease(now time.Time, j Job) (Job, bool) {
+func ExpireLease(now time.Time, j Task) (Task, bool) {
 	if j.State != Leased || j.Due.After(now) {
 		return j, false
 	}
@@ -70,71 +70,71 @@ func ExpireLease(now time.Time, j Job) (Job, bool) {
 }
 
 // Extend moves a lease's expiry to now+d. It never shortens a lease.
-func Extend(now time.Time, j Job, token string, d time.Duration) (Decision, *ledger.Rejection) {
+func Extend(now time.Time, j Task, token string, d time.Duration) (Decision, *ledger.Rejection) {
 	if j.State != Leased || j.Token != token {
 		return Decision{}, leaseLost(&j, token)
 	}
 	if until := now.Add(d); until.After(j.Due) {
 		j.Due = until
 	}
-	return Decision{Job: j}, nil
+	return Decision{Task: j}, nil
 }
 
 // Complete marks a leased task as done.
-func Complete(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
+func Complete(now time.Time, j Task, token string) (Decision, *ledger.Rejection) {
 	if d, r, handled := checkToken(&j, token, Completed); handled {
 		return d, r
 	}
 	j = endLease(j, Completed)
 	j.State, j.Ended, j.Due = Done, now, now.Add(j.Policy.Keep)
-	return Decision{Job: j}, nil
+	return Decision{Task: j}, nil
 }
 
 // Fail counts a failed attempt and schedules a retry. After the last attempt, or if permanent is set, the task
 // becomes a dead letter.
-func Fail(now time.Time, j Job, token, reason string, permanent bool) (Decision, *ledger.Rejection) {
+func Fail(now time.Time, j Task, token, reason string, permanent bool) (Decision, *ledger.Rejection) {
 	if d, r, handled := checkToken(&j, token, Failed); handled {
 		return d, r
 	}
 	j = endLease(j, Failed)
 	j.LastError = ledger.Truncate(reason, MaxError)
 	wait := Backoff(j.Policy.Base, j.Policy.Max, j.Attempt, j.Key.Tenant, j.Key.Queue, j.Key.ID)
-	return Decision{Job: countFailure(now, j, now.Add(wait), permanent)}, nil
+	return Decision{Task: countFailure(now, j, now.Add(wait), permanent)}, nil
 }
 
 // Return releases a lease without counting an attempt. The task is due immediately.
-func Return(now time.Time, j Job, token string) (Decision, *ledger.Rejection) {
+func Return(now time.Time, j Task, token string) (Decision, *ledger.Rejection) {
 	if d, r, handled := checkToken(&j, token, Returned); handled {
 		return d, r
 	}
 	j = endLease(j, Returned)
 	j.State, j.Due = Ready, now
-	return Decision{Job: j}, nil
+	return Decision{Task: j}, nil
 }
 
 // Replay requeues a dead letter under the same key and resets its attempts. A duplicate Replay changes nothing.
-func Replay(now time.Time, j Job) (Decision, *ledger.Rejection) {
+func Replay(now time.Time, j Task) (Decision, *ledger.Rejection) {
 	switch {
 	case j.State == Dead:
 	case j.Replays > 0 && j.Replays == j.Deaths: // already replayed since it last became a dead letter
-		return Decision{Job: j, Replayed: true}, nil
+		return Decision{Task: j, Replayed: true}, nil
 	default:
 		return Decision{}, illegalState(&j, "replayed")
 	}
 	j.State, j.Due, j.Attempt, j.Ended = Ready, now, 0, time.Time{}
 	j.Replays++
-	return Decision{Job: j}, nil
+	return Decision{Task: j}, nil
 }
 
 // Discard abandons a dead letter and records the reason.
-func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) {
+func Discard(now time.Time, j Task, reason string) (Decision, *ledger.Rejection) {
 	if r := CheckReason(reason); r != nil {
 		return Decision{}, r
 	}
 	switch {
 	case j.State == Dead:
 	case j.State == Discarded && j.Reason == reason:
-		return Decision{Job: j, Replayed: true}, nil
+		return Decision{Task: j, Replayed: true}, nil
 	case j.State == Discarded:
 		return Decision{}, &ledger.Rejection{
 			Code: ledger.IdempotencyConflict, Fields: []string{"reason"}, State: j.State.String(),
@@ -144,7 +144,7 @@ func Discard(now time.Time, j Job, reason string) (Decision, *ledger.Rejection) 
 		return Decision{}, illegalState(&j, "discarded")
 	}
 	j.State, j.Reason, j.Ended, j.Due = Discarded, reason, now, now.Add(j.Policy.Keep)
-	return Decision{Job: j}, nil
+	return Decision{Task: j}, nil
 }
 
 // CheckReason rejects a reason that is blank, too long or not valid UTF-8.
@@ -162,7 +162,7 @@ func CheckReason(s string) *ledger.Rejection {
 
 // countFailure counts a failed attempt, and schedules a retry at retryAt. If the failure is permanent or no attempts
 // remain, the task becomes a dead letter instead.
-func countFailure(now time.Time, j Job, retryAt time.Time, permanent bool) Job {
+func countFailure(now time.Time, j Task, retryAt time.Time, permanent bool) Task {
 	j.Attempt++
 	if !permanent && j.Attempt < j.Policy.MaxAttempts {
 		j.State, j.Due = Ready, retryAt
@@ -173,7 +173,7 @@ func countFailure(now time.Time, j Job, retryAt time.Time, permanent bool) Job {
 	return j
 }
 
-func endLease(j Job, outcome End) Job {
+func endLease(j Task, outcome End) Task {
 	j.LastToken, j.LastEnd = j.Token, outcome
 	j.Token, j.Worker = "", ""
 	return j
@@ -182,17 +182,17 @@ func endLease(j Job, outcome End) Job {
 // checkToken checks a command that would end a lease with the given outcome. If token holds the current lease, handled
 // is false and the caller proceeds. Otherwise the caller must return d and r: a replay if the token's lease has already
 // ended with the same outcome, and a LEASE_LOST rejection if not.
-func checkToken(j *Job, token string, outcome End) (d Decision, r *ledger.Rejection, handled bool) {
+func checkToken(j *Task, token string, outcome End) (d Decision, r *ledger.Rejection, handled bool) {
 	switch {
 	case j.State == Leased && j.Token == token:
 		return d, nil, false
 	case token != "" && j.LastToken == token && j.LastEnd == outcome:
-		return Decision{Job: *j, Replayed: true}, nil, true
+		return Decision{Task: *j, Replayed: true}, nil, true
 	}
 	return d, leaseLost(j, token), true
 }
 
-func leaseLost(j *Job, token string) *ledger.Rejection {
+func leaseLost(j *Task, token string) *ledger.Rejection {
 	msg := "is not the job's current lease"
 	if token != "" && token == j.LastToken {
 		msg = "refers to a lease that has ended: it " + j.LastEnd.String()
@@ -200,7 +200,7 @@ func leaseLost(j *Job, token string) *ledger.Rejection {
 	return &ledger.Rejection{Code: ledger.LeaseLost, Field: "lease_token", Value: excerpt(token), State: j.State.String(), Message: msg}
 }
 
-func illegalState(j *Job, action string) *ledger.Rejection {
+func illegalState(j *Task, action string) *ledger.Rejection {
 	return &ledger.Rejection{
 		Code: ledger.JobIllegalState, State: j.State.String(),
 		Message: fmt.Sprintf("only a dead letter can be %s; job %s is %s", action, excerpt(j.Key.ID), j.State),

@@ -67,7 +67,7 @@ func (c *Call) Command() (ledger.Command, *ledger.Rejection) {
 	cmd := ledger.Command{Op: ops.try, Key: ledger.OrderKey{Tenant: c.Tenant, Order: r.OrderID, Benefit: r.BenefitKey}, Attempt: r.Attempt, Correlation: c.ID, By: ledger.Caller{Person: c.By}}
 	budget := r.Budget
 	if ops.try == ledger.OpCharge {
-		cmd.Key, budget = ledger.JobKey(c.Tenant, r.JobID), r.Wallet
+		cmd.Key, budget = ledger.ChargeKey(c.Tenant, r.JobID), r.Wallet
 	}
 	if ops.try != ledger.OpReserve && (r.UpTo || r.ZeroCost) {
 		return cmd, invalid("with", "given", "the fields of "+c.Step.Command, "has up_to or zero_cost, which only reserve supports")

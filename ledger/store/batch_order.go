@@ -154,7 +154,7 @@ func (b *batch) reportRejectedPayment(c *ledger.Command) error {
 	}
 
 	report := fact.OfPaidCommit(c.Key.Tenant, c.Key.Order, c.ID, 0)
-	return b.s.Jobs.SubmitPlanned(b.tx, &fact.View{Now: b.now}, []fact.Fact{report})
+	return b.s.Due.SubmitPlanned(b.tx, &fact.View{Now: b.now}, []fact.Fact{report})
 }
 
 // abort returns err, and makes it abort the attempt even if it is a rejection. An order that has changed must not be

@@ -39,7 +39,7 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 	if reports == nil {
 		return nil
 	}
-	return b.s.Jobs.SubmitPlanned(b.tx, b.factView(o), reports)
+	return b.s.Due.SubmitPlanned(b.tx, b.factView(o), reports)
 }
 
 // reportGaps brings the cases of the batch's orders in line with their verdicts, once all commands have run.
@@ -59,7 +59,7 @@ func (b *batch) reportGaps() error {
 			unbalanced = append(unbalanced, facts.Unbalanced{Tenant: o.Tenant, Order: o.ID, View: b.factView(o)})
 		}
 	}
-	return b.s.Jobs.ReportGaps(b.tx, unbalanced)
+	return b.s.Due.ReportGaps(b.tx, unbalanced)
 }
 
 // factView returns an order as its facts see it, but without them.

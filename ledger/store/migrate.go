@@ -96,5 +96,5 @@ func (s *Store) migrateDeadLetter(tx kv.Tx, row kv.KeyValue) error {
 	if err != nil {
 		return schema.Corrupt("dead letter key", err)
 	}
-	return s.Jobs.UpdateDeadLetterCase(tx, k.Place())
+	return s.Due.UpdateDeadLetterCase(tx, k.Place())
 }

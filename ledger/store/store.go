@@ -71,7 +71,7 @@ type Store struct {
 	// The following components each manage their own tables.
 	Cluster   *cluster.Cluster
 	Cases     *cases.Cases
-	Jobs      *due.Jobs
+	Due       *due.Store
 	Outbox    *outbox.Outbox
 	Calls     *calls.Calls
 	Lists     *lists.Lists
@@ -129,8 +129,8 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 			len(opt.Writer), ledger.MaxIDBytes, len(opt.Prefix))
 	}
 	def := queues.DefaultLimits()
-	if opt.Work.OpenJobs <= 0 {
-		opt.Work.OpenJobs = def.OpenJobs
+	if opt.Work.OpenTasks <= 0 {
+		opt.Work.OpenTasks = def.OpenTasks
 	}
 	if opt.Work.Leases <= 0 {
 		opt.Work.Leases = def.Leases
@@ -141,14 +141,14 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	approvalStore := approvals.New(database, caseStore)
 	jobStore := due.New(database, caseStore, approvalStore, opt.Work)
 	s := &Store{
-		Views: views.New(database, callLog, caseStore, jobStore, opt.Archive), Calls: callLog, Cases: caseStore, Cluster: cluster.New(database), Jobs: jobStore,
+		Views: views.New(database, callLog, caseStore, jobStore, opt.Archive), Calls: callLog, Cases: caseStore, Cluster: cluster.New(database), Due: jobStore,
 		Outbox: outbox.New(database, caseStore, opt.EventSource),
 		db:     database, keys: &database.Keys, writer: opt.Writer, guesses: cmp.Or(opt.Guesses, coupon.DefaultGuessPolicy()),
 	}
 	s.checks.byTenant = map[string]*checkQueue{}
 	s.Reconciler = reconciler.New(database, s.Cases, s.Outbox)
 	s.Reconciler.UseArchive(s.Views)
-	s.Jobs.UseArchive(s.Views)
+	s.Due.UseArchive(s.Views)
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
 	s.Approvals.OnEnd(s.returnRedemptions)
 	hooks.Of(s).ReturnRedemptions = s.returnRedemptions
@@ -180,11 +180,11 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 
 // Archiver returns an archiver that moves old data out of the store.
 func (s *Store) Archiver() *archiver.Archiver {
-	return archiver.New(s.db, s.Views, s.Jobs, s.Outbox, s.Lists, s.Auditor()).Keeping(s.keep)
+	return archiver.New(s.db, s.Views, s.Due, s.Outbox, s.Lists, s.Auditor()).Keeping(s.keep)
 }
 
 // Auditor returns an auditor that verifies the stored data.
-func (s *Store) Auditor() *audit.Auditor { return audit.New(s.db, s.Views, s.Cases, s.Jobs, s.Outbox) }
+func (s *Store) Auditor() *audit.Auditor { return audit.New(s.db, s.Views, s.Cases, s.Due, s.Outbox) }
 
 // DB returns the database, for tables that no command reads, such as the API keys.
 func (s *Store) DB() *db.DB { return s.db }

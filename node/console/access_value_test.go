@@ -79,7 +79,7 @@ func (s *insider) drain() (total int64) {
 
 		for _, budget := range s.budgets() {
 			order := fmt.Sprint(budget, "-day-", day)
-			charge := ledger.Command{Op: ledger.OpCharge, Key: ledger.JobKey(tenant, order), Budget: storetest.Budget(budget), Currency: "BRL"}
+			charge := ledger.Command{Op: ledger.OpCharge, Key: ledger.ChargeKey(tenant, order), Budget: storetest.Budget(budget), Currency: "BRL"}
 			total += s.takeAll(charge) + s.takeAll(storetest.Reserve(budget, order, 0))
 		}
 	}

@@ -101,9 +101,9 @@ var actions = map[string]action{
 	collectByPath: {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollectBy, (*visit).setCollectBy, "The date was saved."},
 	"write-off":   {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmWriteOff, (*visit).acceptDifference, "The amount was written off."},
 
-	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundJob, (*visit).refundJob, "The charge was refunded."},
-	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimJob, (*visit).reclaimJob, "The amount was charged again."},
-	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseJob, (*visit).releaseJob, "The hold was released."},
+	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundCharge, (*visit).refundCharge, "The charge was refunded."},
+	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimCharge, (*visit).reclaimCharge, "The amount was charged again."},
+	"release-job": {cofferv1connect.CreditServiceReleaseHoldProcedure, (*visit).confirmReleaseCharge, (*visit).releaseCharge, "The hold was released."},
 
 	"settle-payment": {cofferv1connect.PaymentServiceSettlePaymentProcedure, (*visit).confirmSettlePayment, (*visit).settlePayment, "The payment is settled."},
 

@@ -11,12 +11,12 @@ func TestCaseOfFactWithSlashes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	f := fact.Fact{ID: fact.ID{Tenant: tenant, Source: "shop/eu", Event: "e/1"}, Kind: fact.PaymentSucceeded, Order: "o", Ref: "p"}.Normalize()
-	got, err := w.Jobs.SubmitFacts(t.Context(), []fact.Fact{f}, fact.DefaultSchedule())
+	got, err := w.Due.SubmitFacts(t.Context(), []fact.Fact{f}, fact.DefaultSchedule())
 	if err != nil {
 		t.Fatal(err)
 	}
 	refused := fact.Verdict{ID: f.ID, Version: got[0].Version, State: fact.Exception, Reason: "nothing is reserved"}
-	if _, err := w.Jobs.MarkFacts(t.Context(), "o", []fact.Verdict{refused}, fact.DefaultSchedule()); err != nil {
+	if _, err := w.Due.MarkFacts(t.Context(), "o", []fact.Verdict{refused}, fact.DefaultSchedule()); err != nil {
 		t.Fatal(err)
 	}
 	newBrowser(t, serve(t, w.node(t))).open("case?id=FACT_EXCEPTION/shop/eu/e/1").has(t, "source=shop%2Feu", "id=e%2F1")

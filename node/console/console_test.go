@@ -84,7 +84,7 @@ func TestStuckSaga(t *testing.T) {
 		t.Fatal(rej)
 	}
 	k := saga.Key{Tenant: tenant, ID: "o-9"}
-	_, _, err := w.Jobs.ChangeSaga(t.Context(), k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+	_, _, err := w.Due.ChangeSaga(t.Context(), k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 		s, _, rej := saga.Start(now, cur, saga.Request{Key: k, Definition: d})
 		s.Phase, s.Steps[0] = saga.PhaseCompensate, saga.Progress{State: saga.Stuck, Error: "the card has expired"}
 		return s, rej
@@ -105,7 +105,7 @@ func TestStatementByAttribute(t *testing.T) {
 	at := serve(t, w.node(t))
 	w.populate(at)
 	w.Must(ledger.Command{
-		Op: ledger.OpCharge, Key: ledger.JobKey(tenant, "tagged"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 3, Currency: "CREDIT",
+		Op: ledger.OpCharge, Key: ledger.ChargeKey(tenant, "tagged"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 3, Currency: "CREDIT",
 		Attributes: []ledger.Attribute{{Name: "model", Value: "large"}},
 	})
 
@@ -116,7 +116,7 @@ func TestStatementByAttribute(t *testing.T) {
 	b.open("wallet?id=acme&total_by=model").omits(t, "Input tokens")
 
 	w.Must(ledger.Command{
-		Op: ledger.OpCharge, Key: ledger.JobKey(tenant, "metered"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 2, Currency: "CREDIT",
+		Op: ledger.OpCharge, Key: ledger.ChargeKey(tenant, "metered"), Budget: ledger.ParseBudget(tenant, "acme"), Amount: 2, Currency: "CREDIT",
 		Usage: &ledger.ModelUsage{Model: "small", Tokens: ledger.Tokens{Input: 1200, Output: 31}},
 	})
 	b.open("wallet?id=acme").has(t, "small, 1,200 tokens in, 31 out", "total_by=model", ">by model<")

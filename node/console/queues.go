@@ -16,8 +16,8 @@ func (v *visit) queueList() (*page, error) {
 	return &page{Title: "Queues", Area: "Queues", Name: "queues", Data: newListPage(v, res.GetQueues(), res.GetNextPageToken()), CLI: "coffer queue stats"}, nil
 }
 
-// jobStates lists the state filters for tasks, dead letters first.
-var jobStates = []cofferv1.QueueJobState{
+// taskStates lists the state filters for tasks, dead letters first.
+var taskStates = []cofferv1.QueueJobState{
 	cofferv1.QueueJobState_QUEUE_JOB_STATE_DEAD, cofferv1.QueueJobState_QUEUE_JOB_STATE_READY, cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED,
 	cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE, cofferv1.QueueJobState_QUEUE_JOB_STATE_DISCARDED,
 }
@@ -46,7 +46,7 @@ func tabs[S fmt.Stringer](v *visit, states []S, page string, pairs ...string) (c
 
 func (v *visit) queue() (*page, error) {
 	id := v.arg("id")
-	chosen, states := tabs(v, jobStates, "queue", "id", id)
+	chosen, states := tabs(v, taskStates, "queue", "id", id)
 	d := &queueData{Queue: id, State: enumLabel(chosen), States: states}
 	res, err := v.queues.ListJobs(v.ctx, &cofferv1.ListJobsRequest{Queue: id, State: chosen, PageSize: pageSize, PageToken: v.arg("page")})
 	if err != nil {

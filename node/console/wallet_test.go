@@ -27,7 +27,7 @@ func (w *world) useWallet() {
 
 	for day := int64(1); day <= 24; day++ {
 		w.Clock.Advance(24 * time.Hour)
-		key := ledger.JobKey(tenant, fmt.Sprint("call-", day))
+		key := ledger.ChargeKey(tenant, fmt.Sprint("call-", day))
 		attributes := []ledger.Attribute{{Name: "member", Value: "ann"}, {Name: "model", Value: "large"}}
 		w.Must(
 			ledger.Command{Op: ledger.OpHold, Key: key, Budget: team, Amount: 100, Currency: "CREDIT", TTL: time.Hour, Attributes: attributes},

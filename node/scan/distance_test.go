@@ -41,7 +41,7 @@ func newFarLedger(t *testing.T) *farLedger {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { chain.Shard.Drain(context.Background()) })
-	l := &farLedger{st, engine, chain.Internal, payments.New(st.Jobs, chain.Facts, chain.Internal, nil, zerolog.Nop())}
+	l := &farLedger{st, engine, chain.Internal, payments.New(st.Due, chain.Facts, chain.Internal, nil, zerolog.Nop())}
 	st.Must(storetest.Create("hot", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "hot", "hot", 1e6))
 	l.each(func(w string) ledger.Command {
 		return ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: storetest.Budget(w), Currency: "BRL"}
@@ -78,7 +78,7 @@ func (l *farLedger) trips(pass func(context.Context) error) int {
 }
 
 func holdWallet(w string) ledger.Command {
-	key := ledger.OrderKey{Tenant: "t1", Order: w, Benefit: ledger.JobBenefit}
+	key := ledger.OrderKey{Tenant: "t1", Order: w, Benefit: ledger.ChargeBenefit}
 	return ledger.Command{Op: ledger.OpHold, Key: key, Budget: storetest.Budget(w), Amount: 5, Currency: "BRL", TTL: time.Minute}
 }
 
@@ -221,14 +221,14 @@ func TestOtherScannersAtADistance(t *testing.T) {
 		lists, _ := NewLists(DefaultListsConfig(), l.Lists, log)
 		reconcile, _ := NewReconcile(DefaultReconcileConfig(), l.Reconciler, log)
 		integrity, _ := NewIntegrity(DefaultIntegrityConfig(), l.Auditor(), l.Reconciler, l.exec, log)
-		polls, _ := NewPayments(DefaultWorkConfig(), l.Jobs, l.payments.PollDue, log)
+		polls, _ := NewPayments(DefaultWorkConfig(), l.Due, l.payments.PollDue, log)
 		for more := true; more; {
 			_, more, _ = l.Lists.Follow(t.Context())
 		}
 		l.each(holdWallet)
 		for i := range tenants {
 			r := payment.Request{Tenant: fmt.Sprint("shop", i), ID: "p", Order: "o", Amount: 1, Currency: "BRL", Channel: "acme"}
-			if _, err := l.Jobs.StartPayment(t.Context(), r.Normalize()); err != nil {
+			if _, err := l.Due.StartPayment(t.Context(), r.Normalize()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -44,7 +44,7 @@ var (
 	_ partitionSkipper = (*reconciler.Reconciler)(nil)
 	_ bulkOrders       = (*reconciler.Reconciler)(nil)
 	_ bulkVerifier     = (*audit.Auditor)(nil)
-	_ laneSkipper      = (*due.Jobs)(nil)
+	_ laneSkipper      = (*due.Store)(nil)
 	_ pageVerifier     = (*audit.Auditor)(nil)
 	_ indexedBudgets   = (*views.Views)(nil)
 	_ settingStore     = (*regions.Regions)(nil)

@@ -46,12 +46,12 @@ func TestWrappedWorkIndexSkipsNoLane(t *testing.T) {
 		return w.lanesToScan(t.Context())
 	}
 
-	if got := lanesOf(l.store.Jobs); len(got) != 0 {
+	if got := lanesOf(l.store.Due); len(got) != 0 {
 		t.Errorf("an empty store scans the lanes %v, want none", got)
 	}
 
 	all := []due.Lane{due.LaneLeased, due.LaneFacts, due.LaneFinished}
-	if got := lanesOf(struct{ WorkIndex }{l.store.Jobs}); !slices.Equal(got, all) {
+	if got := lanesOf(struct{ WorkIndex }{l.store.Due}); !slices.Equal(got, all) {
 		t.Errorf("a wrapped store scans the lanes %v, want %v", got, all)
 	}
 }

@@ -45,7 +45,7 @@ func (e *Expiry) inspect(ctx context.Context, blocks []schema.DueBlock) (holdSta
 			return nil, fmt.Errorf("extend holds before expiry: %w", err)
 		}
 
-		ofOrders := slices.DeleteFunc(slices.Clone(chunk), func(h schema.DueKey) bool { return h.IsJob() })
+		ofOrders := slices.DeleteFunc(slices.Clone(chunk), func(h schema.DueKey) bool { return h.IsCharge() })
 		if err := e.readStates(ctx, ofOrders, states); err != nil {
 			return nil, err
 		}

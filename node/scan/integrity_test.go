@@ -235,7 +235,7 @@ func TestIntegrityLeavesHealthyBudgetsAlone(t *testing.T) {
 	hot, sink := b.funded("hot", 4, 1<<40, ledger.Policy{}), b.funded("sink", 2, 100, ledger.Policy{})
 	wallet := bookID("wallet")
 	b.must(ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: wallet, Currency: "CREDIT", Buckets: 1, Policy: ledger.Policy{DebtCap: 100, Overdraft: 100}},
-		ledger.Command{Op: ledger.OpCharge, Key: ledger.JobKey("t", "j1"), Budget: wallet, Amount: 60, Currency: "CREDIT"})
+		ledger.Command{Op: ledger.OpCharge, Key: ledger.ChargeKey("t", "j1"), Budget: wallet, Amount: 60, Currency: "CREDIT"})
 	ctx, cancel := context.WithCancel(t.Context())
 	var wg sync.WaitGroup
 	for w := range 3 {

@@ -15,7 +15,7 @@ import (
 )
 
 // NoteIndex stores notes, such as the opening of a case, until they are written to their budget's
-// ledger as NOTE entries. *due.Jobs implements it.
+// ledger as NOTE entries. *due.Store implements it.
 type NoteIndex interface {
 	Now() time.Time
 	// Notes returns up to n of a tenant's queued notes, oldest first.

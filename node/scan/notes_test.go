@@ -16,7 +16,7 @@ import (
 )
 
 // forgetful never marks notes as written, so they are sent again.
-type forgetful struct{ *due.Jobs }
+type forgetful struct{ *due.Store }
 
 func (forgetful) Told(context.Context, []ledger.Noted) error { return nil }
 
@@ -26,7 +26,7 @@ func TestNotes(t *testing.T) {
 	b := openTestLedger(t)
 	id := b.funded("spring", 3, 100, ledger.Policy{})
 	b.must(ledger.Command{Op: ledger.OpClose, Budget: id, ID: "close"})
-	at := b.store.Jobs.Now().Add(-time.Minute).Truncate(time.Millisecond)
+	at := b.store.Due.Now().Add(-time.Minute).Truncate(time.Millisecond)
 	notes := []ledger.Noted{
 		{Budget: id, What: "case.opened", About: "PAID_TWICE/o-1", At: at},
 		{Budget: bookID("none"), What: "case.opened", About: "PAID_TWICE/o-2", At: at},
@@ -42,7 +42,7 @@ func TestNotes(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for i, idx := range []NoteIndex{forgetful{b.store.Jobs}, b.store.Jobs, b.store.Jobs} {
+	for i, idx := range []NoteIndex{forgetful{b.store.Due}, b.store.Due, b.store.Due} {
 		n, err := NewNotes(idx, b, zerolog.Nop()).Handle(t.Context(), id.Tenant, 10)
 		if want := []int{4, 4, 0}[i]; err != nil || n != want {
 			t.Errorf("pass %d told %d, %v; want %d", i, n, err, want)
@@ -71,7 +71,7 @@ func TestCasesFreezeBudgets(t *testing.T) {
 	strict, usual := b.funded("strict", 1, 100, ledger.Policy{Risk: ledger.RiskStrict}), b.funded("usual", 1, 100, ledger.Policy{})
 	held := paid(strict, "o", 5)
 	b.must(held[0])
-	gate := NewNotes(b.store.Jobs, b, zerolog.Nop())
+	gate := NewNotes(b.store.Due, b, zerolog.Nop())
 	twice := func(id ledger.BudgetID, kind casefile.Kind) []casefile.Case {
 		return []casefile.Case{{Tenant: id.Tenant, Kind: kind, Subject: id.Key, Budget: id, Amount: 5, Evidence: "e"}}
 	}

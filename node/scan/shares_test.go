@@ -96,7 +96,7 @@ func (l *testRegion) Share(ctx context.Context, target region.Region, id ledger.
 // start runs the region's scanners as its leader would.
 func (l *testRegion) start() {
 	l.t.Helper()
-	transfers, err := NewTransfers(DefaultWorkConfig(), l.store.Jobs, l.store.Regions, l, zerolog.Nop())
+	transfers, err := NewTransfers(DefaultWorkConfig(), l.store.Due, l.store.Regions, l, zerolog.Nop())
 	if err != nil {
 		l.t.Fatal(err)
 	}

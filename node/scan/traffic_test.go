@@ -98,7 +98,7 @@ func reconcileBesideTraffic(t *testing.T, orders, rate int) (slowdown float64) {
 				}
 				for i := from; i < min(from+500, orders); i += 20 {
 					r := payment.Request{Tenant: "t", ID: fmt.Sprint("p", i), Order: fmt.Sprint("o", i), Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
-					if _, err := b.store.Jobs.StartPayment(context.Background(), r); err != nil {
+					if _, err := b.store.Due.StartPayment(context.Background(), r); err != nil {
 						t.Error(err)
 					}
 				}

@@ -47,15 +47,15 @@ func (c WorkConfig) Validate() error {
 	)
 }
 
-// WorkIndex is the index of due tasks and facts. *due.Jobs implements it.
+// WorkIndex is the index of due tasks and facts. *due.Store implements it.
 type WorkIndex interface {
 	Now() time.Time
 	// DueOwners returns the tenants or queues that have due work in a lane.
 	DueOwners(ctx context.Context, l due.Lane, after queue.Place, limit int) ([]due.Owner, error)
-	// LapseJobs reclaims up to n expired leases of a queue.
-	LapseJobs(ctx context.Context, p queue.Place, n int) (int, error)
-	// ForgetJobs deletes up to n finished tasks of a queue whose retention period has ended.
-	ForgetJobs(ctx context.Context, p queue.Place, n int) (int, error)
+	// LapseTasks reclaims up to n expired leases of a queue.
+	LapseTasks(ctx context.Context, p queue.Place, n int) (int, error)
+	// ForgetTasks deletes up to n finished tasks of a queue whose retention period has ended.
+	ForgetTasks(ctx context.Context, p queue.Place, n int) (int, error)
 	// DueFacts returns the IDs of up to n orders of a tenant whose pending facts are due.
 	DueFacts(ctx context.Context, tenant string, n int) ([]string, error)
 	// FactGauges returns statistics about the pending facts, for metrics.
@@ -240,10 +240,10 @@ func (w *Work) scanLane(ctx context.Context, lane due.Lane, owners []due.Owner) 
 func (w *Work) processOwner(ctx context.Context, lane due.Lane, p queue.Place, n int) (done int, err error) {
 	switch lane {
 	case due.LaneLeased:
-		done, err = w.idx.LapseJobs(ctx, p, n)
+		done, err = w.idx.LapseTasks(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Lapsed += uint64(done) })
 	case due.LaneFinished:
-		done, err = w.idx.ForgetJobs(ctx, p, n)
+		done, err = w.idx.ForgetTasks(ctx, p, n)
 		w.add(func(c *WorkCounters) { c.Forgotten += uint64(done) })
 	case due.LaneFacts:
 		return w.settleFacts(ctx, p.Tenant, n)

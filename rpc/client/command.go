@@ -105,7 +105,7 @@ func benefitOf(m *cofferv1.Command) ledger.OrderKey {
 	case interface{ GetOrderId() string }:
 		return ledger.OrderKey{Order: c.GetOrderId()}
 	case interface{ GetJobId() string }:
-		return ledger.JobKey("", c.GetJobId())
+		return ledger.ChargeKey("", c.GetJobId())
 	}
 	return ledger.OrderKey{}
 }

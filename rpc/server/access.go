@@ -184,7 +184,7 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			return r
 		}
 		p := permissions[spec.Procedure]
-		if p.roles&^(access.Proposer|jobRoles) == operatorOnly {
+		if p.roles&^(access.Proposer|chargeRoles) == operatorOnly {
 			g.log.Info().Str("procedure", spec.Procedure).Str("token", c.ID).Str("tenant", tenant).Msg("operator calls")
 		}
 		by := &caller{tenant: tenant, roles: c.rolesIn(tenant), key: c.key}

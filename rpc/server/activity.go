@@ -37,7 +37,7 @@ func isAdministrative(procedure string) bool {
 	case cofferv1connect.LedgerServiceReconcileProcedure:
 		return false
 	}
-	return !p.allTenants && p.roles&^(access.Proposer|access.Approver|jobRoles) == operatorOnly && !slices.Contains(commandProcedures, procedure)
+	return !p.allTenants && p.roles&^(access.Proposer|access.Approver|chargeRoles) == operatorOnly && !slices.Contains(commandProcedures, procedure)
 }
 
 // holdsCodes reports whether a message can contain a code. path holds the messages that contain it.

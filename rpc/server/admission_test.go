@@ -64,7 +64,7 @@ func (b *busy) Evidence(context.Context, ledger.BucketID, uint64, func([]audit.R
 	return nil
 }
 
-func (b *busy) Lease(context.Context, queue.Place, int, time.Duration, string) ([]queue.Job, error) {
+func (b *busy) Lease(context.Context, queue.Place, int, time.Duration, string) ([]queue.Task, error) {
 	return nil, nil
 }
 

@@ -24,7 +24,7 @@ type creditService struct {
 	// The optional methods of reads. Each is nil if they are missing.
 	subsets  subsetReader
 	queries  statementQueries
-	byCharge jobStatements
+	byCharge chargeStatements
 	totals   storedTotals
 }
 
@@ -39,7 +39,7 @@ func newCreditService(deps *Deps, exec Executor, m *metrics) *creditService {
 
 		subsets:  optional[subsetReader](deps.Reader),
 		queries:  optional[statementQueries](deps.Reader),
-		byCharge: optional[jobStatements](deps.Reader),
+		byCharge: optional[chargeStatements](deps.Reader),
 		totals:   optional[storedTotals](deps.Reader),
 	}
 }
@@ -160,7 +160,7 @@ func (s *creditService) Refund(ctx context.Context, m *cofferv1.RefundRequest) (
 }
 
 func (s *creditService) Reclaim(ctx context.Context, m *cofferv1.CreditServiceReclaimRequest) (*cofferv1.CreditServiceReclaimResponse, error) {
-	o, err := s.runChargeCommand(ctx, convert.JobCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
+	o, err := s.runChargeCommand(ctx, convert.ChargeCommand(ledger.OpReclaimCharge, tenantOf(ctx), m))
 	if err != nil {
 		return nil, err
 	}
@@ -196,11 +196,11 @@ func (s *creditService) ReleaseHold(ctx context.Context, m *cofferv1.ReleaseHold
 }
 
 func (s *creditService) GetJob(ctx context.Context, m *cofferv1.GetJobRequest) (*cofferv1.GetJobResponse, error) {
-	key := ledger.JobKey(tenantOf(ctx), m.GetJobId())
+	key := ledger.ChargeKey(tenantOf(ctx), m.GetJobId())
 	if r := checkKey(key); r != nil {
 		return nil, r
 	}
-	row, err := s.reads.Job(ctx, key.Tenant, key.Order)
+	row, err := s.reads.Charge(ctx, key.Tenant, key.Order)
 	if err != nil {
 		return nil, err
 	}
@@ -208,5 +208,5 @@ func (s *creditService) GetJob(ctx context.Context, m *cofferv1.GetJobRequest) (
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetJobResponse{Attempts: convert.JobsOf(s.reads.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
+	return &cofferv1.GetJobResponse{Attempts: convert.ChargesOf(s.reads.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
 }

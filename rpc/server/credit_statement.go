@@ -18,9 +18,9 @@ import (
 // maxTotalledPages bounds the pages of rows behind one page of totals.
 const maxTotalledPages = 10
 
-// jobStatements is implemented by a [Reader] that can group a statement's rows by charge.
-type jobStatements interface {
-	StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
+// chargeStatements is implemented by a [Reader] that can group a statement's rows by charge.
+type chargeStatements interface {
+	StatementByCharge(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
 }
 
 // statementQueries is implemented by a [Reader] that can also read a statement backwards, by day and from the archive.
@@ -57,7 +57,7 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (statementRequest, *ledger.Rejection) {
 	req := statementRequest{page: db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}}
 	req.Wallet = ledger.ParseBudget(tenant, m.GetWallet())
-	req.ByJob, req.NewestFirst = m.GetByJob(), m.GetNewestFirst()
+	req.ByCharge, req.NewestFirst = m.GetByJob(), m.GetNewestFirst()
 	req.WithArchive = m.GetIncludeArchive() || m.GetNewestFirst() || m.GetByDay()
 
 	req.WithExpired = m.GetIncludeExpired()
@@ -103,10 +103,10 @@ func (s *creditService) readStatement(ctx context.Context, req statementRequest)
 		return s.queries.QueryStatement(ctx, req.StatementQuery, req.page)
 	case req.WithArchive:
 		return nil, "", ledger.Invalid("include_archive", "true", "false, without newest_first and by_day", "is not supported by this server")
-	case !req.ByJob:
+	case !req.ByCharge:
 		return s.reads.Statement(ctx, req.Wallet, req.From, req.Cutoff, req.page)
 	case canGroup:
-		return s.byCharge.StatementByJob(ctx, req.Wallet, req.From, req.Cutoff, req.page)
+		return s.byCharge.StatementByCharge(ctx, req.Wallet, req.From, req.Cutoff, req.page)
 	}
 	return nil, "", ledger.Invalid("by_job", "true", "false", "is not supported by this server")
 }
@@ -119,7 +119,7 @@ func (s *creditService) statementTotals(ctx context.Context, req statementReques
 	}
 
 	totals := statementTotals{attribute: attribute, zone: req.zone, groups: map[totalKey]*cofferv1.StatementTotal{}}
-	req.ByJob, req.zone = true, nil
+	req.ByCharge, req.zone = true, nil
 	req.page.Size = cmp.Or(req.page.Size, db.MaxPageSize)
 
 	page, err = s.addStoredTotals(ctx, req, totals)

@@ -20,7 +20,7 @@ import (
 
 // A wallet command converts the same way alone and in a batch.
 func TestJobCommandsKeepEveryField(t *testing.T) {
-	key := ledger.JobKey("shop", "j")
+	key := ledger.ChargeKey("shop", "j")
 	acme := ledger.BudgetID{Tenant: "shop", Key: "acme"}
 	charge := &cofferv1.ChargeRequest{JobId: "j", Attempt: 2, Wallet: "acme", AmountMinor: 5, Currency: "CREDIT", CorrelationId: "t"}
 	refund := &cofferv1.RefundRequest{JobId: "j", Wallet: "acme", CorrelationId: "t"}
@@ -144,8 +144,8 @@ func TestWalletViews(t *testing.T) {
 		t.Errorf("%v, want %v", st, want)
 	}
 	delivered := ledger.Attempt{Number: 1, State: ledger.StateCommitted, Receipts: []ledger.Receipt{{Op: ledger.OpCharge}, {Op: ledger.OpReclaimCharge}}}
-	res := &ledger.Reservation{Key: ledger.JobKey("t", "j"), Attempts: []ledger.Attempt{delivered, {Number: 2, State: ledger.StateRejected}}}
-	if jobs := convert.JobsOf(epoch, res); len(jobs) != 2 || jobs[0].GetState() != cofferv1.JobState_JOB_STATE_DELIVERED || jobs[1].GetState() != cofferv1.JobState_JOB_STATE_REJECTED || jobs[0].GetJobId() != "j" {
+	res := &ledger.Reservation{Key: ledger.ChargeKey("t", "j"), Attempts: []ledger.Attempt{delivered, {Number: 2, State: ledger.StateRejected}}}
+	if jobs := convert.ChargesOf(epoch, res); len(jobs) != 2 || jobs[0].GetState() != cofferv1.JobState_JOB_STATE_DELIVERED || jobs[1].GetState() != cofferv1.JobState_JOB_STATE_REJECTED || jobs[0].GetJobId() != "j" {
 		t.Errorf("%v", jobs)
 	}
 }

@@ -49,8 +49,8 @@ type Reader interface {
 	Wallet(ctx context.Context, id ledger.BudgetID) (*views.Budget, error)
 	Wallets(ctx context.Context, tenant string, p db.Page) (views []views.Budget, next string, err error)
 	Statement(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
-	// Job returns the reservation of a wallet charge.
-	Job(ctx context.Context, tenant, job string) (*ledger.Reservation, error)
+	// Charge returns the reservation of a wallet charge.
+	Charge(ctx context.Context, tenant, job string) (*ledger.Reservation, error)
 
 	Entries(ctx context.Context, id ledger.BudgetID, bucket *uint16, p db.Page) (entries []views.Entry, next string, err error)
 	// Replay sums a budget's entries up to the cutoff and compares the sums with the stored balances.

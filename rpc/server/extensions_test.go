@@ -19,7 +19,7 @@ import (
 var (
 	_ subsetReader     = (*audit.Auditor)(nil)
 	_ orderReader      = (*audit.Auditor)(nil)
-	_ jobStatements    = (*audit.Auditor)(nil)
+	_ chargeStatements = (*audit.Auditor)(nil)
 	_ storedTotals     = (*audit.Auditor)(nil)
 	_ statementQueries = (*audit.Auditor)(nil)
 	_ codeSharing      = (*scan.Shares)(nil)

@@ -22,7 +22,7 @@ type Facts interface {
 	Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// FactLists lists facts. *due.Jobs implements it.
+// FactLists lists facts. *due.Store implements it.
 type FactLists interface {
 	Facts(ctx context.Context, tenant string, state fact.State, p db.Page) (facts []fact.Row, next string, err error)
 }

@@ -21,7 +21,7 @@ import (
 // firstCommands returns the commands in testdata/forwarded_commands_1.binpb, written by the first version that
 // forwarded protobuf messages.
 func firstCommands() []ledger.Command {
-	order, job := ledger.OrderKey{Tenant: "shop", Order: "o1", Benefit: "coupon"}, ledger.JobKey("lab", "j1")
+	order, job := ledger.OrderKey{Tenant: "shop", Order: "o1", Benefit: "coupon"}, ledger.ChargeKey("lab", "j1")
 	spring, wallet := ledger.BudgetID{Tenant: "shop", Funder: "acme", Key: "spring"}, ledger.BudgetID{Tenant: "lab", Key: "w1"}
 	return []ledger.Command{
 		{Op: ledger.OpReserve, Key: order, Attempt: 2, Budget: spring, Amount: 500, Currency: "BRL", TTL: 90 * time.Second, Correlation: "trace-1", Quote: &ledger.Quote{

@@ -150,7 +150,7 @@ func (l locator) ofFacts(ctx context.Context, submitted []facts.Submitted) []str
 
 func foundNothing(f *fact.Row) bool {
 	// A failure counts as applied even if there was nothing to release.
-	releases := f.Kind == fact.PaymentFailed || f.Kind == fact.JobFailed
+	releases := f.Kind == fact.PaymentFailed || f.Kind == fact.ChargeFailed
 	return len(f.Effects) == 0 && (f.State.Open() || releases)
 }
 

@@ -178,7 +178,7 @@ func (f *fakeStore) Entries(_ context.Context, id ledger.BudgetID, bucket *uint1
 func (f *fakeStore) List(ctx context.Context, q lists.Query, p db.Page) (lists.Page, error) {
 	f.query, f.pages = q, append(f.pages, p)
 	res, _ := f.Reservation(ctx, ledger.OrderKey{Tenant: q.Budget.Tenant, Order: "o", Benefit: "b"})
-	job, _ := f.Reservation(ctx, ledger.JobKey(q.Budget.Tenant, "j"))
+	job, _ := f.Reservation(ctx, ledger.ChargeKey(q.Budget.Tenant, "j"))
 	return lists.Page{Found: []lists.Match{{Reservation: res, Attempt: 2}, {Reservation: job, Attempt: 1}}, Next: "more"}, f.err
 }
 

@@ -33,7 +33,7 @@ type Payments interface {
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
 
-// PaymentStore reads payments and stores channels. *due.Jobs implements it.
+// PaymentStore reads payments and stores channels. *due.Store implements it.
 type PaymentStore interface {
 	Payment(ctx context.Context, k paymentstore.Key) (*paymentstore.View, error)
 	Payments(ctx context.Context, tenant string, q paymentstore.Query, p db.Page) (all []payment.Payment, next string, err error)

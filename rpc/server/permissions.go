@@ -31,7 +31,7 @@ const (
 	limiterRole   = access.Limiter
 	orderStaff    = supportRole | financeRole // the staff who may see orders, wallets and customers
 	staffRoles    = marketingRole | orderStaff
-	jobRoles      = checkoutRole | limiterRole | staffRoles
+	chargeRoles   = checkoutRole | limiterRole | staffRoles
 
 	// codeReaders see the whole text of the codes that they may read.
 	codeReaders = marketingRole

@@ -62,7 +62,7 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 // exactly the requests that one of them does.
 func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request any) (err error) {
 	by := callerFrom(ctx)
-	roles := by.roles &^ (jobRoles &^ p.roles)
+	roles := by.roles &^ (chargeRoles &^ p.roles)
 	var objections []string
 	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole, limiterRole, financeRole} {
 		var objection string
@@ -313,7 +313,7 @@ func rolesForChoice(choice proto.Message) access.Roles {
 	m := choice.ProtoReflect()
 	switch f := m.WhichOneof(m.Descriptor().Oneofs().Get(0)); {
 	case f == nil:
-		return jobRoles // validation rejects it
+		return chargeRoles // validation rejects it
 	case f.Message() == nil:
 		return 0
 	case f.Name() == "command":
@@ -326,7 +326,7 @@ func rolesForChoice(choice proto.Message) access.Roles {
 // checkBatched rejects a command of Execute that the caller's job roles may not send alone. If the caller is also a
 // proposer, it makes the command a proposal instead. So it does for the repairs that finance sends.
 func (by *caller) checkBatched(m *cofferv1.Command, c *ledger.Command) *ledger.Rejection {
-	if by.roles&jobRoles == 0 || by.roles&(serviceRole|access.Operator) != 0 {
+	if by.roles&chargeRoles == 0 || by.roles&(serviceRole|access.Operator) != 0 {
 		return nil
 	}
 
@@ -337,7 +337,7 @@ func (by *caller) checkBatched(m *cofferv1.Command, c *ledger.Command) *ledger.R
 	}
 
 	switch {
-	case by.roles&jobRoles&permitted != 0:
+	case by.roles&chargeRoles&permitted != 0:
 	case by.roles&proposerRole != 0, by.roles&financeRole != 0 && casefile.IsRepair(c):
 		c.By.Proposes = true
 	default:

@@ -168,8 +168,8 @@ BudgetService UpdateBudget proposer
 BudgetService ReshardBudget proposer
 `
 
-// jobCalls independently lists the calls of each job role.
-const jobCalls = `
+// chargeCalls independently lists the calls of each job role.
+const chargeCalls = `
 checkout ReservationService HoldCart HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
 checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
@@ -307,7 +307,7 @@ func TestRoles(t *testing.T) {
 			allowed["/coffer.v1."+fields[0]+"/"+fields[1]+" "+role] = true
 		}
 	}
-	for line := range strings.Lines(strings.TrimSpace(jobCalls)) {
+	for line := range strings.Lines(strings.TrimSpace(chargeCalls)) {
 		fields := strings.Fields(line)
 		for _, method := range fields[2:] {
 			allowed["/coffer.v1."+fields[1]+"/"+method+" "+fields[0]] = true

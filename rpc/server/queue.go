@@ -15,29 +15,29 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Queue stores queued tasks. *due.Jobs implements it. Errors are *ledger.Rejection. Implementations must be safe for
+// Queue stores queued tasks. *due.Store implements it. Errors are *ledger.Rejection. Implementations must be safe for
 // concurrent use.
 type Queue interface {
 	Enqueue(ctx context.Context, reqs []queue.Request) ([]queues.Enqueued, error)
 	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
-	Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error)
-	// HeldJobs reports which of the given leases are still held. The argument maps each task to its lease token.
-	HeldJobs(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error)
+	Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Task, error)
+	// HeldTasks reports which of the given leases are still held. The argument maps each task to its lease token.
+	HeldTasks(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error)
 	// WaitDue blocks until a task of queue p may be due or the timeout has elapsed.
 	WaitDue(ctx context.Context, p queue.Place, timeout time.Duration) error
-	// ExtendJob extends a task's lease.
-	ExtendJob(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error)
-	CompleteJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
-	FailJob(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error)
-	// ReturnJob ends a task's lease without counting an attempt.
-	ReturnJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
-	// ReplayJob requeues a dead letter.
-	ReplayJob(ctx context.Context, k queue.Key) (queue.Decision, error)
-	DiscardJob(ctx context.Context, k queue.Key, reason string) (queue.Decision, error)
-	// QueueJob returns one task. QueueJobs lists a queue's tasks, and DeadJobs lists its dead letters.
-	QueueJob(ctx context.Context, k queue.Key) (*queue.Job, error)
-	QueueJobs(ctx context.Context, p queue.Place, state queue.State, page db.Page) (jobs []queue.Job, next string, err error)
-	DeadJobs(ctx context.Context, p queue.Place, page db.Page) (jobs []queue.Job, next string, err error)
+	// ExtendTask extends a task's lease.
+	ExtendTask(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error)
+	CompleteTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
+	FailTask(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error)
+	// ReturnTask ends a task's lease without counting an attempt.
+	ReturnTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
+	// ReplayTask requeues a dead letter.
+	ReplayTask(ctx context.Context, k queue.Key) (queue.Decision, error)
+	DiscardTask(ctx context.Context, k queue.Key, reason string) (queue.Decision, error)
+	// GetTask returns one task. ListTasks lists a queue's tasks, and DeadTasks lists its dead letters.
+	GetTask(ctx context.Context, k queue.Key) (*queue.Task, error)
+	ListTasks(ctx context.Context, p queue.Place, state queue.State, page db.Page) (tasks []queue.Task, next string, err error)
+	DeadTasks(ctx context.Context, p queue.Place, page db.Page) (tasks []queue.Task, next string, err error)
 	Queues(ctx context.Context, tenant string, page db.Page) (stats []queues.Stats, next string, err error)
 }
 
@@ -54,8 +54,8 @@ func queueIDOf(ctx context.Context, name string) (queue.Place, *ledger.Rejection
 	return p, p.Validate()
 }
 
-func jobKeyOf(ctx context.Context, name, job string) (queue.Key, *ledger.Rejection) {
-	k := queue.Key{Tenant: tenantOf(ctx), Queue: name, ID: job}
+func taskKeyOf(ctx context.Context, name, task string) (queue.Key, *ledger.Rejection) {
+	k := queue.Key{Tenant: tenantOf(ctx), Queue: name, ID: task}
 	return k, k.Validate()
 }
 
@@ -76,8 +76,8 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 	var reqs []queue.Request
 	var requestIndexes []int
 	payloadBytes := 0
-	for i, job := range m.GetJobs() {
-		req, r := convert.NewJobOf(p, job)
+	for i, task := range m.GetJobs() {
+		req, r := convert.NewTaskOf(p, task)
 		if r != nil {
 			reject(i, r)
 			continue
@@ -104,7 +104,7 @@ func (s *queueService) Enqueue(ctx context.Context, m *cofferv1.EnqueueRequest) 
 			continue
 		}
 		res.Results[requestIndexes[j]] = &cofferv1.EnqueueResult{
-			Result: &cofferv1.EnqueueResult_Job{Job: convert.JobOf(&enqueued[j].Job, false)}, Replayed: enqueued[j].Replayed,
+			Result: &cofferv1.EnqueueResult_Job{Job: convert.TaskOf(&enqueued[j].Task, false)}, Replayed: enqueued[j].Replayed,
 		}
 	}
 	s.notifier.notify(p)
@@ -125,10 +125,10 @@ func leaseOf(m interface{ GetLease() *durationpb.Duration }) (time.Duration, *le
 
 // leaseParams holds the parameters shared by Lease and Work.
 type leaseParams struct {
-	place   queue.Place // the tenant and queue
-	maxJobs int
-	lease   time.Duration // how long each lease lasts
-	worker  string
+	place    queue.Place // the tenant and queue
+	maxTasks int
+	lease    time.Duration // how long each lease lasts
+	worker   string
 }
 
 type leaseRequest interface {
@@ -145,7 +145,7 @@ func leaseParamsOf(ctx context.Context, m leaseRequest) (l leaseParams, r *ledge
 	if r = ledger.CheckID("worker", m.GetWorker()); r != nil {
 		return l, r
 	}
-	l.maxJobs, l.worker = int(max(m.GetMaxJobs(), 1)), m.GetWorker()
+	l.maxTasks, l.worker = int(max(m.GetMaxJobs(), 1)), m.GetWorker()
 	l.lease, r = leaseOf(m)
 	return l, r
 }
@@ -155,17 +155,17 @@ func (s *queueService) Lease(ctx context.Context, m *cofferv1.LeaseRequest) (*co
 	if r != nil {
 		return nil, r
 	}
-	jobs, err := s.queue.Lease(ctx, l.place, l.maxJobs, l.lease, l.worker)
+	tasks, err := s.queue.Lease(ctx, l.place, l.maxTasks, l.lease, l.worker)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.LeaseResponse{Jobs: convert.QueueJobsOf(jobs, true)}, nil
+	return &cofferv1.LeaseResponse{Jobs: convert.TasksOf(tasks, true)}, nil
 }
 
 // change calls the function apply for a task and wakes this node's streams for its queue. It returns the updated task
 // and whether the request was a duplicate.
-func (s *queueService) change(ctx context.Context, queue, job string, apply func(queue.Key) (queue.Decision, error)) (*cofferv1.QueueJob, bool, error) {
-	k, r := jobKeyOf(ctx, queue, job)
+func (s *queueService) change(ctx context.Context, queue, task string, apply func(queue.Key) (queue.Decision, error)) (*cofferv1.QueueJob, bool, error) {
+	k, r := taskKeyOf(ctx, queue, task)
 	if r != nil {
 		return nil, false, r
 	}
@@ -174,7 +174,7 @@ func (s *queueService) change(ctx context.Context, queue, job string, apply func
 	if err != nil {
 		return nil, false, err
 	}
-	return convert.JobOf(&d.Job, false), d.Replayed, nil
+	return convert.TaskOf(&d.Task, false), d.Replayed, nil
 }
 
 func (s *queueService) ExtendLease(ctx context.Context, m *cofferv1.ExtendLeaseRequest) (*cofferv1.ExtendLeaseResponse, error) {
@@ -182,77 +182,77 @@ func (s *queueService) ExtendLease(ctx context.Context, m *cofferv1.ExtendLeaseR
 	if r != nil {
 		return nil, r
 	}
-	k, r := jobKeyOf(ctx, m.GetQueue(), m.GetJobId())
+	k, r := taskKeyOf(ctx, m.GetQueue(), m.GetJobId())
 	if r != nil {
 		return nil, r
 	}
-	decision, err := s.queue.ExtendJob(ctx, k, m.GetLeaseToken(), d)
+	decision, err := s.queue.ExtendTask(ctx, k, m.GetLeaseToken(), d)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ExtendLeaseResponse{Job: convert.JobOf(&decision.Job, false)}, nil
+	return &cofferv1.ExtendLeaseResponse{Job: convert.TaskOf(&decision.Task, false)}, nil
 }
 
 func (s *queueService) Complete(ctx context.Context, m *cofferv1.CompleteRequest) (*cofferv1.CompleteResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
-		return s.queue.CompleteJob(ctx, k, m.GetLeaseToken())
+	task, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
+		return s.queue.CompleteTask(ctx, k, m.GetLeaseToken())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.CompleteResponse{Job: job, Replayed: replayed}, nil
+	return &cofferv1.CompleteResponse{Job: task, Replayed: replayed}, nil
 }
 
 func (s *queueService) Fail(ctx context.Context, m *cofferv1.FailRequest) (*cofferv1.FailResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
-		return s.queue.FailJob(ctx, k, m.GetLeaseToken(), m.GetError(), m.GetPermanent())
+	task, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
+		return s.queue.FailTask(ctx, k, m.GetLeaseToken(), m.GetError(), m.GetPermanent())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.FailResponse{Job: job, Replayed: replayed}, nil
+	return &cofferv1.FailResponse{Job: task, Replayed: replayed}, nil
 }
 
 func (s *queueService) ReturnLease(ctx context.Context, m *cofferv1.ReturnLeaseRequest) (*cofferv1.ReturnLeaseResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
-		return s.queue.ReturnJob(ctx, k, m.GetLeaseToken())
+	task, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
+		return s.queue.ReturnTask(ctx, k, m.GetLeaseToken())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ReturnLeaseResponse{Job: job, Replayed: replayed}, nil
+	return &cofferv1.ReturnLeaseResponse{Job: task, Replayed: replayed}, nil
 }
 
 func (s *queueService) ReplayDeadLetter(ctx context.Context, m *cofferv1.ReplayDeadLetterRequest) (*cofferv1.ReplayDeadLetterResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
-		return s.queue.ReplayJob(ctx, k)
+	task, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
+		return s.queue.ReplayTask(ctx, k)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ReplayDeadLetterResponse{Job: job, Replayed: replayed}, nil
+	return &cofferv1.ReplayDeadLetterResponse{Job: task, Replayed: replayed}, nil
 }
 
 func (s *queueService) DiscardDeadLetter(ctx context.Context, m *cofferv1.DiscardDeadLetterRequest) (*cofferv1.DiscardDeadLetterResponse, error) {
-	job, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
-		return s.queue.DiscardJob(ctx, k, m.GetReason())
+	task, replayed, err := s.change(ctx, m.GetQueue(), m.GetJobId(), func(k queue.Key) (queue.Decision, error) {
+		return s.queue.DiscardTask(ctx, k, m.GetReason())
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.DiscardDeadLetterResponse{Job: job, Replayed: replayed}, nil
+	return &cofferv1.DiscardDeadLetterResponse{Job: task, Replayed: replayed}, nil
 }
 
 func (s *queueService) GetQueueJob(ctx context.Context, m *cofferv1.GetQueueJobRequest) (*cofferv1.GetQueueJobResponse, error) {
-	k, r := jobKeyOf(ctx, m.GetQueue(), m.GetJobId())
+	k, r := taskKeyOf(ctx, m.GetQueue(), m.GetJobId())
 	if r != nil {
 		return nil, r
 	}
-	j, err := s.queue.QueueJob(ctx, k)
+	j, err := s.queue.GetTask(ctx, k)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetQueueJobResponse{Job: convert.JobOf(j, false)}, nil
+	return &cofferv1.GetQueueJobResponse{Job: convert.TaskOf(j, false)}, nil
 }
 
 func (s *queueService) ListJobs(ctx context.Context, m *cofferv1.ListJobsRequest) (*cofferv1.ListJobsResponse, error) {
@@ -260,11 +260,11 @@ func (s *queueService) ListJobs(ctx context.Context, m *cofferv1.ListJobsRequest
 	if r != nil {
 		return nil, r
 	}
-	jobs, next, err := s.queue.QueueJobs(ctx, p, convert.QueueJobStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	tasks, next, err := s.queue.ListTasks(ctx, p, convert.TaskStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListJobsResponse{Jobs: convert.QueueJobsOf(jobs, false), NextPageToken: next}, nil
+	return &cofferv1.ListJobsResponse{Jobs: convert.TasksOf(tasks, false), NextPageToken: next}, nil
 }
 
 func (s *queueService) ListDeadLetters(ctx context.Context, m *cofferv1.ListDeadLettersRequest) (*cofferv1.ListDeadLettersResponse, error) {
@@ -272,11 +272,11 @@ func (s *queueService) ListDeadLetters(ctx context.Context, m *cofferv1.ListDead
 	if r != nil {
 		return nil, r
 	}
-	jobs, next, err := s.queue.DeadJobs(ctx, p, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	tasks, next, err := s.queue.DeadTasks(ctx, p, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListDeadLettersResponse{Jobs: convert.QueueJobsOf(jobs, false), NextPageToken: next}, nil
+	return &cofferv1.ListDeadLettersResponse{Jobs: convert.TasksOf(tasks, false), NextPageToken: next}, nil
 }
 
 func (s *queueService) ListQueues(ctx context.Context, m *cofferv1.ListQueuesRequest) (*cofferv1.ListQueuesResponse, error) {

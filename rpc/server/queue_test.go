@@ -41,7 +41,7 @@ func TestWorkStream(t *testing.T) {
 	if got := []string{a.GetJobId(), b.GetJobId()}; !slices.Equal(got, []string{"a", "b"}) {
 		t.Fatalf("got %v", got)
 	}
-	if j := w.job("c"); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
+	if j := w.task("c"); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
 		t.Errorf("a third job was leased: %v", j)
 	}
 	if _, err := w.client.Complete(ctx, &cofferv1.CompleteRequest{Queue: "q", JobId: "a", LeaseToken: a.GetLeaseToken()}); err != nil {
@@ -126,8 +126,8 @@ func TestQueueInput(t *testing.T) {
 	if _, err := other.GetQueueJob(ctx, "q", "ok"); client.ReasonOf(err) != ledger.JobNotFound {
 		t.Errorf("another tenant reads: %v", err)
 	}
-	if jobs, err := other.Lease(ctx, &cofferv1.LeaseRequest{Queue: "q", Worker: "w"}); err != nil || len(jobs) != 0 {
-		t.Errorf("another tenant leases: %v %v", jobs, err)
+	if tasks, err := other.Lease(ctx, &cofferv1.LeaseRequest{Queue: "q", Worker: "w"}); err != nil || len(tasks) != 0 {
+		t.Errorf("another tenant leases: %v %v", tasks, err)
 	}
 	if _, err := client.NewWorker(w.client, client.WorkerConfig{}, nil); err == nil || !strings.Contains(err.Error(), "concurrency is 0 (allowed: 1 to 100)") {
 		t.Errorf("%v", err)
@@ -145,10 +145,10 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	w.enqueue("a")
 	ctx, gone := context.WithCancel(withCaller(t.Context(), &caller{tenant: "default"}))
 	sent := ""
-	service := &queueService{queue: w.store.Jobs, draining: w.draining}
+	service := &queueService{queue: w.store.Due, draining: w.draining}
 	stream := workStream{
 		service: service, held: map[queue.Key]string{}, deliveryWindow: time.Hour,
-		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
+		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxTasks: 1, worker: "w1", lease: time.Hour},
 		stream: sendFunc(func(m *cofferv1.WorkResponse) error {
 			if m.GetJob() != nil {
 				sent = m.GetJob().GetJobId()
@@ -160,7 +160,7 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	if err := stream.run(ctx); err == nil {
 		t.Error("the stream of a worker that is gone ends in order")
 	}
-	if j := w.job("a"); sent != "a" || j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY || j.GetAttempt() != 0 || j.GetLeases() != 1 {
+	if j := w.task("a"); sent != "a" || j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY || j.GetAttempt() != 0 || j.GetLeases() != 1 {
 		t.Errorf("sent %q; job %v", sent, j)
 	}
 	if n := len(service.notifier.byQueue); n != 0 {
@@ -174,13 +174,13 @@ type leavingQueue struct {
 	leave func()
 }
 
-func (q leavingQueue) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error) {
-	jobs, err := q.Queue.Lease(ctx, p, n, d, worker)
+func (q leavingQueue) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Task, error) {
+	tasks, err := q.Queue.Lease(ctx, p, n, d, worker)
 	q.leave()
 	if ctx.Err() != nil {
 		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown} // as an engine does
 	}
-	return jobs, err
+	return tasks, err
 }
 
 func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
@@ -188,13 +188,13 @@ func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
 	w.enqueue("a")
 	ctx, leave := context.WithCancel(t.Context())
 	stream := workStream{
-		service: &queueService{queue: leavingQueue{w.store.Jobs, leave}}, held: map[queue.Key]string{},
-		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxJobs: 1, worker: "w1", lease: time.Hour},
+		service: &queueService{queue: leavingQueue{w.store.Due, leave}}, held: map[queue.Key]string{},
+		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxTasks: 1, worker: "w1", lease: time.Hour},
 		stream:      sendFunc(func(*cofferv1.WorkResponse) error { return nil }),
 	}
 
 	_ = stream.run(ctx)
-	if state := w.job("a").GetState(); state != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
+	if state := w.task("a").GetState(); state != cofferv1.QueueJobState_QUEUE_JOB_STATE_READY {
 		t.Errorf("the task is %s, want it ready", state)
 	}
 }

@@ -93,15 +93,15 @@ type workStream struct {
 	}
 	held     map[queue.Key]string // the worker's lease tokens, by task
 	lastSent time.Time            // when the last task or keepalive was sent
-	recent   []sentJob            // tasks that may not have arrived yet; see deliveryWindow
+	recent   []sentTask           // tasks that may not have arrived yet; see deliveryWindow
 	// deliveryWindow defaults to the package constant; tests override it.
 	deliveryWindow time.Duration
 }
 
-// sentJob is a recently sent task.
-type sentJob struct {
-	job queue.Job
-	at  time.Time
+// sentTask is a recently sent task.
+type sentTask struct {
+	task queue.Task
+	at   time.Time
 }
 
 // run delivers tasks until the worker disconnects or the node drains.
@@ -134,13 +134,13 @@ func (w *workStream) returnUndelivered(ctx context.Context) {
 	if ctx.Err() == nil {
 		return
 	}
-	var jobs []queue.Job
+	var tasks []queue.Task
 	for _, r := range w.recent {
 		if time.Since(r.at) < w.deliveryWindow {
-			jobs = append(jobs, r.job)
+			tasks = append(tasks, r.task)
 		}
 	}
-	w.returnLeases(ctx, jobs)
+	w.returnLeases(ctx, tasks)
 }
 
 // sendKeepalive sends a keepalive when the stream opens and whenever it has been idle for keepaliveInterval.
@@ -155,7 +155,7 @@ func (w *workStream) sendKeepalive() error {
 // deliver leases and sends as many tasks as the worker has slots for, and returns the number of slots still free.
 func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 	if len(w.held) > 0 {
-		active, err := w.service.queue.HeldJobs(ctx, w.held)
+		active, err := w.service.queue.HeldTasks(ctx, w.held)
 		if err != nil {
 			return 0, err
 		}
@@ -165,54 +165,54 @@ func (w *workStream) deliver(ctx context.Context) (free int, err error) {
 			}
 		}
 	}
-	if free = w.maxJobs - len(w.held); free <= 0 {
+	if free = w.maxTasks - len(w.held); free <= 0 {
 		return 0, nil
 	}
-	jobs, err := w.leaseJobs(ctx, free)
+	tasks, err := w.leaseTasks(ctx, free)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.LeaseLimit}) {
 		return 0, nil // other workers hold too many leases; wait as if no slot were free
 	}
 	if err != nil {
 		return 0, err
 	}
-	w.recent = slices.DeleteFunc(w.recent, func(r sentJob) bool { return time.Since(r.at) >= w.deliveryWindow })
-	for i := range jobs {
+	w.recent = slices.DeleteFunc(w.recent, func(r sentTask) bool { return time.Since(r.at) >= w.deliveryWindow })
+	for i := range tasks {
 		w.lastSent = time.Now()
-		w.recent = append(w.recent, sentJob{jobs[i], w.lastSent})
-		if err := w.stream.Send(&cofferv1.WorkResponse{Job: convert.JobOf(&jobs[i], true)}); err != nil {
-			w.returnLeases(ctx, jobs[i:])
+		w.recent = append(w.recent, sentTask{tasks[i], w.lastSent})
+		if err := w.stream.Send(&cofferv1.WorkResponse{Job: convert.TaskOf(&tasks[i], true)}); err != nil {
+			w.returnLeases(ctx, tasks[i:])
 			return 0, err
 		}
-		w.held[jobs[i].Key] = jobs[i].Token
+		w.held[tasks[i].Key] = tasks[i].Token
 	}
-	return free - len(jobs), nil
+	return free - len(tasks), nil
 }
 
-// leaseJobs leases up to n tasks. A worker that leaves does not interrupt the commit, because leases with an unknown
+// leaseTasks leases up to n tasks. A worker that leaves does not interrupt the commit, because leases with an unknown
 // outcome could not be returned. The store has its own timeout.
-func (w *workStream) leaseJobs(ctx context.Context, n int) ([]queue.Job, error) {
+func (w *workStream) leaseTasks(ctx context.Context, n int) ([]queue.Task, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 
-	jobs, err := w.service.queue.Lease(context.WithoutCancel(ctx), w.place, n, w.lease, w.worker)
+	tasks, err := w.service.queue.Lease(context.WithoutCancel(ctx), w.place, n, w.lease, w.worker)
 	if err == nil && ctx.Err() != nil {
-		w.returnLeases(ctx, jobs)
+		w.returnLeases(ctx, tasks)
 		return nil, ctx.Err()
 	}
-	return jobs, err
+	return tasks, err
 }
 
 // returnLeases requeues tasks that did not reach the worker. Requeuing a task that did arrive is harmless, because
 // handlers must be idempotent. A lease that cannot be returned eventually expires.
-func (w *workStream) returnLeases(ctx context.Context, jobs []queue.Job) {
-	if len(jobs) == 0 {
+func (w *workStream) returnLeases(ctx context.Context, tasks []queue.Task) {
+	if len(tasks) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), returnTimeout)
 	defer cancel()
-	for i := range jobs {
-		if _, err := w.service.queue.ReturnJob(ctx, jobs[i].Key, jobs[i].Token); err != nil && ctx.Err() != nil {
+	for i := range tasks {
+		if _, err := w.service.queue.ReturnTask(ctx, tasks[i].Key, tasks[i].Token); err != nil && ctx.Err() != nil {
 			return
 		}
 	}

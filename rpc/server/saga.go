@@ -20,7 +20,7 @@ type Sagas interface {
 	Change(ctx context.Context, k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*saga.Saga, error)
 }
 
-// SagaLists reads sagas. *due.Jobs implements it.
+// SagaLists reads sagas. *due.Store implements it.
 type SagaLists interface {
 	Saga(ctx context.Context, k saga.Key) (*saga.Saga, error)
 	Sagas(ctx context.Context, tenant string, st saga.Status, p db.Page) (sagas []*saga.Saga, next string, err error)

@@ -223,7 +223,7 @@ func TestOverdueHold(t *testing.T) {
 		{hold(ledger.StateReserved, epoch), true},
 		{hold(ledger.StateCommitted, epoch), false},
 	} {
-		if got, job := convert.AttemptsOf(epoch, tc.res)[0], convert.JobsOf(epoch, tc.res)[0]; got.GetOverdue() != tc.want || job.GetOverdue() != tc.want {
+		if got, job := convert.AttemptsOf(epoch, tc.res)[0], convert.ChargesOf(epoch, tc.res)[0]; got.GetOverdue() != tc.want || job.GetOverdue() != tc.want {
 			t.Errorf("%v and %v, want overdue %v", got, job, tc.want)
 		}
 	}

@@ -45,7 +45,7 @@ func newQueueEnv(t *testing.T) *queueEnv {
 		t.Fatal(err)
 	}
 	server, err := NewServer(DefaultConfig(), Deps{
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Queue: w.store.Jobs, Leaving: w.draining,
+		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Queue: w.store.Due, Leaving: w.draining,
 		Status: func(context.Context) Status { return Status{} },
 	})
 	if err != nil {
@@ -68,13 +68,13 @@ func newQueueEnv(t *testing.T) *queueEnv {
 
 func (w *queueEnv) enqueue(ids ...string) {
 	w.Helper()
-	var jobs []*cofferv1.NewJob
+	var tasks []*cofferv1.NewJob
 	for _, id := range ids {
-		jobs = append(jobs, &cofferv1.NewJob{JobId: id, Payload: []byte(id), Policy: &cofferv1.JobPolicy{
+		tasks = append(tasks, &cofferv1.NewJob{JobId: id, Payload: []byte(id), Policy: &cofferv1.JobPolicy{
 			MaxAttempts: 3, BackoffBase: durationpb.New(time.Millisecond), BackoffMax: durationpb.New(time.Millisecond),
 		}})
 	}
-	res, err := w.client.Enqueue(w.Context(), "q", jobs...)
+	res, err := w.client.Enqueue(w.Context(), "q", tasks...)
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func (w *queueEnv) enqueue(ids ...string) {
 	}
 }
 
-func (w *queueEnv) job(id string) *cofferv1.QueueJob {
+func (w *queueEnv) task(id string) *cofferv1.QueueJob {
 	w.Helper()
 	j, err := w.client.GetQueueJob(context.Background(), "q", id)
 	if err != nil {
@@ -98,11 +98,11 @@ func (w *queueEnv) job(id string) *cofferv1.QueueJob {
 func (w *queueEnv) until(id string, want cofferv1.QueueJobState) *cofferv1.QueueJob {
 	w.Helper()
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
-		if j := w.job(id); j.GetState() == want {
+		if j := w.task(id); j.GetState() == want {
 			return j
 		}
 	}
-	w.Fatalf("job %s is %s, want %s", id, w.job(id).GetState(), want)
+	w.Fatalf("job %s is %s, want %s", id, w.task(id).GetState(), want)
 	return nil
 }
 
@@ -148,7 +148,7 @@ func TestWorkerDoesJobs(t *testing.T) {
 				close(all)
 			}
 		}
-	}, func(_ context.Context, job *cofferv1.QueueJob) error {
+	}, func(_ context.Context, task *cofferv1.QueueJob) error {
 		n := running.Add(1)
 		defer running.Add(-1)
 		if n == concurrency {
@@ -157,8 +157,8 @@ func TestWorkerDoesJobs(t *testing.T) {
 		if n > concurrency {
 			t.Errorf("%d jobs run at once", n)
 		}
-		if string(job.GetPayload()) != job.GetJobId() || job.GetLeaseToken() == "" {
-			t.Errorf("job %v", job)
+		if string(task.GetPayload()) != task.GetJobId() || task.GetLeaseToken() == "" {
+			t.Errorf("job %v", task)
 		}
 		<-proceed
 		return nil
@@ -167,7 +167,7 @@ func TestWorkerDoesJobs(t *testing.T) {
 	w.enqueue(ids[20:]...)
 	leased := 0
 	for _, id := range ids {
-		leased += int(w.job(id).GetLeases())
+		leased += int(w.task(id).GetLeases())
 	}
 	if leased != concurrency {
 		t.Errorf("the worker has taken %d jobs, want %d", leased, concurrency)
@@ -178,7 +178,7 @@ func TestWorkerDoesJobs(t *testing.T) {
 		t.Error(err)
 	}
 	for _, id := range ids {
-		if j := w.job(id); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE || j.GetLeases() != 1 || j.GetLeaseToken() != "" {
+		if j := w.task(id); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE || j.GetLeases() != 1 || j.GetLeaseToken() != "" {
 			t.Errorf("job %v", j)
 		}
 	}
@@ -191,11 +191,11 @@ func TestWorkerFailures(t *testing.T) {
 	w.enqueue("error", "panic", "permanent")
 	var mu sync.Mutex
 	calls := map[string]int{}
-	stop := w.work(nil, func(_ context.Context, job *cofferv1.QueueJob) error {
+	stop := w.work(nil, func(_ context.Context, task *cofferv1.QueueJob) error {
 		mu.Lock()
-		calls[job.GetJobId()]++
+		calls[task.GetJobId()]++
 		mu.Unlock()
-		switch job.GetJobId() {
+		switch task.GetJobId() {
 		case "panic":
 			panic("out of order")
 		case "permanent":
@@ -284,11 +284,11 @@ func TestWorkerLosesItsLease(t *testing.T) {
 	for len(other) == 0 {
 		// Expire the lease on the store's clock. Repeat it, because the worker may have renewed the lease.
 		w.offset.Add(int64(2 * time.Hour / time.Millisecond))
-		jobs, err := w.client.Lease(t.Context(), &cofferv1.LeaseRequest{Queue: "q", Worker: "w2", Lease: durationpb.New(time.Hour)})
+		tasks, err := w.client.Lease(t.Context(), &cofferv1.LeaseRequest{Queue: "q", Worker: "w2", Lease: durationpb.New(time.Hour)})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if other = jobs; len(jobs) == 0 && w.job("a").GetWorker() == "w1" && w.job("a").GetAttempt() > 0 {
+		if other = tasks; len(tasks) == 0 && w.task("a").GetWorker() == "w1" && w.task("a").GetAttempt() > 0 {
 			break // the worker's own stream was faster
 		}
 	}
@@ -296,7 +296,7 @@ func TestWorkerLosesItsLease(t *testing.T) {
 		t.Errorf("the handler ended with %v", err)
 	}
 	if len(other) > 0 {
-		if j := w.job("a"); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED || j.GetWorker() != "w2" || j.GetAttempt() != 1 {
+		if j := w.task("a"); j.GetState() != cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED || j.GetWorker() != "w2" || j.GetAttempt() != 1 {
 			t.Errorf("job %v", j)
 		}
 	}
@@ -315,11 +315,11 @@ func TestWorkerExtends(t *testing.T) {
 	}
 	extended := make(chan struct{})
 	once := sync.OnceFunc(func() { close(extended) })
-	w.work(func(c *client.WorkerConfig) { c.Lease = testLease }, func(_ context.Context, job *cofferv1.QueueJob) error {
-		first := job.GetDueTime().AsTime()
+	w.work(func(c *client.WorkerConfig) { c.Lease = testLease }, func(_ context.Context, task *cofferv1.QueueJob) error {
+		first := task.GetDueTime().AsTime()
 		tick := time.NewTicker(10 * time.Millisecond)
 		defer tick.Stop()
-		for w.job("long").GetDueTime().AsTime().Sub(first) < 600*time.Millisecond {
+		for w.task("long").GetDueTime().AsTime().Sub(first) < 600*time.Millisecond {
 			<-tick.C
 		}
 		once()

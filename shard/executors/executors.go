@@ -66,7 +66,7 @@ func New(cfg Config, st *store.Store, log zerolog.Logger) (c Chain, err error) {
 
 	c.Orders = orders.New(metered, st)
 
-	if c.Facts, err = facts.New(cfg.Facts, st.Jobs, c.Orders, log.With().Str("part", "facts").Logger()); err != nil {
+	if c.Facts, err = facts.New(cfg.Facts, st.Due, c.Orders, log.With().Str("part", "facts").Logger()); err != nil {
 		return Chain{}, err
 	}
 	c.Internal = c.Facts.Wrap(c.Orders)

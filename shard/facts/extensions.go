@@ -12,6 +12,6 @@ type scheduledStore interface {
 
 // These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
-	_ scheduledStore = (*due.Jobs)(nil)
-	_ orderMarker    = (*due.Jobs)(nil)
+	_ scheduledStore = (*due.Store)(nil)
+	_ orderMarker    = (*due.Store)(nil)
 )

@@ -109,7 +109,7 @@ func TestManyAtOnce(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t, DefaultConfig())
 	b.budget(100000, ledger.Policy{LateCommit: ledger.LateReclaim})
-	other, err := New(DefaultConfig(), b.st.Jobs, b.exec, b.log)
+	other, err := New(DefaultConfig(), b.st.Due, b.exec, b.log)
 	if err != nil {
 		t.Fatal(err)
 	}

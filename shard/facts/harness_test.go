@@ -38,7 +38,7 @@ func newBench(t testengine.TB, cfg Config) *bench {
 	if b.exec, err = shard.New(shard.DefaultConfig(), b.st.Store); err != nil {
 		t.Fatal(err)
 	}
-	if b.Intake, err = New(cfg, b.st.Jobs, b.exec, zerolog.Nop()); err != nil {
+	if b.Intake, err = New(cfg, b.st.Due, b.exec, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -85,7 +85,7 @@ func reserve(order, benefit string, amount int64) ledger.Command {
 
 // job returns a command for a charge.
 func job(op ledger.Op, id string, amount int64) ledger.Command {
-	c := ledger.Command{Op: op, Key: ledger.JobKey("t", id), Amount: amount}
+	c := ledger.Command{Op: op, Key: ledger.ChargeKey("t", id), Amount: amount}
 	if op.Opens() {
 		c.Budget, c.Currency = acme, "BRL"
 	}
@@ -142,7 +142,7 @@ func (b *bench) credits(granted, net int64) {
 // rows returns the number of entries of a charge.
 func (b *bench) rows(id string) int {
 	b.Helper()
-	r, err := b.st.Job(context.Background(), "t", id)
+	r, err := b.st.Charge(context.Background(), "t", id)
 	if err != nil {
 		b.Fatalf("%v", err)
 	}

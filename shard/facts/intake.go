@@ -22,7 +22,7 @@ type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store persists facts. It is implemented by *due.Jobs.
+// Store persists facts. It is implemented by *due.Store.
 type Store interface {
 	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]factstore.Submitted, error)
 	// OrderFacts reads an order's facts together with the reservations, payments and budgets that fact.Plan needs.
@@ -34,7 +34,7 @@ type Store interface {
 }
 
 // orderMarker is an optional interface of a Store. It reads an order and updates the states of its facts in one call,
-// which saves round trips. It is implemented by *due.Jobs.
+// which saves round trips. It is implemented by *due.Store.
 type orderMarker interface {
 	// MarkOrder returns the order's final view, or nil if the order needs more commands.
 	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)

@@ -349,7 +349,7 @@ func compare(rt *rapid.T, b *bench, orders map[string]*naive) {
 		want.Reserved += n.held
 		want.Committed += n.committed
 		want.Reversed += n.reversed
-		view, err := b.st.Jobs.OrderFacts(context.Background(), "t", o)
+		view, err := b.st.Due.OrderFacts(context.Background(), "t", o)
 		if err != nil {
 			rt.Fatalf("%v", err)
 		}

@@ -82,10 +82,10 @@ func TestEveryPermutation(t *testing.T) {
 			makeFact(fact.OrderCancelled, "o", ""),
 		}, coupon, ledger.Balances{Funded: 1000, Available: 1000, Committed: 40, Reversed: 40}, 24},
 		{"job failed, then succeeded", []fact.Fact{
-			makeFact(fact.JobFailed, "job", "1"), makeFact(fact.JobFailed, "job", "2"), makeFact(fact.JobSucceeded, "job", ""),
+			makeFact(fact.ChargeFailed, "job", "1"), makeFact(fact.ChargeFailed, "job", "2"), makeFact(fact.ChargeSucceeded, "job", ""),
 		}, job(ledger.OpCharge, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 24},
 		{"hold failed, then succeeded", []fact.Fact{
-			makeFact(fact.JobFailed, "job", "1"), makeFact(fact.JobFailed, "job", "2"), makeFact(fact.JobSucceeded, "job", ""),
+			makeFact(fact.ChargeFailed, "job", "1"), makeFact(fact.ChargeFailed, "job", "2"), makeFact(fact.ChargeSucceeded, "job", ""),
 		}, job(ledger.OpHold, "job", 100), ledger.Balances{Funded: 1000, Available: 900, Committed: 100}, 10},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -148,18 +148,18 @@ func TestDeadline(t *testing.T) {
 	if !row.Due.IsZero() {
 		t.Errorf("an exception is still due: %s", row.Due)
 	}
-	list, _, err := b.st.Jobs.Facts(ctx, "t", fact.Exception, db.Page{})
+	list, _, err := b.st.Due.Facts(ctx, "t", fact.Exception, db.Page{})
 	if err != nil || len(list) != 1 || list[0].ID != refund.ID {
 		t.Errorf("exceptions: %v %v", list, err)
 	}
-	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (facts.Gauges{Exceptions: 1}) {
+	if g, err := b.st.Due.FactGauges(ctx); err != nil || g != (facts.Gauges{Exceptions: 1}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 	b.must(reserve("o", "coupon", 100))
 	b.submit(makeFact(fact.PaymentSucceeded, "o", "p1"))
 	b.wantState(refund, fact.Applied, "")
 	b.money(940, 0, 100, 40)
-	if g, err := b.st.Jobs.FactGauges(ctx); err != nil || g != (facts.Gauges{Applied: 2}) {
+	if g, err := b.st.Due.FactGauges(ctx); err != nil || g != (facts.Gauges{Applied: 2}) {
 		t.Errorf("gauges %+v %v", g, err)
 	}
 }

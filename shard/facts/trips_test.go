@@ -37,10 +37,10 @@ func newFarNode(t *testing.T, engine kv.Store, name string) farNode {
 	if b.exec, err = shard.New(shard.DefaultConfig(), b.st.Store); err != nil {
 		t.Fatal(err)
 	}
-	if b.Intake, err = New(DefaultConfig(), b.st.Jobs, b.exec, zerolog.Nop()); err != nil {
+	if b.Intake, err = New(DefaultConfig(), b.st.Due, b.exec, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	return farNode{b, payments.New(b.st.Jobs, b.Intake, b.exec, nil, zerolog.Nop())}
+	return farNode{b, payments.New(b.st.Due, b.Intake, b.exec, nil, zerolog.Nop())}
 }
 
 // checkout reserves a benefit and starts the order's payment, which has the order's ID.
@@ -62,7 +62,7 @@ func (n farNode) pay(t *testing.T, order string) float64 {
 	if err != nil || c.Standing != payment.Applied {
 		t.Fatalf("report: %+v, %v", c, err)
 	}
-	v, err := n.st.Jobs.OrderFacts(t.Context(), "t", order)
+	v, err := n.st.Due.OrderFacts(t.Context(), "t", order)
 	if err != nil || v.Reservations[0].Attempts[0].State != ledger.StateCommitted || len(v.Facts) != 1 || v.Facts[0].State != fact.Applied {
 		t.Fatalf("order after the report: %+v, %v", v, err)
 	}

@@ -111,7 +111,7 @@ func TestFactsTakePlacesOfTheirTenant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	busy, err := New(DefaultConfig(), b.st.Jobs, exec, zerolog.Nop())
+	busy, err := New(DefaultConfig(), b.st.Due, exec, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ func TestRepeatedPayoutOfArchivedOrder(t *testing.T) {
 	}
 	submit := func(s *shop, f fact.Fact) {
 		f.ID, f.Order, f.Ref = fact.ID{Tenant: tenant, Source: "bank", Event: "e"}, "o", "out"
-		_, err := s.Jobs.SubmitFacts(s.t.Context(), []fact.Fact{f.Normalize()}, fact.DefaultSchedule())
+		_, err := s.Due.SubmitFacts(s.t.Context(), []fact.Fact{f.Normalize()}, fact.DefaultSchedule())
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestDisputeOfArchivedOrderMayBeARepeat(t *testing.T) {
 // wantAdvice checks the evidence of the cases of an order's facts.
 func (s *shop) wantAdvice(id, want string) {
 	s.t.Helper()
-	view, err := s.Jobs.OrderFacts(s.t.Context(), tenant, id)
+	view, err := s.Due.OrderFacts(s.t.Context(), tenant, id)
 	if err != nil {
 		s.t.Fatal(err)
 	}

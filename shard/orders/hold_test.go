@@ -260,7 +260,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 		"INVALID_ARGUMENT benefits[1].benefit_key":  hold("o", 2, from("A", 1), from("A", 2)),
 		"INVALID_ARGUMENT benefits":                 hold("o", 2, many...),
 		"INVALID_ARGUMENT benefits[0].amount_minor": hold("o", 2, from("A", 0)),
-		"INVALID_ARGUMENT benefits[0].benefit_key":  hold("o", 2, named(ledger.JobBenefit, "A", 1)),
+		"INVALID_ARGUMENT benefits[0].benefit_key":  hold("o", 2, named(ledger.ChargeBenefit, "A", 1)),
 		"INVALID_ARGUMENT benefits[0].quote.lines":  hold("o", 2, quoted),
 		"INVALID_ARGUMENT order_id":                 hold("", 2),
 		"INVALID_ARGUMENT revision":                 hold("o", 1<<63),

@@ -68,7 +68,7 @@ func TestOrderRowIsInOnePlace(t *testing.T) {
 		}},
 		{"a fact arrives", underOwnKey, func(s *shop) {
 			declined := fact.Fact{ID: fact.ID{Tenant: tenant, Source: "shop", Event: "f"}, Order: "o", Kind: fact.PaymentDeclined, Ref: "other", Revision: 1}
-			_, err := s.Jobs.SubmitFacts(s.t.Context(), []fact.Fact{declined}, fact.DefaultSchedule())
+			_, err := s.Due.SubmitFacts(s.t.Context(), []fact.Fact{declined}, fact.DefaultSchedule())
 			s.check(err)
 		}},
 	} {
@@ -158,7 +158,7 @@ func TestDamagedCarrierStartsNoSecondHistory(t *testing.T) {
 	s.Set(s.Keys.Reservation(ledger.OrderKey{Tenant: tenant, Order: "o", Benefit: "A"}), []byte{0xFF})
 
 	paid := fact.Fact{ID: fact.ID{Tenant: tenant, Source: "shop", Event: "f"}, Order: "o", Kind: fact.PaymentSucceeded, Ref: "p", Revision: 1}
-	_, err := s.Jobs.SubmitFacts(t.Context(), []fact.Fact{paid}, fact.DefaultSchedule())
+	_, err := s.Due.SubmitFacts(t.Context(), []fact.Fact{paid}, fact.DefaultSchedule())
 	s.check(err)
 	s.wantRows(schema.TableHistory, 0)
 }

@@ -28,7 +28,7 @@ func (s *shop) customers(n int) {
 }
 
 func metered(op ledger.Op, wallet, job string, amount int64) ledger.Command {
-	key := ledger.OrderKey{Tenant: tenant, Order: job, Benefit: ledger.JobBenefit}
+	key := ledger.OrderKey{Tenant: tenant, Order: job, Benefit: ledger.ChargeBenefit}
 	c := ledger.Command{Op: op, Key: key, Budget: storetest.Budget(wallet), Amount: amount}
 	if op.Opens() {
 		c.Currency = "BRL"

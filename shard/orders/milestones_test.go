@@ -108,12 +108,12 @@ func TestOneEventPerDecidedPayment(t *testing.T) {
 	s.must(hold("o", 1, from("A", 10)))
 	for i, result := range []payment.Result{payment.ResultFailed, payment.ResultSucceeded} {
 		r := payment.Request{Tenant: tenant, ID: fmt.Sprint("p", i), Order: "o", Amount: 90, Currency: "BRL", Channel: "bank"}
-		if _, err := s.Jobs.StartPayment(t.Context(), r.Normalize()); err != nil {
+		if _, err := s.Due.StartPayment(t.Context(), r.Normalize()); err != nil {
 			t.Fatal(err)
 		}
 		for _, text := range []string{"first", "first", "second"} {
 			report := payment.Report{Result: result, Source: payment.ByCaller, Text: text}
-			if _, err := s.Jobs.ReportPayment(t.Context(), payments.Key{Tenant: tenant, ID: r.ID}, report); err != nil {
+			if _, err := s.Due.ReportPayment(t.Context(), payments.Key{Tenant: tenant, ID: r.ID}, report); err != nil {
 				t.Fatal(err)
 			}
 			s.must(ledger.ResumeOrder(tenant, "o"))
@@ -173,11 +173,11 @@ func (s *shop) partitionsOf(prefix string) map[uint64]bool {
 func (s *shop) failPayment(id string) {
 	s.t.Helper()
 	r := payment.Request{Tenant: tenant, ID: "failed-" + id, Order: id, Amount: 90, Currency: "BRL", Channel: "bank"}
-	_, err := s.Jobs.StartPayment(s.t.Context(), r.Normalize())
+	_, err := s.Due.StartPayment(s.t.Context(), r.Normalize())
 	s.check(err)
 
 	report := payment.Report{Result: payment.ResultFailed, Source: payment.ByCaller}
-	_, err = s.Jobs.ReportPayment(s.t.Context(), payments.Key{Tenant: tenant, ID: r.ID}, report)
+	_, err = s.Due.ReportPayment(s.t.Context(), payments.Key{Tenant: tenant, ID: r.ID}, report)
 	s.check(err)
 }
 

@@ -52,7 +52,7 @@ func (s *shop) totals(budget string) ledger.Balances { return s.Totals(storetest
 
 func (s *shop) intake() *facts.Intake {
 	s.t.Helper()
-	in, err := facts.New(facts.DefaultConfig(), s.Jobs, s.orders, zerolog.Nop())
+	in, err := facts.New(facts.DefaultConfig(), s.Due, s.orders, zerolog.Nop())
 	s.check(err)
 	return in
 }
@@ -65,7 +65,7 @@ func paymentFact(kind fact.Kind) fact.Fact {
 func (s *shop) wantCaseForSuccess() {
 	s.t.Helper()
 	s.check(s.intake().Settle(s.t.Context(), tenant, "o"))
-	view, err := s.Jobs.OrderFacts(s.t.Context(), tenant, "o")
+	view, err := s.Due.OrderFacts(s.t.Context(), tenant, "o")
 	s.check(err)
 
 	var open []fact.Row
@@ -140,7 +140,7 @@ func TestOverfullOrderFinishesItsWork(t *testing.T) {
 			}
 		}, 600, 0},
 		{"a payment", func(s *shop) {
-			_, err := s.Jobs.SubmitFacts(s.t.Context(), []fact.Fact{paymentFact(fact.PaymentSucceeded)}, fact.DefaultSchedule())
+			_, err := s.Due.SubmitFacts(s.t.Context(), []fact.Fact{paymentFact(fact.PaymentSucceeded)}, fact.DefaultSchedule())
 			s.check(err)
 		}, 0, 500},
 	} {

@@ -21,7 +21,7 @@ func chargebackOf(payment string) ledger.RefundRequest {
 // wantCases compares the cases that the order's facts now call for, each as its severity, kind and amount.
 func (s *shop) wantCases(id string, want ...string) {
 	s.t.Helper()
-	view, err := s.Jobs.OrderFacts(s.t.Context(), tenant, id)
+	view, err := s.Due.OrderFacts(s.t.Context(), tenant, id)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ func stagesOf(cmds []ledger.Command) (stages [][]int) {
 
 // orderOf returns the key of a command's order. A wallet charge belongs to no order, even one with the same ID.
 func orderOf(c *ledger.Command) ledger.OrderKey {
-	if c.Key.IsJob() {
+	if c.Key.IsCharge() {
 		return c.Key
 	}
 	return ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order}

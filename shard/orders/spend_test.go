@@ -63,17 +63,17 @@ func TestPaidPartKeepsItsHolds(t *testing.T) {
 	s.budget("A", 1, 100)
 	s.must(hold("o", 1, from("A", 10)))
 	r := payment.Request{Tenant: tenant, ID: "p", Order: "o", Part: "card", Parts: 2, Amount: 50, Currency: "BRL", Channel: "acme"}.Normalize()
-	if _, err := s.Jobs.StartPayment(t.Context(), r); err != nil {
+	if _, err := s.Due.StartPayment(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
 	report := payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
-	if _, err := s.Jobs.ReportPayment(t.Context(), payments.Key{Tenant: tenant, ID: "p"}, report); err != nil {
+	if _, err := s.Due.ReportPayment(t.Context(), payments.Key{Tenant: tenant, ID: "p"}, report); err != nil {
 		t.Fatal(err)
 	}
 	s.must(hold("o", 2))
 	s.want("o", "A 10")
 	s.Clock.Advance(2 * ttl)
-	pending, err := s.Jobs.HoldsAwaitingPayment(t.Context(), []schema.DueKey{{OrderKey: s.rows("o")[0].Key, Attempt: 1}})
+	pending, err := s.Due.HoldsAwaitingPayment(t.Context(), []schema.DueKey{{OrderKey: s.rows("o")[0].Key, Attempt: 1}})
 	if len(pending) != 1 || err != nil {
 		t.Errorf("%d holds wait, %v", len(pending), err)
 	}

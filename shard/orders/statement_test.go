@@ -44,7 +44,7 @@ func (s *shop) sell(n int, channel string) (charges []payment.Booking) {
 
 // book returns how many of the bookings have the given standing.
 func (s *shop) book(bookings []payment.Booking, standing payment.Standing) (n int) {
-	changes, _, err := s.Jobs.BookOnOrders(s.t.Context(), storetest.Budget("").Tenant, "psp", bookings, false)
+	changes, _, err := s.Due.BookOnOrders(s.t.Context(), storetest.Budget("").Tenant, "psp", bookings, false)
 	s.check(err)
 
 	for _, c := range changes {
@@ -76,11 +76,11 @@ func TestRowsOfAStatementReadTogether(t *testing.T) {
 
 	day := charges[0].Day
 	st := payment.Statement{Tenant: storetest.Budget("").Tenant, Channel: "psp", ID: "s", From: day.AddDate(0, 0, -1), To: day.AddDate(0, 1, 0)}
-	s.check(s.Jobs.PutStatement(t.Context(), st))
+	s.check(s.Due.PutStatement(t.Context(), st))
 
 	token := ""
 	for page, want := range []int{200, 99, 0} { // the last call starts again
-		missing, next, err := s.Jobs.MarkMissingCommits(t.Context(), &st, token)
+		missing, next, err := s.Due.MarkMissingCommits(t.Context(), &st, token)
 		s.check(err)
 		wantValue(t, fmt.Sprint("missing payments of call ", page), missing, want)
 		token = next
@@ -97,7 +97,7 @@ func TestStatementsFindThePaymentsOfFormat6(t *testing.T) {
 	s.RaiseFormat()
 	for more := true; more; {
 		var err error
-		more, err = s.Jobs.IndexEarlierCommits(t.Context())
+		more, err = s.Due.IndexEarlierCommits(t.Context())
 		s.check(err)
 	}
 

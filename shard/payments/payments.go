@@ -43,7 +43,7 @@ const (
 	lifetimeMargin = 5 * time.Second
 )
 
-// Store persists payments. It is implemented by *due.Jobs.
+// Store persists payments. It is implemented by *due.Store.
 type Store interface {
 	Now() time.Time
 	StartPayment(ctx context.Context, r payment.Request) (payment.Change, error)

@@ -23,7 +23,7 @@ type batchBooker interface {
 	BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) ([]payment.Change, []*ledger.Rejection, error)
 }
 
-var _ batchBooker = (*due.Jobs)(nil)
+var _ batchBooker = (*due.Store)(nil)
 
 // BookAll records the bookings of a channel statement, grouped by payment. If dryRun is set, nothing is written.
 func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {

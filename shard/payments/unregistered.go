@@ -16,7 +16,7 @@ type orderBooker interface {
 	MarkMissingCommits(ctx context.Context, st *payment.Statement, token string) (missing int, next string, err error)
 }
 
-var _ orderBooker = (*due.Jobs)(nil)
+var _ orderBooker = (*due.Store)(nil)
 
 // commitsToken starts the page tokens of CloseStatement once the registered payments are done.
 const commitsToken = "commits:"

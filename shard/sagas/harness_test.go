@@ -66,7 +66,7 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts, err := facts.New(facts.DefaultConfig(), st.Jobs, exec, zerolog.Nop())
+	facts, err := facts.New(facts.DefaultConfig(), st.Due, exec, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,8 +74,8 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	for _, wrap := range before {
 		does = wrap(does)
 	}
-	n := &node{Runner: sagas.New(st.Jobs, does, to, zerolog.Nop())}
-	if n.work, err = scan.NewWork(scan.DefaultWorkConfig(), st.Jobs, facts, zerolog.Nop()); err != nil {
+	n := &node{Runner: sagas.New(st.Due, does, to, zerolog.Nop())}
+	if n.work, err = scan.NewWork(scan.DefaultWorkConfig(), st.Due, facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	n.work.Handle(due.LaneSagas, n.Due)
@@ -99,14 +99,14 @@ func (n *node) finish(t testing.TB, st *storetest.Store, id string) *saga.Saga {
 			t.Fatal(err)
 		}
 		n.Idle()
-		s, err := st.Jobs.Saga(context.Background(), saga.Key{Tenant: tenant, ID: id})
+		s, err := st.Due.Saga(context.Background(), saga.Key{Tenant: tenant, ID: id})
 		if err != nil {
 			t.Fatal(err)
 		}
 		if s.Finished() || s.Due.IsZero() {
 			return s
 		}
-		if wait := s.Due.Sub(st.Jobs.Now()); wait > 0 {
+		if wait := s.Due.Sub(st.Due.Now()); wait > 0 {
 			st.Clock.Advance(wait)
 		}
 	}

@@ -21,7 +21,7 @@ type Executor interface {
 	DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 }
 
-// Store persists sagas. *due.Jobs implements it.
+// Store persists sagas. *due.Store implements it.
 type Store interface {
 	// ChangeSaga applies a change and advances the saga. It returns the calls that the caller must now make.
 	ChangeSaga(ctx context.Context, k saga.Key, change sagas.Change) (*saga.Saga, []saga.Call, error)
@@ -36,7 +36,7 @@ type effectReader interface {
 	StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (saga.Effect, error)
 }
 
-var _ effectReader = (*due.Jobs)(nil)
+var _ effectReader = (*due.Store)(nil)
 
 // Participants calls the HTTP services that take part in sagas. node/sagas implements it.
 type Participants interface {

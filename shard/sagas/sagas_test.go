@@ -160,7 +160,7 @@ func TestCancellationsThatFail(t *testing.T) {
 	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment OPEN: the cancel was abandoned: Conflict"}; !slices.Equal(got, want) {
 		t.Errorf("cases %q, want %q", got, want)
 	}
-	if g, err := st.Jobs.SagaGauges(t.Context()); err != nil || g.Count[saga.NeedsReview] != 1 || g.Count[saga.Compensated] != 1 || !g.OldestStuck.Equal(s.Created) {
+	if g, err := st.Due.SagaGauges(t.Context()); err != nil || g.Count[saga.NeedsReview] != 1 || g.Count[saga.Compensated] != 1 || !g.OldestStuck.Equal(s.Created) {
 		t.Errorf("%+v, %v", g, err)
 	}
 	refusing = false

@@ -148,7 +148,7 @@ func TestCallsAreBounded(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Idle()
-	if s, err := st.Jobs.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"}); err != nil || len(to.Effects()) != 0 || s.Steps[0].Doubt || !strings.Contains(s.Steps[0].Error, "calls to services") {
+	if s, err := st.Due.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"}); err != nil || len(to.Effects()) != 0 || s.Steps[0].Doubt || !strings.Contains(s.Steps[0].Error, "calls to services") {
 		t.Errorf("%v, %+v, %v", err, s.Steps, to.Effects())
 	}
 	free()
@@ -166,11 +166,11 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 	}
 	fail := func() {
 		t.Helper()
-		got, err := st.Jobs.Lease(t.Context(), queue.Place{Tenant: tenant, Queue: "q"}, 1, time.Minute, "w")
+		got, err := st.Due.Lease(t.Context(), queue.Place{Tenant: tenant, Queue: "q"}, 1, time.Minute, "w")
 		if err != nil || len(got) != 1 {
 			t.Fatal(got, err)
 		}
-		if _, err := st.Jobs.FailJob(t.Context(), got[0].Key, got[0].Token, "broken", true); err != nil {
+		if _, err := st.Due.FailTask(t.Context(), got[0].Key, got[0].Token, "broken", true); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -182,12 +182,12 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 	if err := n.work.Pass(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	s, err := st.Jobs.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"})
+	s, err := st.Due.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"})
 	if err != nil || s.Status() != saga.NeedsReview {
 		t.Fatalf("%v, %+v", err, s)
 	}
 	for message, code := range map[string]ledger.Code{"try": ledger.JobNotFound, "cancel": ""} {
-		_, err := st.Jobs.ReplayJob(t.Context(), queue.Key{Tenant: tenant, Queue: "q", ID: queue.SagaPrefix + "o/a/" + message})
+		_, err := st.Due.ReplayTask(t.Context(), queue.Key{Tenant: tenant, Queue: "q", ID: queue.SagaPrefix + "o/a/" + message})
 		if (err == nil) != (code == "") {
 			t.Errorf("%s is retried: %v", message, err)
 		}

@@ -164,7 +164,7 @@ func TestDeliveredWorkCostsItsPrice(t *testing.T) {
 	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
 		bills, checked := map[ledger.OrderKey]*bill{}, 0
 		w.told = func(c ledger.Command, err error) {
-			if !c.Key.IsJob() {
+			if !c.Key.IsCharge() {
 				return
 			}
 			bills[c.Key] = cmp.Or(bills[c.Key], &bill{})

@@ -129,7 +129,7 @@ func (p *product) compareTokens(s *model.State) error {
 	got := map[string]int{}
 	for _, id := range wallets {
 		for page, more := (db.Page{}), true; more; more = page.Token != "" {
-			statement, next, err := p.QueryStatement(p.t.Context(), views.StatementQuery{Wallet: id, ByJob: true}, page)
+			statement, next, err := p.QueryStatement(p.t.Context(), views.StatementQuery{Wallet: id, ByCharge: true}, page)
 			if err != nil {
 				return errors.New(storetest.Causes(err))
 			}

@@ -22,7 +22,7 @@ const (
 	limitName                           = "daily"
 )
 
-var heldWork = ledger.JobKey(wallets[0].Tenant, "work")
+var heldWork = ledger.ChargeKey(wallets[0].Tenant, "work")
 
 // biller is what the caller knows of the held work.
 type biller struct {
@@ -36,7 +36,7 @@ type biller struct {
 
 func workOf(op ledger.Op, id string, amount int64) ledger.Command {
 	c := storetest.Reserve(wallets[0].Key, id, amount)
-	c.Op, c.Key.Benefit, c.Attributes = op, ledger.JobBenefit, []ledger.Attribute{{Name: "member", Value: "ann"}}
+	c.Op, c.Key.Benefit, c.Attributes = op, ledger.ChargeBenefit, []ledger.Attribute{{Name: "member", Value: "ann"}}
 	if op == ledger.OpCharge {
 		c.TTL = 0
 	}

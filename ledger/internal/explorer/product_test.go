@@ -130,10 +130,10 @@ func (p *product) open(index int, e model.Event) error {
 	c := storetest.Reserve(wallets[e.Wallet].Key, p.newKey(), int64(e.Amount))
 	switch e.Kind {
 	case model.Spend, model.Deliver:
-		c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.JobBenefit, 0
+		c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.ChargeBenefit, 0
 		c.Delivered, c.Usage = e.Kind == model.Deliver, usageOf(e)
 	case model.Hold:
-		c.Op, c.Key.Benefit = ledger.OpHold, ledger.JobBenefit
+		c.Op, c.Key.Benefit = ledger.OpHold, ledger.ChargeBenefit
 	default:
 		c.Wallet = true
 	}

@@ -163,7 +163,7 @@ func (k *redeemer) voidUnspent(x *table) {
 
 func spendOnce(x *table) {
 	c := storetest.Reserve(wallets[0].Key, "work", 6)
-	c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.JobBenefit, 0
+	c.Op, c.Key.Benefit, c.TTL = ledger.OpCharge, ledger.ChargeBenefit, 0
 
 	if x.Totals(wallets[0]).Available >= c.Amount {
 		x.send(c)

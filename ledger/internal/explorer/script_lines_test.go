@@ -69,7 +69,7 @@ func chargeLine(c ledger.Command) line {
 	switch {
 	case c.Op == ledger.OpExpire:
 		return words("expire", c.Key.Order, c.Key.Benefit)
-	case c.Key.IsJob():
+	case c.Key.IsCharge():
 		return words("job", verbs[c.Op], c.Key.Order)
 	}
 	return words("order", verbs[c.Op], c.Key.Order, c.Key.Benefit)

@@ -15,7 +15,7 @@ type Benefits []*ledger.Reservation
 func BenefitsOf(rows []ledger.Reservation) Benefits {
 	benefits := make(Benefits, 0, len(rows))
 	for i := range rows {
-		if !rows[i].Key.IsJob() {
+		if !rows[i].Key.IsCharge() {
 			benefits = append(benefits, &rows[i])
 		}
 	}

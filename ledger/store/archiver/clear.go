@@ -226,7 +226,7 @@ func (a *Archiver) deleteFacts(tx kv.Tx, r kv.Reader, candidates []candidate) er
 			return err
 		}
 		for j := range cand.facts {
-			a.jobs.DeleteFact(tx, &cand.facts[j])
+			a.due.DeleteFact(tx, &cand.facts[j])
 		}
 	}
 	return nil

@@ -312,15 +312,15 @@ func settledBefore(p *payment.Payment, t time.Time) bool {
 func (a *Archiver) queuedCharges(ctx context.Context, tenant string, keys []ledger.OrderKey) (map[ledger.OrderKey]bool, error) {
 	queued := map[ledger.OrderKey]bool{}
 	for _, k := range keys {
-		if k.IsJob() {
+		if k.IsCharge() {
 			queued[k] = false
 		}
 	}
 	if len(queued) == 0 {
 		return nil, nil
 	}
-	return queued, a.jobs.UnfinishedWork(ctx, tenant, func(j *queue.Job) {
-		k := ledger.OrderKey{Tenant: tenant, Order: j.Charge.Job, Benefit: ledger.JobBenefit}
+	return queued, a.due.UnfinishedWork(ctx, tenant, func(j *queue.Task) {
+		k := ledger.OrderKey{Tenant: tenant, Order: j.Charge.ID, Benefit: ledger.ChargeBenefit}
 		if _, ok := queued[k]; ok {
 			queued[k] = true
 		}
@@ -343,7 +343,7 @@ func (a *Archiver) inSaga(r kv.Reader, res *ledger.Reservation) (bool, error) {
 		if id == "" {
 			return false, nil
 		}
-		g, err := a.jobs.SagaIn(r, saga.Key{Tenant: res.Key.Tenant, ID: id})
+		g, err := a.due.SagaIn(r, saga.Key{Tenant: res.Key.Tenant, ID: id})
 		return g != nil && !g.Finished(), err
 	})
 	return slices.Contains(running, true), err

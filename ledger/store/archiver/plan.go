@@ -29,7 +29,7 @@ type Archiver struct {
 	*views.Views
 	db     *db.DB
 	keys   *schema.Keys
-	jobs   *due.Jobs
+	due    *due.Store
 	outbox *outbox.Outbox
 	lists  *lists.Lists
 	audit  *audit.Auditor
@@ -40,8 +40,8 @@ type Archiver struct {
 }
 
 // New returns an Archiver for the given store components.
-func New(d *db.DB, v *views.Views, j *due.Jobs, o *outbox.Outbox, l *lists.Lists, a *audit.Auditor) *Archiver {
-	return &Archiver{Views: v, db: d, keys: &d.Keys, jobs: j, outbox: o, lists: l, audit: a}
+func New(d *db.DB, v *views.Views, j *due.Store, o *outbox.Outbox, l *lists.Lists, a *audit.Auditor) *Archiver {
+	return &Archiver{Views: v, db: d, keys: &d.Keys, due: j, outbox: o, lists: l, audit: a}
 }
 
 // Keeping sets the names of the attributes that are not personal, and returns a.

@@ -48,7 +48,7 @@ const (
 	checkExpiry
 	checkLines
 	checkSinks
-	checkJobs
+	checkTasks
 	checkFacts
 	checkEffects
 	checkPayments
@@ -92,7 +92,7 @@ var checkTable = [numChecks]struct{ name, statement string }{
 	checkExpiry:          {"expiry_index_complete", "each hold is listed in an expiry row that is due on time (remedy: coffer expiry rebuild)"},
 	checkSinks:           {"sinks_complete", "no event was trimmed before every sink received it"},
 	checkLines:           {"refund_lines", "the amounts that a quoted benefit paid and refunded per line and funder match its quote and its effective refunds, and add up to the amounts that its reservation committed and reversed"},
-	checkJobs:            {"queue_jobs", "each job of a queue is valid and has exactly the due-index or dead-letter row that its state requires"},
+	checkTasks:           {"queue_jobs", "each job of a queue is valid and has exactly the due-index or dead-letter row that its state requires"},
 	checkFacts:           {"facts_kept", "each fact has an inbox row and each inbox row a fact, and each fact has exactly the index rows that its state requires"},
 	checkEffects:         {"fact_effects", "each effect of a fact has a receipt in its reservation"},
 	checkPayments:        {"payments", "each payment is indexed by id, by status and, while it is open, by due time, has no stale index rows, and has a fact for each settled outcome"},
@@ -175,7 +175,7 @@ func (s *Auditor) Audit(ctx context.Context, progress func(phase string, done ui
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch) // set after pauseArchiver, so that renewals of the pause are not delayed
 
 	err = runPhases(ctx,
-		a.readDismissed, a.runRounds, a.compareMoves, a.readArchive, a.readLimits, a.checkHolds, a.readCases, a.readAllocations, a.readJobs,
+		a.readDismissed, a.runRounds, a.compareMoves, a.readArchive, a.readLimits, a.checkHolds, a.readCases, a.readAllocations, a.readTasks,
 		a.readFacts, a.readPayments, a.readSagas, a.readOrders, a.readCodes, a.readApprovals, a.readRegions, a.readChanged, a.readSinks,
 		a.checkDerived,
 	)
@@ -268,15 +268,15 @@ func (a *audit) exists(ctx context.Context, k schema.Key) (ok bool, err error) {
 type Auditor struct {
 	*views.Views
 	cases  *cases.Cases
-	jobs   *due.Jobs
+	due    *due.Store
 	outbox *outbox.Outbox
 	db     *db.DB
 	keys   *schema.Keys
 }
 
 // New returns an Auditor for the store with the given components.
-func New(d *db.DB, v *views.Views, c *cases.Cases, j *due.Jobs, o *outbox.Outbox) *Auditor {
-	return &Auditor{Views: v, cases: c, jobs: j, outbox: o, db: d, keys: &d.Keys}
+func New(d *db.DB, v *views.Views, c *cases.Cases, j *due.Store, o *outbox.Outbox) *Auditor {
+	return &Auditor{Views: v, cases: c, due: j, outbox: o, db: d, keys: &d.Keys}
 }
 
 // Check is the result of checking one invariant.

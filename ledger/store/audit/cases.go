@@ -157,7 +157,7 @@ func (a *audit) statementCases(r kv.Reader, c *casefile.Case) (all []casefile.Ca
 		if c.Subject[i] != '/' {
 			continue
 		}
-		st, err := a.s.jobs.FindStatement(r, c.Tenant, c.Subject[:i], c.Subject[i+1:])
+		st, err := a.s.due.FindStatement(r, c.Tenant, c.Subject[:i], c.Subject[i+1:])
 		if err != nil && !schema.IsCorrupt(err) {
 			return nil, err
 		}

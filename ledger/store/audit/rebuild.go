@@ -55,7 +55,7 @@ func (s *Auditor) RebuildExpiry(ctx context.Context, progress func(scanned, writ
 	if err := s.rebuildGrants(ctx); err != nil {
 		return err
 	}
-	return errors.Join(unreadable, s.jobs.RepairDueTimes(ctx))
+	return errors.Join(unreadable, s.due.RepairDueTimes(ctx))
 }
 
 // writeDue writes expiry rows for holds. The rows are the same as those that commands write, except that their keys

@@ -39,7 +39,7 @@ func (s *Auditor) Recount(ctx context.Context, progress func(rows uint64)) (Reco
 		rows  kv.Range
 		count func(kv.KeyValue) error
 	}{
-		{s.keys.Table(schema.TableJob).All(), rowCounterFor(r, schema.Jobs)},
+		{s.keys.Table(schema.TableTask).All(), rowCounterFor(r, schema.Tasks)},
 		{s.keys.Table(schema.TableFact).All(), rowCounterFor(r, schema.Facts)},
 		{s.keys.Table(schema.TableSaga).All(), rowCounterFor(r, schema.Sagas)},
 		{s.keys.Table(schema.TablePayment).All(), rowCounterFor(r, schema.Payments)},

@@ -10,11 +10,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readJobs cross-checks tasks, their index rows and their counters.
-func (a *audit) readJobs(ctx context.Context) error {
-	err := tableAudit[queue.Job]{
-		Table: schema.Jobs, phase: "jobs", check: checkJobs, valid: (*queue.Job).Check, related: a.visitJob,
-		state: func(j *queue.Job) fmt.Stringer { return j.State },
+// readTasks cross-checks tasks, their index rows and their counters.
+func (a *audit) readTasks(ctx context.Context) error {
+	err := tableAudit[queue.Task]{
+		Table: schema.Tasks, phase: "jobs", check: checkTasks, valid: (*queue.Task).Check, related: a.visitTask,
+		state: func(j *queue.Task) fmt.Stringer { return j.State },
 	}.run(ctx, a)
 	if err != nil {
 		return err
@@ -32,17 +32,17 @@ func (a *audit) readJobs(ctx context.Context) error {
 	return a.countQueues(ctx)
 }
 
-// visitJob checks that a task is counted in its queue's counters. If the task has ended and a wallet paid for it, a
+// visitTask checks that a task is counted in its queue's counters. If the task has ended and a wallet paid for it, a
 // fact must report the outcome.
-func (a *audit) visitJob(r kv.Reader, j *queue.Job, f *findings) error {
+func (a *audit) visitTask(r kv.Reader, j *queue.Task, f *findings) error {
 	if generated, ok := fact.OfWork(j); ok {
 		if _, ok, err := r.Get(a.s.keys.Inbox(generated.ID)).Wait(); err != nil {
 			return err
 		} else if !ok {
-			f.add(checkJobs, "%s is %s, but no fact reports that to charge %s", describe(schema.Jobs, j), j.State, j.Charge.Job)
+			f.add(checkTasks, "%s is %s, but no fact reports that to charge %s", describe(schema.Tasks, j), j.State, j.Charge.ID)
 		}
 	}
-	counter := a.s.keys.JobCount(j.Key.Place(), j.State)
+	counter := a.s.keys.TaskCount(j.Key.Place(), j.State)
 	if !f.firstVisit(counter) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (a *audit) visitJob(r kv.Reader, j *queue.Job, f *findings) error {
 
 // countQueues compares each queue's counters with its index, and each tenant's counter with those of its queues.
 func (a *audit) countQueues(ctx context.Context) error {
-	tenants, err := a.tenantsIn(ctx, schema.TableJob)
+	tenants, err := a.tenantsIn(ctx, schema.TableTask)
 	if err != nil {
 		return err
 	}
@@ -64,9 +64,9 @@ func (a *audit) countQueues(ctx context.Context) error {
 			return err
 		}
 		var last queue.Place
-		err := a.s.db.Scan(ctx, a.s.keys.JobCountsOf(tenant).All(), func(rows []kv.KeyValue) error {
+		err := a.s.db.Scan(ctx, a.s.keys.TaskCountsOf(tenant).All(), func(rows []kv.KeyValue) error {
 			for _, row := range rows {
-				p, _, err := a.s.keys.ReadJobCount(row.Key)
+				p, _, err := a.s.keys.ReadTaskCount(row.Key)
 				if err != nil || p == last { // an unreadable key is already reported
 					continue
 				}
@@ -98,15 +98,15 @@ func (a *audit) tenantsIn(ctx context.Context, table string) (tenants []string, 
 
 // countTenant compares a tenant's open task counter with the sum over its queues.
 func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
-	queueCountsRead := r.Range(a.s.keys.JobCountsOf(tenant).All(), kv.RangeOptions{Limit: maxCounted})
-	openCountRead := r.Get(a.s.keys.OpenJobs(tenant))
+	queueCountsRead := r.Range(a.s.keys.TaskCountsOf(tenant).All(), kv.RangeOptions{Limit: maxCounted})
+	openCountRead := r.Get(a.s.keys.OpenTasks(tenant))
 	rows, more, err := queueCountsRead.Wait()
 	if err != nil || more {
 		return err
 	}
 	sum := int64(0)
 	for _, row := range rows {
-		if _, st, err := a.s.keys.ReadJobCount(row.Key); err == nil && st.Open() {
+		if _, st, err := a.s.keys.ReadTaskCount(row.Key); err == nil && st.Open() {
 			sum += schema.DecodeCount(row.Value)
 		}
 	}
@@ -124,7 +124,7 @@ func (a *audit) countTenant(r kv.Reader, tenant string, f *findings) error {
 // countQueue compares a queue's counters with its index rows. Done and discarded tasks are in the same part of the
 // index, so they are counted together.
 func (a *audit) countQueue(r kv.Reader, p queue.Place, f *findings) error {
-	st, _, err := a.s.jobs.QueueStats(r, p)
+	st, _, err := a.s.due.QueueStats(r, p)
 	if err != nil {
 		return err
 	}

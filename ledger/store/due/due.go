@@ -42,7 +42,7 @@ type resumePoint struct{ cursor, last queue.Place }
 // at the owner that follows cursor and wraps around at the end of the lane. It examines at most 4*limit owners. If
 // none of them has due work, the next call with the same cursor resumes where this call stopped. In a standby store,
 // payments and sagas are never due.
-func (s *Jobs) DueOwners(ctx context.Context, l Lane, cursor queue.Place, limit int) ([]Owner, error) {
+func (s *Store) DueOwners(ctx context.Context, l Lane, cursor queue.Place, limit int) ([]Owner, error) {
 	now, start := s.db.Now(), cursor
 	if r, ok := s.resume.LoadAndDelete(l); ok {
 		if r, _ := r.(resumePoint); r.cursor == cursor {
@@ -92,7 +92,7 @@ func (s *Jobs) DueOwners(ctx context.Context, l Lane, cursor queue.Place, limit 
 }
 
 // ownerOf returns the owner and the due time of a key in a lane.
-func (s *Jobs) ownerOf(l Lane, key []byte) (Owner, error) {
+func (s *Store) ownerOf(l Lane, key []byte) (Owner, error) {
 	p, due, k := s.keys.ReadDue(uint64(l), key)
 	if k.Err != nil {
 		return Owner{}, schema.Corrupt("due-index key", k.Err)
@@ -101,7 +101,7 @@ func (s *Jobs) ownerOf(l Lane, key []byte) (Owner, error) {
 }
 
 // findEarliest sets the due time of the owners with the given indexes to the earliest of all their slots.
-func (s *Jobs) findEarliest(ctx context.Context, l Lane, owners []Owner, indexes []int) error {
+func (s *Store) findEarliest(ctx context.Context, l Lane, owners []Owner, indexes []int) error {
 	if len(indexes) == 0 {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (s *Jobs) findEarliest(ctx context.Context, l Lane, owners []Owner, indexes
 }
 
 // paused reports whether a lane calls other systems and the store is in standby.
-func (s *Jobs) paused(ctx context.Context, l Lane) (standby bool, err error) {
+func (s *Store) paused(ctx context.Context, l Lane) (standby bool, err error) {
 	if l != LanePayments && l != LaneSagas {
 		return false, nil
 	}

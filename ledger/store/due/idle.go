@@ -9,7 +9,7 @@ import (
 
 // OccupiedLanes returns the lanes that have any row, due or not. It checks them all in one transaction, so that
 // callers can skip empty lanes cheaply.
-func (s *Jobs) OccupiedLanes(ctx context.Context, lanes []Lane) (occupied []Lane, err error) {
+func (s *Store) OccupiedLanes(ctx context.Context, lanes []Lane) (occupied []Lane, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		occupied, err = db.OccupiedLanes(s.keys, r, lanes)
 		return err

@@ -21,7 +21,7 @@ const LaneApprovals Lane = schema.LaneApproval
 func QueueNote(tx kv.Tx, keys *schema.Keys, n *ledger.Noted) { tx.Set(keys.Note(n), nil) }
 
 // Notes returns up to n of a tenant's due notes, oldest first.
-func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.Noted, err error) {
+func (s *Store) Notes(ctx context.Context, tenant string, n int) (notes []ledger.Noted, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		notes = nil
 		rows, _, err := r.Range(s.keys.DueBy(schema.LaneNote, queue.Place{Tenant: tenant}, s.db.Now()), kv.RangeOptions{Limit: n}).Wait()
@@ -41,7 +41,7 @@ func (s *Jobs) Notes(ctx context.Context, tenant string, n int) (notes []ledger.
 }
 
 // Told removes notes from the queue. Call it once they have been appended to their ledgers.
-func (s *Jobs) Told(ctx context.Context, notes []ledger.Noted) error {
+func (s *Store) Told(ctx context.Context, notes []ledger.Noted) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
 			tx.Clear(s.keys.Note(&notes[i]))

@@ -168,7 +168,7 @@ func (s *Outbox) restorePointer(ctx context.Context, b *ledger.Block, prevPos ev
 		created = true
 		tx.Set(k, schema.EncodePointer(b.Bucket, b.First))
 		for i := range b.Entries {
-			if order := b.Entries[i].Order; order != "" && b.Entries[i].Benefit != ledger.JobBenefit {
+			if order := b.Entries[i].Order; order != "" && b.Entries[i].Benefit != ledger.ChargeBenefit {
 				s.db.MarkChanged(tx, s.db.Now(), tenant, order)
 			}
 		}

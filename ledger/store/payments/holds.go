@@ -31,7 +31,7 @@ type PendingHold struct {
 // A corrupt row affects only the holds that depend on it; the audit reports the row. A hold is returned if corrupt
 // payments or facts may hide a success. It is left out if its reservation is corrupt, and has no Budget if that row is.
 func (s *Store) HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) (pending []PendingHold, err error) {
-	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsJob() })
+	holds = slices.DeleteFunc(slices.Clone(holds), func(h schema.DueKey) bool { return h.IsCharge() })
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		pending = nil
 		holds, histories, err := s.mayWait(r, holds)

@@ -299,7 +299,7 @@ func (s *Store) enqueueQueries(tx kv.Tx, view *payment.View, c *payment.Change) 
 	if view.Channel.Queue == "" || len(c.Questions) == 0 {
 		return nil
 	}
-	openTasks, err := s.db.Count(tx, s.keys.OpenJobs(c.Payment.Tenant))
+	openTasks, err := s.db.Count(tx, s.keys.OpenTasks(c.Payment.Tenant))
 	if err != nil {
 		return err
 	}

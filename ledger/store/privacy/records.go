@@ -223,7 +223,7 @@ func (r *run) anonymizeSaga(s *saga.Saga) finding {
 }
 
 // anonymizeTask drops the payload of a task that mentions the subject.
-func (r *run) anonymizeTask(j *queue.Job) finding {
+func (r *run) anonymizeTask(j *queue.Task) finding {
 	found := r.scrub(new(string(j.Payload)), &j.LastError, &j.Reason)
 	if found == "" {
 		return finding{}

@@ -66,7 +66,7 @@ var erasureStages = []stage{
 	tableStage("activity", schema.Activities, (*run).anonymizeActivity, (*run).findTexts),
 	tableStage("approvals", schema.Approvals, (*run).anonymizeApproval, nil),
 	tableStage("sagas", schema.Sagas, (*run).anonymizeSaga, nil),
-	tableStage("tasks", schema.Jobs, (*run).anonymizeTask, nil),
+	tableStage("tasks", schema.Tasks, (*run).anonymizeTask, nil),
 	tableStage("cases", schema.Cases, (*run).anonymizeCase, nil),
 	{name: "goodwill wallets", begin: (*run).unassignWallets},
 }

@@ -19,7 +19,7 @@ import (
 //
 // All tasks of one call share a random token, chosen before the transaction, so a retry after an unknown commit
 // result recognizes its own leases.
-func (s *Store) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Job, error) {
+func (s *Store) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Task, error) {
 	gate := s.gates.forQueue(p)
 	select {
 	case gate <- struct{}{}:
@@ -42,7 +42,7 @@ func (s *Store) Lease(ctx context.Context, p queue.Place, n int, d time.Duration
 	if err != nil {
 		return nil, err
 	}
-	return l.jobs, nil
+	return l.tasks, nil
 }
 
 // leaseGates serializes Lease calls per queue within this process, because concurrent calls would conflict on the
@@ -70,34 +70,34 @@ type leaseCall struct {
 	worker    string
 	token     string
 	now       time.Time
-	jobs      []queue.Job // tasks leased by the current attempt
-	changes   []change    // writes of the current attempt
-	attempted []queue.Key // tasks that any transaction attempt of this call tried to lease
+	tasks     []queue.Task // tasks leased by the current attempt
+	changes   []change     // writes of the current attempt
+	attempted []queue.Key  // tasks that any transaction attempt of this call tried to lease
 }
 
 // committed reports whether an earlier attempt committed and, if so, stores its tasks in l.jobs.
 func (l *leaseCall) committed(tx kv.Tx) (bool, error) {
-	jobs, err := db.Gather(tx, l.attempted, l.s.Job)
-	var found []queue.Job
-	for _, j := range jobs {
+	tasks, err := db.Gather(tx, l.attempted, l.s.Task)
+	var found []queue.Task
+	for _, j := range tasks {
 		if inState(j, queue.Leased) && j.Token == l.token {
 			found = append(found, *j)
 		}
 	}
 	if len(found) > 0 {
-		l.jobs = found
+		l.tasks = found
 	}
 	return len(found) > 0, err
 }
 
 // run picks the tasks to lease, those with expired leases first, and fills l.jobs and l.changes. It writes nothing.
 func (l *leaseCall) run(tx kv.Tx) error {
-	l.jobs, l.changes = nil, nil
-	leased, err := l.s.db.Count(tx, l.s.keys.JobCount(l.place, queue.Leased))
+	l.tasks, l.changes = nil, nil
+	leased, err := l.s.db.Count(tx, l.s.keys.TaskCount(l.place, queue.Leased))
 	if err != nil {
 		return err
 	}
-	expired, err := l.s.dueJobs(tx, schema.LaneLeased, l.place, l.now, l.n)
+	expired, err := l.s.dueTasks(tx, schema.LaneLeased, l.place, l.now, l.n)
 	if err != nil {
 		return err
 	}
@@ -107,16 +107,16 @@ func (l *leaseCall) run(tx kv.Tx) error {
 			l.grant(&expired[i], next)
 		}
 	}
-	if len(l.jobs) == l.n {
+	if len(l.tasks) == l.n {
 		return nil
 	}
-	ready, err := l.s.dueJobs(tx, schema.LaneReady, l.place, l.now, l.n-len(l.jobs))
+	ready, err := l.s.dueTasks(tx, schema.LaneReady, l.place, l.now, l.n-len(l.tasks))
 	if err != nil {
 		return err
 	}
-	if limit := l.s.limits.Leases; len(ready) > 0 && leased+int64(len(l.jobs)+len(ready)) > limit {
-		ready = ready[:max(0, min(int64(len(ready)), limit-leased-int64(len(l.jobs))))]
-		if len(ready) == 0 && len(l.jobs) == 0 {
+	if limit := l.s.limits.Leases; len(ready) > 0 && leased+int64(len(l.tasks)+len(ready)) > limit {
+		ready = ready[:max(0, min(int64(len(ready)), limit-leased-int64(len(l.tasks))))]
+		if len(ready) == 0 && len(l.tasks) == 0 {
 			return &ledger.Rejection{
 				Code: ledger.LeaseLimit, Field: "queue", Value: fmt.Sprintf("%.40q", l.place.Queue), Limit: fmt.Sprintf("%d concurrent leases", limit),
 				Message: fmt.Sprintf("has %d jobs leased", leased), RetryAfter: time.Second,
@@ -131,10 +131,10 @@ func (l *leaseCall) run(tx kv.Tx) error {
 
 // grant leases the task j and adds the change from old, its stored version, to l.changes. If j has just become a dead
 // letter because its last lease expired, the change is recorded but no lease is granted.
-func (l *leaseCall) grant(old *queue.Job, j queue.Job) {
+func (l *leaseCall) grant(old *queue.Task, j queue.Task) {
 	next, ok := queue.Grant(l.now, j, l.worker, l.token, l.d)
 	if ok {
-		l.jobs = append(l.jobs, next)
+		l.tasks = append(l.tasks, next)
 		if !slices.Contains(l.attempted, next.Key) { // an earlier attempt may have listed the task already
 			l.attempted = append(l.attempted, next.Key)
 		}
@@ -142,27 +142,27 @@ func (l *leaseCall) grant(old *queue.Job, j queue.Job) {
 	l.changes = append(l.changes, change{old, &next})
 }
 
-// dueJobs reads up to n of a queue's due tasks from a lane (an index by due time). Only the task rows are in the
+// dueTasks reads up to n of a queue's due tasks from a lane (an index by due time). Only the task rows are in the
 // conflict range, not the index, so the transaction conflicts with a competing lease but not with an enqueue.
-func (s *Store) dueJobs(tx kv.Tx, lane uint64, p queue.Place, now time.Time, n int) ([]queue.Job, error) {
+func (s *Store) dueTasks(tx kv.Tx, lane uint64, p queue.Place, now time.Time, n int) ([]queue.Task, error) {
 	rows, _, err := tx.Snapshot().Range(s.keys.DueBy(lane, p, now), kv.RangeOptions{Limit: n}).Wait()
 	if err != nil {
 		return nil, err
 	}
-	return schema.Jobs.ResolveAll(s.keys, tx, rows)
+	return schema.Tasks.ResolveAll(s.keys, tx, rows)
 }
 
-// HeldJobs reports which of the given leases are still held. Each lease is given as a task key and its lease token.
-func (s *Store) HeldJobs(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error) {
+// HeldTasks reports which of the given leases are still held. Each lease is given as a task key and its lease token.
+func (s *Store) HeldTasks(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error) {
 	leased := map[queue.Key]bool{}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		clear(leased)
 		values := make(map[queue.Key]kv.Value, len(leases))
 		for k := range leases {
-			values[k] = r.Get(s.keys.Job(k))
+			values[k] = r.Get(s.keys.Task(k))
 		}
 		for k, v := range values {
-			j, err := s.AwaitJob(k, v)
+			j, err := s.AwaitTask(k, v)
 			if err != nil {
 				return err
 			}

@@ -33,7 +33,7 @@ func (s *Store) scheduleSaga(tx kv.Tx, c change) {
 	if !c.changesState() || c.next.Ended.IsZero() {
 		return
 	}
-	if k, ok := saga.OfJob(c.next.Key); ok {
+	if k, ok := saga.OfTask(c.next.Key); ok {
 		tx.Set(s.keys.SagaDue(k, c.next.Ended), nil)
 	}
 }

@@ -19,14 +19,14 @@ import (
 // Limits holds the size limits of a tenant's queues. Concurrent callers may exceed them slightly, because enforcing
 // them exactly would serialize all of a tenant's enqueues.
 type Limits struct {
-	// OpenJobs is the maximum number of ready, leased and dead tasks across a tenant's queues.
-	OpenJobs int64
+	// OpenTasks is the maximum number of ready, leased and dead tasks across a tenant's queues.
+	OpenTasks int64
 	// Leases is the maximum number of concurrently leased tasks per queue.
 	Leases int64
 }
 
 // DefaultLimits returns the limits used when none are configured.
-func DefaultLimits() Limits { return Limits{OpenJobs: 1_000_000, Leases: 10_000} }
+func DefaultLimits() Limits { return Limits{OpenTasks: 1_000_000, Leases: 10_000} }
 
 // Store stores tasks. It is safe for concurrent use.
 type Store struct {
@@ -60,15 +60,15 @@ func (s *Store) Enqueue(ctx context.Context, reqs []queue.Request) ([]Enqueued, 
 		out = make([]Enqueued, len(reqs))
 		rows := make([]kv.Value, len(reqs))
 		for i := range reqs {
-			rows[i] = tx.Get(s.keys.Job(reqs[i].Key))
+			rows[i] = tx.Get(s.keys.Task(reqs[i].Key))
 		}
-		openTasks, err := s.db.Count(tx, s.keys.OpenJobs(reqs[0].Key.Tenant))
+		openTasks, err := s.db.Count(tx, s.keys.OpenTasks(reqs[0].Key.Tenant))
 		if err != nil {
 			return err
 		}
-		createdInBatch := map[queue.Key]*queue.Job{}
+		createdInBatch := map[queue.Key]*queue.Task{}
 		for i := range reqs {
-			cur, err := s.AwaitJob(reqs[i].Key, rows[i])
+			cur, err := s.AwaitTask(reqs[i].Key, rows[i])
 			if err != nil {
 				return err
 			}
@@ -81,11 +81,11 @@ func (s *Store) Enqueue(ctx context.Context, reqs []queue.Request) ([]Enqueued, 
 			d := &out[i]
 			if d.Err == nil && d.Changed() {
 				openTasks++
-				createdInBatch[reqs[i].Key] = &d.Job
+				createdInBatch[reqs[i].Key] = &d.Task
 				written[reqs[i].Key] = true
 			} else if a.MayHaveCommitted && written[reqs[i].Key] && cur != createdInBatch[reqs[i].Key] {
 				d.Replayed = false // written by an earlier attempt of this call
-				createdInBatch[reqs[i].Key] = &d.Job
+				createdInBatch[reqs[i].Key] = &d.Task
 			}
 		}
 		return nil
@@ -95,8 +95,8 @@ func (s *Store) Enqueue(ctx context.Context, reqs []queue.Request) ([]Enqueued, 
 
 // EnqueueIn enqueues one task within a transaction. cur is the stored task with the same key, or nil. openTasks is the
 // number of the tenant's open tasks.
-func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *queue.Job, r queue.Request, openTasks int64) (Enqueued, error) {
-	if limit := s.limits.OpenJobs; cur == nil && openTasks >= limit {
+func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *queue.Task, r queue.Request, openTasks int64) (Enqueued, error) {
+	if limit := s.limits.OpenTasks; cur == nil && openTasks >= limit {
 		return Enqueued{Err: &ledger.Rejection{
 			Code: ledger.QueueFull, Field: "queue", Value: fmt.Sprintf("%.40q", r.Key.Queue), Limit: fmt.Sprintf("%d open jobs per tenant", limit),
 			Message: fmt.Sprintf("cannot accept a job while the tenant has %d open jobs", openTasks), RetryAfter: time.Second,
@@ -107,61 +107,61 @@ func (s *Store) EnqueueIn(tx kv.Tx, now time.Time, cur *queue.Job, r queue.Reque
 		return Enqueued{Err: rej}, nil //nolint:nilerr // the rejection is returned per task
 	}
 	if d.Changed() {
-		return Enqueued{Decision: d}, s.PutJob(tx, nil, &d.Job)
+		return Enqueued{Decision: d}, s.PutTask(tx, nil, &d.Task)
 	}
 	return Enqueued{Decision: d}, nil
 }
 
-// CompleteJob, FailJob, ReturnJob and ExtendJob are for lease holders. ReplayJob and DiscardJob are for operators
+// CompleteTask, FailTask, ReturnTask and ExtendTask are for lease holders. ReplayTask and DiscardTask are for operators
 // handling dead letters. All are idempotent.
 
-// CompleteJob marks a leased task as done.
-func (s *Store) CompleteJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+// CompleteTask marks a leased task as done.
+func (s *Store) CompleteTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
+	return s.changeTask(ctx, k, func(now time.Time, j queue.Task) (queue.Decision, *ledger.Rejection) {
 		return queue.Complete(now, j, token)
 	})
 }
 
-// FailJob records a failed attempt and either schedules a retry or dead-letters the task.
-func (s *Store) FailJob(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+// FailTask records a failed attempt and either schedules a retry or dead-letters the task.
+func (s *Store) FailTask(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error) {
+	return s.changeTask(ctx, k, func(now time.Time, j queue.Task) (queue.Decision, *ledger.Rejection) {
 		return queue.Fail(now, j, token, reason, permanent)
 	})
 }
 
-// ReturnJob releases a lease without counting an attempt.
-func (s *Store) ReturnJob(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+// ReturnTask releases a lease without counting an attempt.
+func (s *Store) ReturnTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error) {
+	return s.changeTask(ctx, k, func(now time.Time, j queue.Task) (queue.Decision, *ledger.Rejection) {
 		return queue.Return(now, j, token)
 	})
 }
 
-// ExtendJob extends a lease.
-func (s *Store) ExtendJob(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+// ExtendTask extends a lease.
+func (s *Store) ExtendTask(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error) {
+	return s.changeTask(ctx, k, func(now time.Time, j queue.Task) (queue.Decision, *ledger.Rejection) {
 		return queue.Extend(now, j, token, d)
 	})
 }
 
-// ReplayJob requeues a dead letter.
-func (s *Store) ReplayJob(ctx context.Context, k queue.Key) (queue.Decision, error) {
-	return s.changeJob(ctx, k, queue.Replay)
+// ReplayTask requeues a dead letter.
+func (s *Store) ReplayTask(ctx context.Context, k queue.Key) (queue.Decision, error) {
+	return s.changeTask(ctx, k, queue.Replay)
 }
 
-// DiscardJob discards a dead letter.
-func (s *Store) DiscardJob(ctx context.Context, k queue.Key, reason string) (queue.Decision, error) {
-	return s.changeJob(ctx, k, func(now time.Time, j queue.Job) (queue.Decision, *ledger.Rejection) {
+// DiscardTask discards a dead letter.
+func (s *Store) DiscardTask(ctx context.Context, k queue.Key, reason string) (queue.Decision, error) {
+	return s.changeTask(ctx, k, func(now time.Time, j queue.Task) (queue.Decision, *ledger.Rejection) {
 		return queue.Discard(now, j, reason)
 	})
 }
 
-// changeJob applies decide to an existing task in a transaction.
-func (s *Store) changeJob(ctx context.Context, k queue.Key, decide func(time.Time, queue.Job) (queue.Decision, *ledger.Rejection)) (queue.Decision, error) {
+// changeTask applies decide to an existing task in a transaction.
+func (s *Store) changeTask(ctx context.Context, k queue.Key, decide func(time.Time, queue.Task) (queue.Decision, *ledger.Rejection)) (queue.Decision, error) {
 	now := s.db.Now()
 	var d queue.Decision
 	wrote := false
 	err := s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		j, err := s.Job(tx, k)
+		j, err := s.Task(tx, k)
 		if err != nil {
 			return err
 		}
@@ -174,7 +174,7 @@ func (s *Store) changeJob(ctx context.Context, k queue.Key, decide func(time.Tim
 		}
 		if d.Changed() {
 			wrote = true
-			return s.PutJob(tx, j, &d.Job)
+			return s.PutTask(tx, j, &d.Task)
 		}
 		if a.MayHaveCommitted && wrote {
 			d.Replayed = false // written by an earlier attempt of this call
@@ -184,39 +184,39 @@ func (s *Store) changeJob(ctx context.Context, k queue.Key, decide func(time.Tim
 	return d, err
 }
 
-// Job reads a task within a transaction. It returns nil if there is none.
-func (s *Store) Job(r kv.Reader, k queue.Key) (*queue.Job, error) {
-	return s.AwaitJob(k, r.Get(s.keys.Job(k)))
+// Task reads a task within a transaction. It returns nil if there is none.
+func (s *Store) Task(r kv.Reader, k queue.Key) (*queue.Task, error) {
+	return s.AwaitTask(k, r.Get(s.keys.Task(k)))
 }
 
-// AwaitJob waits for v and decodes it as a task. It returns nil if the row is absent.
-func (s *Store) AwaitJob(k queue.Key, v kv.Value) (*queue.Job, error) {
+// AwaitTask waits for v and decodes it as a task. It returns nil if the row is absent.
+func (s *Store) AwaitTask(k queue.Key, v kv.Value) (*queue.Task, error) {
 	raw, ok, err := v.Wait()
 	if err != nil || !ok {
 		return nil, err
 	}
-	j, err := schema.DecodeJob(k, raw)
+	j, err := schema.DecodeTask(k, raw)
 	if err != nil {
 		return nil, schema.Corrupt("job "+k.String(), err)
 	}
 	return &j, nil
 }
 
-// PutJob writes a task, and notifies the workers, wallet or saga that wait for it. old is the row as read in this
+// PutTask writes a task, and notifies the workers, wallet or saga that wait for it. old is the row as read in this
 // transaction, or nil for a new task. next is the new version of the task, or nil to delete it.
-func (s *Store) PutJob(tx kv.Tx, old, next *queue.Job) error { return s.put(tx, change{old, next}) }
+func (s *Store) PutTask(tx kv.Tx, old, next *queue.Task) error { return s.put(tx, change{old, next}) }
 
 // change is a task before and after a write. old is nil for a new task, and next is nil for a deleted one.
-type change struct{ old, next *queue.Job }
+type change struct{ old, next *queue.Task }
 
-// put is PutJob for several tasks of one queue. The number of round trips does not depend on the number of tasks.
+// put is PutTask for several tasks of one queue. The number of round trips does not depend on the number of tasks.
 func (s *Store) put(tx kv.Tx, changes ...change) error {
 	if err := s.submitChargeFacts(tx, changes); err != nil {
 		return err
 	}
-	var dead *queue.Job // a task that became or ceased to be a dead letter
+	var dead *queue.Task // a task that became or ceased to be a dead letter
 	for _, c := range changes {
-		schema.Jobs.Put(s.keys, tx, c.old, c.next)
+		schema.Tasks.Put(s.keys, tx, c.old, c.next)
 		s.scheduleSaga(tx, c)
 		if inState(c.next, queue.Ready) {
 			tx.Add(s.keys.WorkSignal(c.next.Key.Place()), schema.One)
@@ -231,7 +231,7 @@ func (s *Store) put(tx kv.Tx, changes ...change) error {
 	return s.UpdateDeadLetterCase(tx, dead.Key.Place())
 }
 
-func inState(j *queue.Job, st queue.State) bool { return j != nil && j.State == st }
+func inState(j *queue.Task, st queue.State) bool { return j != nil && j.State == st }
 
 // changesState reports whether c moves an existing task to another state.
 func (c change) changesState() bool {

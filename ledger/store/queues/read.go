@@ -20,11 +20,11 @@ type Stats struct {
 	OldestDue time.Time
 }
 
-// QueueJob returns the task with the given key.
-func (s *Store) QueueJob(ctx context.Context, k queue.Key) (*queue.Job, error) {
-	var j *queue.Job
+// GetTask returns the task with the given key.
+func (s *Store) GetTask(ctx context.Context, k queue.Key) (*queue.Task, error) {
+	var j *queue.Task
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		if j, err = s.Job(r, k); err == nil && j == nil {
+		if j, err = s.Task(r, k); err == nil && j == nil {
 			return queue.Missing(k)
 		}
 		return err
@@ -32,22 +32,22 @@ func (s *Store) QueueJob(ctx context.Context, k queue.Key) (*queue.Job, error) {
 	return j, err
 }
 
-// QueueJobs lists a queue's tasks by ID, filtered by state unless state is zero.
-func (s *Store) QueueJobs(ctx context.Context, p queue.Place, state queue.State, page db.Page) (jobs []queue.Job, next string, err error) {
-	return db.List[queue.Job]{
-		Name: "jobs/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.JobsOf(p).All(), Weight: payloadSize,
-		Read: db.Rows(s.db, schema.Jobs, func(j *queue.Job) bool { return state == 0 || j.State == state }),
+// ListTasks lists a queue's tasks by ID, filtered by state unless state is zero.
+func (s *Store) ListTasks(ctx context.Context, p queue.Place, state queue.State, page db.Page) (tasks []queue.Task, next string, err error) {
+	return db.List[queue.Task]{
+		Name: "jobs/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.TasksOf(p).All(), Weight: payloadSize,
+		Read: db.Rows(s.db, schema.Tasks, func(j *queue.Task) bool { return state == 0 || j.State == state }),
 	}.Page(ctx, s.db, page)
 }
 
-// DeadJobs lists a queue's dead letters, oldest first.
-func (s *Store) DeadJobs(ctx context.Context, p queue.Place, page db.Page) (jobs []queue.Job, next string, err error) {
-	return db.List[queue.Job]{
-		Name: "dead/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.DeadOf(p).All(), Weight: payloadSize, Read: db.Rows(s.db, schema.Jobs, nil),
+// DeadTasks lists a queue's dead letters, oldest first.
+func (s *Store) DeadTasks(ctx context.Context, p queue.Place, page db.Page) (tasks []queue.Task, next string, err error) {
+	return db.List[queue.Task]{
+		Name: "dead/" + p.Tenant + "\x00" + p.Queue, Range: s.keys.DeadOf(p).All(), Weight: payloadSize, Read: db.Rows(s.db, schema.Tasks, nil),
 	}.Page(ctx, s.db, page)
 }
 
-func payloadSize(j *queue.Job) int { return len(j.Payload) }
+func payloadSize(j *queue.Task) int { return len(j.Payload) }
 
 // maxCounters is an upper bound on the number of counters per queue.
 const maxCounters = 8
@@ -55,7 +55,7 @@ const maxCounters = 8
 // Queues lists a tenant's queues by name, with their statistics. A queue exists once it has had a task.
 func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats []Stats, next string, err error) {
 	listName := "queues/" + tenant
-	from, size, err := s.db.OpenPage(page, listName, s.keys.JobCountsOf(tenant).All())
+	from, size, err := s.db.OpenPage(page, listName, s.keys.TaskCountsOf(tenant).All())
 	if err != nil {
 		return nil, "", err
 	}
@@ -74,7 +74,7 @@ func (s *Store) Queues(ctx context.Context, tenant string, page db.Page) (stats 
 
 // QueueStats returns a queue's statistics and the key of its last counter.
 func (s *Store) QueueStats(r kv.Reader, p queue.Place) (Stats, []byte, error) {
-	stats, lastKeys, err := s.readStats(r, s.keys.JobCountsOf(p.Tenant).Str(p.Queue).All(), 1)
+	stats, lastKeys, err := s.readStats(r, s.keys.TaskCountsOf(p.Tenant).Str(p.Queue).All(), 1)
 	if err != nil || len(stats) == 0 {
 		return Stats{Place: p}, nil, err
 	}
@@ -89,7 +89,7 @@ func (s *Store) readStats(r kv.Reader, counters kv.Range, n int) (stats []Stats,
 		return nil, nil, err
 	}
 	for _, row := range rows {
-		p, state, err := s.keys.ReadJobCount(row.Key)
+		p, state, err := s.keys.ReadTaskCount(row.Key)
 		if err != nil {
 			return nil, nil, schema.Corrupt("counter key", err)
 		}

@@ -11,11 +11,11 @@ import (
 // UnfinishedWork calls visit for each of a tenant's ready, leased or dead tasks. It scans all of the tenant's tasks
 // rather than the per-state indexes, so it cannot miss a task that changes state during the scan. The scan is skipped
 // if the tenant has no such task.
-func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*queue.Job)) error {
+func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*queue.Task)) error {
 	var hasUnfinished bool
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		dead := r.Range(s.keys.Table(schema.TableDead).Str(tenant).All(), kv.RangeOptions{Limit: 1})
-		open, _, err := r.Get(s.keys.OpenJobs(tenant)).Wait()
+		open, _, err := r.Get(s.keys.OpenTasks(tenant)).Wait()
 		if err != nil {
 			return err
 		}
@@ -26,9 +26,9 @@ func (s *Store) UnfinishedWork(ctx context.Context, tenant string, visit func(*q
 	if err != nil || !hasUnfinished {
 		return err
 	}
-	return s.db.Scan(ctx, schema.Jobs.Prefix(s.keys, tenant).All(), func(rows []kv.KeyValue) error {
+	return s.db.Scan(ctx, schema.Tasks.Prefix(s.keys, tenant).All(), func(rows []kv.KeyValue) error {
 		for _, row := range rows {
-			j, err := schema.Jobs.Decode(s.keys, row)
+			j, err := schema.Tasks.Decode(s.keys, row)
 			if err != nil {
 				return err
 			}

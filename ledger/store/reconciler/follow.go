@@ -152,7 +152,7 @@ func (r *Reconciler) advance(tx kv.Tx, moves []move, trimmed bool) error {
 // not: the order is compared when a later entry ends the hold. Of a charge's entries only a reclaim does, because it
 // may resolve a fact in state EXCEPTION.
 func needsComparison(en *ledger.Entry) bool {
-	if en.Benefit == ledger.JobBenefit {
+	if en.Benefit == ledger.ChargeBenefit {
 		return en.Type == ledger.EntryReclaim
 	}
 	keepsHolding := en.Type.Opens() || en.Type == ledger.EntryExtend || en.Type == ledger.EntryAdjust && en.Delta.Reserved >= 0

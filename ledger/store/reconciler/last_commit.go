@@ -86,7 +86,7 @@ func (r *Reconciler) dueOrders(tx kv.Reader, opts Look, orders []Key) (due []Key
 func (r *Reconciler) decodeBenefits(rows []kv.KeyValue) (benefits []*ledger.Reservation) {
 	for _, row := range rows {
 		res, err := r.keys.DecodeReservationRow(row)
-		if err == nil && !res.Key.IsJob() {
+		if err == nil && !res.Key.IsCharge() {
 			benefits = append(benefits, res)
 		}
 	}

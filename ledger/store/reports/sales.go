@@ -39,7 +39,7 @@ func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) e
 	}
 
 	r.visit = func(o *Order) error {
-		if at, spent := paidAt(o.Attempt); spent && q.Contains(at) && !o.Key.IsJob() {
+		if at, spent := paidAt(o.Attempt); spent && q.Contains(at) && !o.Key.IsCharge() {
 			paid = append(paid, *o)
 		}
 		return nil

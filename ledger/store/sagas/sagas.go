@@ -125,7 +125,7 @@ func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Ca
 		return nil, err
 	}
 	for repeat := true; repeat; {
-		if err := s.observeJobs(tx, now, sg); err != nil {
+		if err := s.observeTasks(tx, now, sg); err != nil {
 			return nil, err
 		}
 		phase := sg.Phase
@@ -143,27 +143,27 @@ func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Ca
 	return calls, nil
 }
 
-// observeJobs passes the state of each awaited task to the saga and deletes the tasks that the saga has finished
+// observeTasks passes the state of each awaited task to the saga and deletes the tasks that the saga has finished
 // with.
-func (s *Store) observeJobs(tx kv.Tx, now time.Time, sg *saga.Saga) error {
+func (s *Store) observeTasks(tx kv.Tx, now time.Time, sg *saga.Saga) error {
 	for i := range sg.Steps {
-		if k, awaited := sg.AwaitedJob(i); awaited {
-			tx.Get(s.keys.Job(k)) // start all reads; the transaction caches them
+		if k, awaited := sg.AwaitedTask(i); awaited {
+			tx.Get(s.keys.Task(k)) // start all reads; the transaction caches them
 		}
 	}
 	for i := range sg.Steps {
-		k, awaited := sg.AwaitedJob(i)
+		k, awaited := sg.AwaitedTask(i)
 		if !awaited {
 			continue
 		}
-		j, err := s.queues.Job(tx, k)
+		j, err := s.queues.Task(tx, k)
 		if err != nil {
 			return err
 		}
-		if !sg.ApplyJob(now, i, j) {
+		if !sg.ApplyTask(now, i, j) {
 			continue
 		}
-		if err := s.queues.PutJob(tx, j, nil); err != nil {
+		if err := s.queues.PutTask(tx, j, nil); err != nil {
 			return err
 		}
 	}
@@ -179,10 +179,10 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 		if calls[i].Step.Queue == "" {
 			others = append(others, calls[i])
 		} else {
-			requests = append(requests, calls[i].Job())
+			requests = append(requests, calls[i].Task())
 		}
 	}
-	stored, err := db.Gather(tx, requests, func(r kv.Reader, req queue.Request) (*queue.Job, error) { return s.queues.Job(r, req.Key) })
+	stored, err := db.Gather(tx, requests, func(r kv.Reader, req queue.Request) (*queue.Task, error) { return s.queues.Task(r, req.Key) })
 	if err != nil {
 		return nil, false, err
 	}
@@ -202,7 +202,7 @@ func (s *Store) enqueueCalls(tx kv.Tx, now time.Time, calls []saga.Call) (others
 		if rej != nil {
 			return nil, false, rej
 		}
-		if err := s.queues.PutJob(tx, cur, &d.Job); err != nil {
+		if err := s.queues.PutTask(tx, cur, &d.Task); err != nil {
 			return nil, false, err
 		}
 	}

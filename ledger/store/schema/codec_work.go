@@ -11,15 +11,15 @@ import (
 func (e *enc) duration(d time.Duration) { e.svarint(d.Milliseconds()) }
 func (d *dec) duration() time.Duration  { return time.Duration(d.svarint()) * time.Millisecond }
 
-// jobWithCharge is the encoding version for a task that a wallet paid for.
-const jobWithCharge = 2
+// taskWithCharge is the encoding version for a task that a wallet paid for.
+const taskWithCharge = 2
 
-// EncodeJob encodes a queue task.
-func EncodeJob(j *queue.Job) []byte {
+// EncodeTask encodes a queue task.
+func EncodeTask(j *queue.Task) []byte {
 	e := enc(make([]byte, 0, 192+len(j.Payload)))
 	version := uint64(CodecVersion)
-	if j.Charge.Job != "" {
-		version = jobWithCharge
+	if j.Charge.ID != "" {
+		version = taskWithCharge
 	}
 	e.uvarint(version)
 	e.uvarint(uint64(j.State))
@@ -43,17 +43,17 @@ func EncodeJob(j *queue.Job) []byte {
 	e.uvarint(uint64(j.Deaths))
 	e.uvarint(uint64(j.Replays))
 	e.raw(j.Payload)
-	if version == jobWithCharge {
-		e.str(j.Charge.Job)
+	if version == taskWithCharge {
+		e.str(j.Charge.ID)
 		e.uvarint(uint64(j.Charge.Attempt))
 	}
 	return e
 }
 
-// DecodeJob decodes a queue task.
-func DecodeJob(k queue.Key, v []byte) (queue.Job, error) {
-	d, version := newVersionedDec(v, jobWithCharge)
-	j := queue.Job{Request: queue.Request{Key: k}}
+// DecodeTask decodes a queue task.
+func DecodeTask(k queue.Key, v []byte) (queue.Task, error) {
+	d, version := newVersionedDec(v, taskWithCharge)
+	j := queue.Task{Request: queue.Request{Key: k}}
 	j.State = queue.State(d.bounded(255))
 	if !j.State.Valid() {
 		d.fail(ErrValue)
@@ -70,8 +70,8 @@ func DecodeJob(k queue.Key, v []byte) (queue.Job, error) {
 	j.LastError, j.Reason = d.str(), d.str()
 	j.Leases, j.Deaths, j.Replays = uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1))
 	j.Payload = d.raw()
-	if version == jobWithCharge {
-		if j.Charge = (queue.Charge{Job: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.Job == "" {
+	if version == taskWithCharge {
+		if j.Charge = (queue.Charge{ID: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.ID == "" {
 			d.fail(ErrValue) // EncodeJob uses version 1 for a task without a charge
 		}
 	}

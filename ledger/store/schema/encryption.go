@@ -43,7 +43,7 @@ func AwaitEncryption(v kv.Value) (Encryption, error) {
 
 // SecretTables lists, in key order, the tables that have secret rows.
 var SecretTables = []string{
-	tableMeta, TableJob, TableSink, TableRegion, TableSaga, TableCode, TablePayment, TableApproval, TableErasure,
+	tableMeta, TableTask, TableSink, TableRegion, TableSaga, TableCode, TablePayment, TableApproval, TableErasure,
 }
 
 // Secret reports whether a row is encrypted in a store with a key. Besides codes, sinks and channels, that holds for
@@ -61,8 +61,8 @@ func (s *Keys) Secret(key []byte) (secret bool, prefix []byte) {
 		secret = k.Uint() == SinkRows
 	case TableRegion:
 		secret = k.Uint() == RegionRows
-	case TableJob:
-		secret = inSubTable(JobRows)
+	case TableTask:
+		secret = inSubTable(TaskRows)
 	case TableSaga:
 		secret = inSubTable(SagaRows)
 	case TableCode:

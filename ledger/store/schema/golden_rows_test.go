@@ -110,7 +110,7 @@ var rowTypes = map[string]rowType{
 		return &meta{incarnation, format}, err
 	}, withFormat),
 	"EncodeInbox":            row(EncodeInbox, DecodeInbox),
-	"EncodeJob":              row(EncodeJob, func(v []byte) (*queue.Job, error) { return ref(DecodeJob(queue.Key{}, v)) }),
+	"EncodeTask":             row(EncodeTask, func(v []byte) (*queue.Task, error) { return ref(DecodeTask(queue.Key{}, v)) }),
 	"EncodeLeader":           row(EncodeLeader, DecodeLeader),
 	"EncodeLimit":            row(EncodeLimit, func(v []byte) (*ledger.Limit, error) { return DecodeLimit("t", "l", v) }),
 	"EncodeException":        row(EncodeException, DecodeException),

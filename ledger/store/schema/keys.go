@@ -56,7 +56,7 @@ const (
 // Queue and fact tables; see keys_work.go.
 const (
 	TableDue   = "W"
-	TableJob   = "Q"
+	TableTask  = "Q"
 	TableDead  = "D"
 	TableInbox = "N"
 	TableFact  = "F"
@@ -67,7 +67,7 @@ var _ = map[string]struct{}{
 	tableMeta: {}, TableBudget: {}, TableBucket: {}, TableReservation: {}, TableBlock: {},
 	TableExpiry: {}, TableOutbox: {}, TableReceipt: {}, tableSignal: {}, TableCase: {},
 	TableAllocation: {}, tableLeader: {}, tableMember: {}, tableSession: {}, TableVerified: {}, TableRewind: {}, tableAliases: {},
-	TableDue: {}, TableJob: {}, TableDead: {}, TableInbox: {}, TableFact: {}, tableAPIKey: {}, TableErasure: {},
+	TableDue: {}, TableTask: {}, TableDead: {}, TableInbox: {}, TableFact: {}, tableAPIKey: {}, TableErasure: {},
 	TableCode: {}, TableCodeBatch: {}, TableGuess: {}, TableActivity: {}, TablePastUse: {}, TableLot: {}, tableCatalog: {}, tableOpening: {},
 	TableSink: {}, TableCursor: {}, tableRelay: {}, tableParked: {}, TableIndex: {},
 	TableLimit: {}, TableCount: {}, TableShare: {}, TableCalls: {}, TableSaga: {}, TablePayment: {}, tableCaseList: {}, tableReconcile: {}, TableApproval: {}, TableArchive: {}, TableRegion: {}, TableOrder: {}, TableHistory: {},

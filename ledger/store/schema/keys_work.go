@@ -33,11 +33,11 @@ const (
 	Lanes
 )
 
-// Sub-tables of TableJob and TableFact.
+// Sub-tables of TableTask and TableFact.
 const (
-	JobRows         = 0
-	jobCounts       = 1
-	jobOpen         = 2
+	TaskRows        = 0
+	taskCounts      = 1
+	taskOpen        = 2
 	factRows        = 0
 	FactByState     = 1
 	factDebts       = 2
@@ -53,44 +53,44 @@ func lane[R any](n int, elements ...any) Layout[R] {
 	return layout[R](TableDue, append([]any{n}, elements...)...)
 }
 
-// Jobs is the table of tasks.
-var Jobs = &Table[queue.Job]{
-	Name: "job", Layout: layout[queue.Job](TableJob, jobTenant, JobRows, jobQueue, jobID),
-	Identify: func(j *queue.Job) (string, string) { return j.Key.Tenant, j.Key.String() },
-	Encode:   EncodeJob,
-	decode: func(_ *Keys, j *queue.Job, row kv.KeyValue) (*queue.Job, error) {
-		return pointerTo(DecodeJob(j.Key, row.Value))
+// Tasks is the table of tasks.
+var Tasks = &Table[queue.Task]{
+	Name: "job", Layout: layout[queue.Task](TableTask, taskTenant, TaskRows, taskQueue, taskID),
+	Identify: func(j *queue.Task) (string, string) { return j.Key.Tenant, j.Key.String() },
+	Encode:   EncodeTask,
+	decode: func(_ *Keys, j *queue.Task, row kv.KeyValue) (*queue.Task, error) {
+		return pointerTo(DecodeTask(j.Key, row.Value))
 	},
 }
 
 // Indexes and counters of tasks.
 var (
-	_        = Jobs.index(jobLane(LaneReady))
-	_        = Jobs.index(jobLane(LaneLeased))
-	_        = Jobs.index(jobLane(LaneFinished))
-	deadJobs = Jobs.index(Index[queue.Job]{
-		Name: "dead-letter index", Layout: layout[queue.Job](TableDead, jobTenant, jobQueue, jobEnded, jobID),
-		When: func(j *queue.Job) bool { return j.State == queue.Dead },
+	_         = Tasks.index(taskLane(LaneReady))
+	_         = Tasks.index(taskLane(LaneLeased))
+	_         = Tasks.index(taskLane(LaneFinished))
+	deadTasks = Tasks.index(Index[queue.Task]{
+		Name: "dead-letter index", Layout: layout[queue.Task](TableDead, taskTenant, taskQueue, taskEnded, taskID),
+		When: func(j *queue.Task) bool { return j.State == queue.Dead },
 	})
-	jobsByState = Jobs.counter(Index[queue.Job]{Layout: layout[queue.Job](TableJob, jobTenant, jobCounts, jobQueue, jobState)})
-	openJobs    = Jobs.counter(Index[queue.Job]{
-		Layout: layout[queue.Job](TableJob, jobTenant, jobOpen), When: func(j *queue.Job) bool { return j.State.Open() },
+	tasksByState = Tasks.counter(Index[queue.Task]{Layout: layout[queue.Task](TableTask, taskTenant, taskCounts, taskQueue, taskState)})
+	openTasks    = Tasks.counter(Index[queue.Task]{
+		Layout: layout[queue.Task](TableTask, taskTenant, taskOpen), When: func(j *queue.Task) bool { return j.State.Open() },
 	})
 )
 
-func jobLane(n int) Index[queue.Job] {
-	return Index[queue.Job]{
-		Name: dueIndex, Layout: lane[queue.Job](n, jobTenant, jobQueue, jobDue, jobID),
-		When: func(j *queue.Job) bool { l, ok := LaneFor(j.State); return ok && l == uint64(n) },
+func taskLane(n int) Index[queue.Task] {
+	return Index[queue.Task]{
+		Name: dueIndex, Layout: lane[queue.Task](n, taskTenant, taskQueue, taskDue, taskID),
+		When: func(j *queue.Task) bool { l, ok := LaneFor(j.State); return ok && l == uint64(n) },
 	}
 }
 
-func jobTenant(j *queue.Job) *string   { return &j.Key.Tenant }
-func jobQueue(j *queue.Job) *string    { return &j.Key.Queue }
-func jobID(j *queue.Job) *string       { return &j.Key.ID }
-func jobDue(j *queue.Job) *time.Time   { return &j.Due }
-func jobEnded(j *queue.Job) *time.Time { return &j.Ended }
-func jobState(j *queue.Job) uint64     { return uint64(j.State) }
+func taskTenant(j *queue.Task) *string   { return &j.Key.Tenant }
+func taskQueue(j *queue.Task) *string    { return &j.Key.Queue }
+func taskID(j *queue.Task) *string       { return &j.Key.ID }
+func taskDue(j *queue.Task) *time.Time   { return &j.Due }
+func taskEnded(j *queue.Task) *time.Time { return &j.Ended }
+func taskState(j *queue.Task) uint64     { return uint64(j.State) }
 
 // LaneFor returns the due index lane for tasks in state st. It returns false for dead letters: they have no due time
 // and wait for an operator.
@@ -147,36 +147,36 @@ func (s *Keys) ReadDue(lane uint64, k []byte) (queue.Place, time.Time, KeyReader
 	return p, time.UnixMilli(int64(r.Uint())).UTC(), r
 }
 
-// JobsOf returns the key prefix of a queue's tasks.
-func (s *Keys) JobsOf(p queue.Place) Key { return Jobs.Prefix(s, p.Tenant, p.Queue) }
+// TasksOf returns the key prefix of a queue's tasks.
+func (s *Keys) TasksOf(p queue.Place) Key { return Tasks.Prefix(s, p.Tenant, p.Queue) }
 
-// Job returns the key of a task.
-func (s *Keys) Job(k queue.Key) Key { return s.JobsOf(k.Place()).Str(k.ID) }
+// Task returns the key of a task.
+func (s *Keys) Task(k queue.Key) Key { return s.TasksOf(k.Place()).Str(k.ID) }
 
-// ReadJob parses a key built by Job.
-func (s *Keys) ReadJob(k []byte) (queue.Key, error) {
-	j, err := Jobs.Parse(s, k)
+// ReadTask parses a key built by Task.
+func (s *Keys) ReadTask(k []byte) (queue.Key, error) {
+	j, err := Tasks.Parse(s, k)
 	return j.Key, err
 }
 
-// JobCountsOf returns the key prefix of a tenant's task counters.
-func (s *Keys) JobCountsOf(tenant string) Key { return jobsByState.Prefix(s, tenant) }
+// TaskCountsOf returns the key prefix of a tenant's task counters.
+func (s *Keys) TaskCountsOf(tenant string) Key { return tasksByState.Prefix(s, tenant) }
 
-// JobCount returns the key that counts a queue's tasks in a state.
-func (s *Keys) JobCount(p queue.Place, st queue.State) Key {
-	return jobsByState.Prefix(s, p.Tenant, p.Queue, uint64(st))
+// TaskCount returns the key that counts a queue's tasks in a state.
+func (s *Keys) TaskCount(p queue.Place, st queue.State) Key {
+	return tasksByState.Prefix(s, p.Tenant, p.Queue, uint64(st))
 }
 
-// InJobTable returns the tenant and sub-table of a key in the task table.
-func (s *Keys) InJobTable(k []byte) (tenant string, sub uint64, err error) {
-	r := s.Read(k, TableJob)
+// InTaskTable returns the tenant and sub-table of a key in the task table.
+func (s *Keys) InTaskTable(k []byte) (tenant string, sub uint64, err error) {
+	r := s.Read(k, TableTask)
 	tenant, sub = r.Str(), r.Uint()
 	return tenant, sub, r.Err
 }
 
-// ReadJobCount parses a key built by JobCount.
-func (s *Keys) ReadJobCount(k []byte) (queue.Place, queue.State, error) {
-	r := s.Read(k, TableJob)
+// ReadTaskCount parses a key built by TaskCount.
+func (s *Keys) ReadTaskCount(k []byte) (queue.Place, queue.State, error) {
+	r := s.Read(k, TableTask)
 	p := queue.Place{Tenant: r.Str()}
 	r.Uint() // sub-table
 	p.Queue = r.Str()
@@ -184,19 +184,19 @@ func (s *Keys) ReadJobCount(k []byte) (queue.Place, queue.State, error) {
 	return p, st, r.End()
 }
 
-// OpenJobs returns the key that counts a tenant's open tasks.
-func (s *Keys) OpenJobs(tenant string) Key { return openJobs.Prefix(s, tenant) }
+// OpenTasks returns the key that counts a tenant's open tasks.
+func (s *Keys) OpenTasks(tenant string) Key { return openTasks.Prefix(s, tenant) }
 
 // DeadOf returns the key prefix of a queue's dead letters.
-func (s *Keys) DeadOf(p queue.Place) Key { return deadJobs.Prefix(s, p.Tenant, p.Queue) }
+func (s *Keys) DeadOf(p queue.Place) Key { return deadTasks.Prefix(s, p.Tenant, p.Queue) }
 
 // Dead returns the key of a dead letter.
 func (s *Keys) Dead(died time.Time, k queue.Key) Key {
-	return deadJobs.Prefix(s, k.Tenant, k.Queue, died, k.ID)
+	return deadTasks.Prefix(s, k.Tenant, k.Queue, died, k.ID)
 }
 
 // ReadDead parses a key built by Dead.
 func (s *Keys) ReadDead(k []byte) (queue.Key, error) {
-	j, err := deadJobs.Parse(s, k)
+	j, err := deadTasks.Parse(s, k)
 	return j.Key, err
 }

@@ -31,7 +31,7 @@ func (s *Views) Archive() archive.Files { return s.files }
 
 // WithArchive returns views of the same store that read its archive through files.
 func (s *Views) WithArchive(files archive.Files) *Views {
-	return New(s.db, s.calls, s.cases, s.jobs, files)
+	return New(s.db, s.calls, s.cases, s.due, files)
 }
 
 // ArchiveFiles calls visit for the row of each archive file, in file number order.

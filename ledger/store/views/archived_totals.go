@@ -30,8 +30,8 @@ func (s *Views) readCharges(ctx context.Context, wallet ledger.BucketID, first, 
 		return scan(func(b *ledger.Block) error {
 			h.Blocks = append(h.Blocks, b)
 			for i := range b.Entries {
-				if en := &b.Entries[i]; charges.IsCost(en) && en.Benefit == ledger.JobBenefit {
-					keys = append(keys, ledger.JobKey(wallet.Budget.Tenant, en.Order))
+				if en := &b.Entries[i]; charges.IsCost(en) && en.Benefit == ledger.ChargeBenefit {
+					keys = append(keys, ledger.ChargeKey(wallet.Budget.Tenant, en.Order))
 				}
 			}
 			return nil

@@ -97,7 +97,7 @@ func (s *Views) Explain(ctx context.Context, tenant, order, benefit string) (*Ex
 // addRelatedEvents appends, unsorted, the rejected benefits of an order's latest cart revision and, if k.Benefit is
 // empty, the events of the order's payments, pending facts, approvals and sagas.
 func (s *Views) addRelatedEvents(ctx context.Context, ex *Explanation, k ledger.OrderKey, calls []schema.Calls) error {
-	if k.IsJob() {
+	if k.IsCharge() {
 		return nil
 	}
 	type source = func(r kv.Reader, tenant, order string) ([]TimelineEvent, error)

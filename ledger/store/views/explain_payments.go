@@ -11,7 +11,7 @@ import (
 
 // paymentEvents returns the events of an order's payments and their reports.
 func (s *Views) paymentEvents(r kv.Reader, tenant, order string) ([]TimelineEvent, error) {
-	payments, err := s.jobs.OrderPayments(r, tenant, order)
+	payments, err := s.due.OrderPayments(r, tenant, order)
 	if err != nil {
 		return nil, err
 	}

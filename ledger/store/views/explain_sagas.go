@@ -23,7 +23,7 @@ func (s *Views) sagaEvents(r kv.Reader, tenant, order string, reservations []led
 			keys = append(keys, k)
 		}
 	}
-	sagas, err := db.Gather(r, keys, s.jobs.SagaIn)
+	sagas, err := db.Gather(r, keys, s.due.SagaIn)
 	for _, sg := range sagas {
 		if sg == nil {
 			continue

@@ -79,7 +79,7 @@ func (s *Views) ReadOrder(r kv.Reader, tenant, id string) (*order.Order, error) 
 		if err != nil {
 			return nil, err
 		}
-		if !res.Key.IsJob() {
+		if !res.Key.IsCharge() {
 			o.Benefits = append(o.Benefits, res)
 		}
 	}

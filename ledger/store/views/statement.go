@@ -36,9 +36,9 @@ type StatementQuery struct {
 	Wallet ledger.BudgetID
 	// From and Cutoff are the ends of the period, both included. Either may be zero.
 	From, Cutoff time.Time
-	// ByJob gives each charge or order one row, with its net cost in the period. Holds are not costs, so the Available
+	// ByCharge gives each charge or order one row, with its net cost in the period. Holds are not costs, so the Available
 	// amount of every balance then includes held credits.
-	ByJob       bool
+	ByCharge    bool
 	NewestFirst bool
 	// WithArchive covers archived entries too. Otherwise the statement starts after them, and a time among them is
 	// rejected with GONE.
@@ -107,7 +107,7 @@ func (s *Views) beginStatement(ctx context.Context, q *StatementQuery) (*Stateme
 // listName returns the name to which the query's page tokens are bound.
 func (q *StatementQuery) listName() string {
 	name := fmt.Sprintf("statement/%s/%s/%d/%d", q.Wallet.Tenant, q.Wallet, schema.UnixMilli(q.From), schema.UnixMilli(q.Cutoff))
-	if q.ByJob {
+	if q.ByCharge {
 		name += "/jobs"
 	}
 	if q.NewestFirst {
@@ -175,7 +175,7 @@ func (st *statementReader) openPage(p db.Page) error {
 	k := st.s.keys.Read(key, schema.TableBlock)
 	k.Bucket()
 	st.next, st.last = k.Uint(), k.Uint()
-	if st.q.ByJob {
+	if st.q.ByCharge {
 		st.net = int64(k.Uint())
 	}
 	if k.End() != nil {
@@ -191,15 +191,15 @@ func (st *statementReader) token() string {
 	}
 
 	k := st.s.keys.Block(st.bucket, st.next).Uint(st.last)
-	if st.q.ByJob {
+	if st.q.ByCharge {
 		k = k.Uint(uint64(st.net))
 	}
 	return st.s.db.PageToken(st.list, k)
 }
 
-// Job returns the reservation of a wallet charge. The argument job is the charge's ID; it is unrelated to queue tasks.
-func (s *Views) Job(ctx context.Context, tenant, job string) (*ledger.Reservation, error) {
-	res, err := s.Reservation(ctx, ledger.JobKey(tenant, job))
+// Charge returns the reservation of a wallet charge. The argument job is the charge's ID; it is unrelated to queue tasks.
+func (s *Views) Charge(ctx context.Context, tenant, job string) (*ledger.Reservation, error) {
+	res, err := s.Reservation(ctx, ledger.ChargeKey(tenant, job))
 	var r *ledger.Rejection
 	if errors.As(err, &r) && r.Code == ledger.ReservationNotFound {
 		return nil, &ledger.Rejection{

@@ -17,8 +17,8 @@ func (st *statementReader) describeRows(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if st.q.ByJob {
-		st.groupByJob(attempts)
+	if st.q.ByCharge {
+		st.groupByCharge(attempts)
 	}
 
 	v := st.view
@@ -36,7 +36,7 @@ func (st *statementReader) describeRows(ctx context.Context) error {
 }
 
 func (st *statementReader) usageOf(a *ledger.Attempt, seq uint64) ledger.ModelUsage {
-	if st.q.ByJob {
+	if st.q.ByCharge {
 		return a.UsageIn(st.first, st.last)
 	}
 	return a.UsageIn(seq, seq)
@@ -141,7 +141,7 @@ func (a *Reading) fillFrom(ctx context.Context, number uint64, prefix []byte, wa
 
 // grantsOf returns what the row at entry seq took from each grant, or returned to it.
 func (st *statementReader) grantsOf(a *ledger.Attempt, seq uint64) []ledger.Grant {
-	if st.q.ByJob {
+	if st.q.ByCharge {
 		return netPayers(a, st.first, st.last)
 	}
 

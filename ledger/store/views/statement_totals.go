@@ -35,7 +35,7 @@ type StatementTotal struct {
 func (s *Views) StatementTotals(
 	ctx context.Context, q StatementQuery, attribute string, zone *time.Location, p db.Page,
 ) (*Statement, string, error) {
-	q.ByJob = true
+	q.ByCharge = true
 	st := &totalsReader{
 		statementReader: s.newStatementReader(q, q.listName()+"/totals"),
 		stored:          charges.Reader{DB: s.db, Wallet: q.Wallet, Attribute: attribute, Zone: zone},

@@ -20,13 +20,13 @@ type Views struct {
 	keys  *schema.Keys
 	calls *calls.Calls
 	cases *cases.Cases
-	jobs  *due.Jobs
+	due   *due.Store
 	files archive.Files
 }
 
 // New returns the views of a store. files is its archive, or nil if it has none.
-func New(d *db.DB, callLog *calls.Calls, c *cases.Cases, j *due.Jobs, files archive.Files) *Views {
-	return &Views{db: d, keys: &d.Keys, calls: callLog, cases: c, jobs: j, files: files}
+func New(d *db.DB, callLog *calls.Calls, c *cases.Cases, j *due.Store, files archive.Files) *Views {
+	return &Views{db: d, keys: &d.Keys, calls: callLog, cases: c, due: j, files: files}
 }
 
 // Now returns the ledger's current time, against which stored times are compared.

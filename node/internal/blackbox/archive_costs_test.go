@@ -27,7 +27,7 @@ import (
 func (m *mall) meter(calls, wallets int) {
 	command := func(op ledger.Op, i int) ledger.Command {
 		team := i % 2 * (1 + i/2%(wallets-1))
-		key := ledger.JobKey("t1", fmt.Sprintf("%036x", uint64(i)*0x9e3779b97f4a7c15))
+		key := ledger.ChargeKey("t1", fmt.Sprintf("%036x", uint64(i)*0x9e3779b97f4a7c15))
 		if op == ledger.OpSettle {
 			return ledger.Command{Op: op, Key: key, Amount: 1}
 		}
@@ -212,7 +212,7 @@ func TestStatementReadsASmallFileOnce(t *testing.T) {
 
 	searches := 0
 	reader := m.OpenPeer(m.Engine, store.Options{Archive: searchedFiles{m.files, &searches}})
-	query := views.StatementQuery{Wallet: storetest.Budget(walletNumber(1)), ByJob: true, WithArchive: true}
+	query := views.StatementQuery{Wallet: storetest.Budget(walletNumber(1)), ByCharge: true, WithArchive: true}
 	statement, _, err := reader.QueryStatement(t.Context(), query, db.Page{})
 	m.check(err)
 

@@ -121,7 +121,7 @@ func (s *shopModel) useCoupon(id string, customer int) {
 
 func (s *shopModel) charge(id string, wallet int, amount int64) {
 	c := storetest.Reserve(walletNumber(wallet), "", amount)
-	c.Op, c.Key, c.TTL = ledger.OpCharge, ledger.JobKey("t1", id), 0
+	c.Op, c.Key, c.TTL = ledger.OpCharge, ledger.ChargeKey("t1", id), 0
 	s.Must(c)
 
 	left := &s.grants[wallet]
@@ -144,7 +144,7 @@ func (s *shopModel) refund() {
 
 	p := refundable[s.random.IntN(len(refundable))]
 	c := ledger.Command{Op: ledger.OpReverse, Key: p.key, ID: "refund-" + p.key.Order, Amount: p.amount}
-	if p.key.IsJob() {
+	if p.key.IsCharge() {
 		c.Op = ledger.OpRefund
 	}
 

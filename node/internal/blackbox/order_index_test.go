@@ -58,7 +58,7 @@ func (m *mall) sweep(cutoff time.Time) {
 // expectCustomerOne checks what is known of a customer with a checkout and a rejected charge.
 func (m *mall) expectCustomerOne(when string) {
 	m.t.Helper()
-	m.expect("the wallet's orders "+when, m.ordersOfWallet(1), []string{"much-1/" + ledger.JobBenefit + " REJECTED", "o-1/credit COMMITTED"})
+	m.expect("the wallet's orders "+when, m.ordersOfWallet(1), []string{"much-1/" + ledger.ChargeBenefit + " REJECTED", "o-1/credit COMMITTED"})
 	m.expect("the export "+when, m.export(1), "[order much-1 order o-1 wallet w-0000001]")
 }
 

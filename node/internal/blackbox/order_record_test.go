@@ -98,7 +98,7 @@ func (d orderDesk) found(id string) []string {
 func (d orderDesk) backfill() {
 	for more := true; more; {
 		var err error
-		more, err = d.Jobs.ListEarlierOrders(d.t.Context())
+		more, err = d.Due.ListEarlierOrders(d.t.Context())
 		d.check(err)
 	}
 }

@@ -82,7 +82,7 @@ func (s *seeder) command(at int, op ledger.Op, order, benefit, id string, amount
 func (s *seeder) pays(at int, order, id string, results ...payment.Result) {
 	s.steps[at].do = append(s.steps[at].do, func() {
 		r := payment.Request{Tenant: "default", ID: id, Order: order, Amount: 10_000, Currency: "BRL", Channel: "acme"}.Normalize()
-		if _, err := s.store.Jobs.StartPayment(context.Background(), r); err != nil {
+		if _, err := s.store.Due.StartPayment(context.Background(), r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
 		for _, result := range results {
@@ -92,7 +92,7 @@ func (s *seeder) pays(at int, order, id string, results ...payment.Result) {
 }
 
 func (s *seeder) reports(id string, r payment.Report) {
-	if _, err := s.store.Jobs.ReportPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
+	if _, err := s.store.Due.ReportPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
 }
@@ -101,7 +101,7 @@ func (s *seeder) reports(id string, r payment.Report) {
 func (s *seeder) refunds(at int, order, id string, amount int64) {
 	s.steps[at].do = append(s.steps[at].do, func() {
 		r := payment.Return{ID: "r-" + order, Amount: 100, Lines: []fact.Line{{Benefit: "a", Amount: amount}}}
-		if _, err := s.store.Jobs.RefundPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
+		if _, err := s.store.Due.RefundPayment(context.Background(), payments.Key{Tenant: "default", ID: id}, r); err != nil {
 			s.Fatal(storetest.Causes(err))
 		}
 		s.reports(id, payment.Report{Refund: r.ID, Result: payment.ResultSucceeded, Source: payment.ByCaller})
@@ -215,7 +215,7 @@ var faultyPayments = map[casefile.Kind]func(s *seeder, o string){
 	casefile.MissingThere: func(s *seeder, o string) {
 		s.pays(1, o, "p-"+o, payment.ResultSucceeded)
 		s.steps[2].do = append(s.steps[2].do, func() {
-			if _, err := s.store.Jobs.MarkPaymentMissing(context.Background(), payments.Key{Tenant: "default", ID: "p-" + o}); err != nil {
+			if _, err := s.store.Due.MarkPaymentMissing(context.Background(), payments.Key{Tenant: "default", ID: "p-" + o}); err != nil {
 				s.Fatal(storetest.Causes(err))
 			}
 		})

@@ -91,7 +91,7 @@ func (w release) storyOfLines() {
 func (w release) wantListed() {
 	for more := true; more; {
 		var err error
-		more, err = w.store.Jobs.ListEarlierOrders(w.Context())
+		more, err = w.store.Due.ListEarlierOrders(w.Context())
 		w.must(nil, err)
 	}
 

@@ -354,7 +354,7 @@ func (w release) storyOfPayments() {
 	w.pay("cart", "cart")
 
 	// The node stops after it has stored the success, and before it has applied the fact.
-	w.must(w.store.Jobs.ReportPayment(ctx, payments.Key{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
+	w.must(w.store.Due.ReportPayment(ctx, payments.Key{Tenant: "t1", ID: "unapplied"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}))
 	w.expect("PAY", 10000, 6900, 1500, 1600, 0)
 }
 
@@ -366,7 +366,7 @@ func (w release) storyOfFacts() {
 	w.ok(w.client.Reserve(w.Context(), reserve("FACTS", "refund-first", 200)))
 	w.submit(says(refunded, "refund-first", "r-1", line(50)), says(paid, "paid-first", "p-1", line(400)))
 	stored := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: says(paid, "stored", "p-1").GetEventId()}, Kind: fact.PaymentSucceeded, Order: "stored", Ref: "p-1"}
-	w.must(w.store.Jobs.SubmitFacts(w.Context(), []fact.Fact{stored.Normalize()}, fact.DefaultSchedule()))
+	w.must(w.store.Due.SubmitFacts(w.Context(), []fact.Fact{stored.Normalize()}, fact.DefaultSchedule()))
 }
 
 // storyOfApprovals leaves a funding that needed no approval, and a refund that waits for one.

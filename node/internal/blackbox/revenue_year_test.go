@@ -69,7 +69,7 @@ func (y *tradingYear) trade(key string) {
 		y.Do(ledger.Command{Op: ledger.OpVoidGrant, Budget: g.Budget, ID: key, Amount: amount, Terms: &ledger.Terms{Name: g.ID, IntoDebt: true}})
 	case n < 12 && len(y.spends) > 0:
 		refund := ledger.Command{Op: ledger.OpReverse, Key: y.recent(y.spends).Key, ID: key, Amount: 1 + amount/8}
-		if refund.Key.IsJob() {
+		if refund.Key.IsCharge() {
 			refund.Op = ledger.OpRefund
 		}
 		y.Do(refund)
@@ -105,7 +105,7 @@ func (y *tradingYear) recent(from []ledger.Command) ledger.Command {
 
 // spend pays an order with a card, or charges a team.
 func (y *tradingYear) spend(grant ledger.Command, key string, amount int64) {
-	c := ledger.Command{Op: ledger.OpCharge, Key: ledger.JobKey("t1", key), Budget: grant.Budget, Amount: amount, Currency: grant.Currency}
+	c := ledger.Command{Op: ledger.OpCharge, Key: ledger.ChargeKey("t1", key), Budget: grant.Budget, Amount: amount, Currency: grant.Currency}
 	if grant.Currency == "BRL" {
 		hold := storetest.Reserve(grant.Budget.Key, key, amount)
 		hold.Wallet = true

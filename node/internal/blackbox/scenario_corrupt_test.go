@@ -45,7 +45,7 @@ func TestCorruptRowDoesNotStopExpiry(t *testing.T) {
 			w.pay("p", "damaged")
 			if name == "fact" { // the payment succeeds, but its fact is not applied
 				report := payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
-				if _, err := w.store.Jobs.ReportPayment(ctx, payments.Key{Tenant: "default", ID: "p"}, report); err != nil {
+				if _, err := w.store.Due.ReportPayment(ctx, payments.Key{Tenant: "default", ID: "p"}, report); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -268,7 +268,7 @@ func TestHoldsLiveUntilASuccessIsApplied(t *testing.T) {
 		w.pay("p", "o")
 		// The store records the success and its fact, but applies nothing, as if the node had crashed.
 		key, report := payments.Key{Tenant: "default", ID: "p"}, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}
-		if _, err := w.store.Jobs.ReportPayment(w.Context(), key, report); err != nil {
+		if _, err := w.store.Due.ReportPayment(w.Context(), key, report); err != nil {
 			w.Fatal(err)
 		}
 		w.expire(time.Hour)

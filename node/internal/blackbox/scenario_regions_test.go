@@ -106,7 +106,7 @@ func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []
 		})
 		others := regionLink{regions.New("", nil, false), l.cut}
 		var err error
-		if l.transferScanner, err = scan.NewTransfers(scan.DefaultWorkConfig(), l.store.Jobs, l.store.Regions, others, zerolog.Nop()); err != nil {
+		if l.transferScanner, err = scan.NewTransfers(scan.DefaultWorkConfig(), l.store.Due, l.store.Regions, others, zerolog.Nop()); err != nil {
 			t.Fatal(err)
 		}
 		if l.shares, err = scan.NewShares(scan.DefaultSharesConfig(), l.store, l.store.Regions, others, l.exec, zerolog.Nop()); err != nil {

@@ -43,7 +43,7 @@ func (w *world) service(s *participanttest.Service) string {
 
 // runner returns a saga runner.
 func (w *world) runner() *sagas.Runner {
-	return sagas.New(w.store.Jobs, w.exec, outbound.NewCaller(outbound.Deps{Private: true}), zerolog.Nop())
+	return sagas.New(w.store.Due, w.exec, outbound.NewCaller(outbound.Deps{Private: true}), zerolog.Nop())
 }
 
 // begin starts a saga from abbreviated step definitions, in which URL stands for the service's URL.
@@ -336,7 +336,7 @@ func TestSagasWhileNodesComeAndGo(t *testing.T) {
 // comeAndGo runs a node that adopts due sagas and then stops.
 func (w *world) comeAndGo() {
 	other := w.runner()
-	work, err := scan.NewWork(scan.DefaultWorkConfig(), w.store.Jobs, w.facts, zerolog.Nop())
+	work, err := scan.NewWork(scan.DefaultWorkConfig(), w.store.Due, w.facts, zerolog.Nop())
 	if err != nil {
 		w.Error(err)
 		return

@@ -138,7 +138,7 @@ func (w campaign) expectStock(inStock, active, expired, revoked, claimed int64) 
 // expectNotes checks the queued notes, given as "type subject".
 func (w campaign) expectNotes(want ...string) {
 	w.Helper()
-	notes := answered(w.store.Jobs.Notes(w.Context(), "default", 100))(w)
+	notes := answered(w.store.Due.Notes(w.Context(), "default", 100))(w)
 	var got []string
 	for _, n := range notes {
 		got = append(got, n.What+" "+n.About)
@@ -147,7 +147,7 @@ func (w campaign) expectNotes(want ...string) {
 	if slices.Sort(got); !slices.Equal(got, slices.Sorted(slices.Values(want))) {
 		w.Errorf("the notes are %q, want %q", got, want)
 	}
-	if err := w.store.Jobs.Told(w.Context(), notes); err != nil {
+	if err := w.store.Due.Told(w.Context(), notes); err != nil {
 		w.Fatal(err)
 	}
 }

@@ -107,7 +107,7 @@ func TestTwoWorkScanners(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.budget("SPRING", 4, 100_000, nil)
-		other, err := scan.NewWork(scan.DefaultWorkConfig(), w.store.Jobs, w.facts, zerolog.Nop())
+		other, err := scan.NewWork(scan.DefaultWorkConfig(), w.store.Due, w.facts, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +156,7 @@ func TestFactFloodStarvesNobody(t *testing.T) {
 		ctx := context.Background()
 		cfg := scan.DefaultWorkConfig()
 		cfg.PassLimit, cfg.Owners = 10, 10
-		small, err := scan.NewWork(cfg, w.store.Jobs, w.facts, zerolog.Nop())
+		small, err := scan.NewWork(cfg, w.store.Due, w.facts, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}

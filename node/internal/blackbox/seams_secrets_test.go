@@ -74,7 +74,7 @@ func TestChannelURLIsRedacted(t *testing.T) {
 		w.hidesSecret(w.client.SetChannel(ctx, shown))
 		shown.Url = strings.Replace(shown.GetUrl(), "psp", "other", 1)
 		w.refusedAsRedacted(w.client.SetChannel(ctx, shown))
-		if v, err := w.store.Jobs.Channel(ctx, "default", "acme"); err != nil || v.Channel.URL != url || v.Channel.Secret != participanttest.Secret || !v.Channel.Paused {
+		if v, err := w.store.Due.Channel(ctx, "default", "acme"); err != nil || v.Channel.URL != url || v.Channel.Secret != participanttest.Secret || !v.Channel.Paused {
 			w.Errorf("stored %+v, %v", v, err)
 		}
 	})

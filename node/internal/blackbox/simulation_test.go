@@ -181,7 +181,7 @@ func (s *simulation) days(n int) {
 	for range 24 * n {
 		s.w.expire(time.Hour)
 		for {
-			due, err := s.w.store.Jobs.DuePayments(ctx, "default", 1)
+			due, err := s.w.store.Due.DuePayments(ctx, "default", 1)
 			if err != nil {
 				s.Fatal(err)
 			}

@@ -131,7 +131,7 @@ func TestTokensByModelOutlastTheArchiveAndAnErasure(t *testing.T) {
 	w := newLargeTeam(t, storetest.New(t))
 	w.statesUsage = true
 	w.meter(650, time.Hour)
-	w.Must(ledger.Command{Op: ledger.OpRefund, Key: ledger.JobKey("t1", "call-2"), ID: "goodwill", Amount: 10})
+	w.Must(ledger.Command{Op: ledger.OpRefund, Key: ledger.ChargeKey("t1", "call-2"), ID: "goodwill", Amount: 10})
 	w.age(48 * time.Hour)
 	w.meter(150, time.Hour)
 

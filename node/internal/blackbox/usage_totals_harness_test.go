@@ -36,7 +36,7 @@ func newLargeTeam(t *testing.T, base *storetest.Store) *largeTeam {
 }
 
 func onCall(op ledger.Op, call int, amount int64) ledger.Command {
-	return ledger.Command{Op: op, Key: ledger.JobKey("t1", fmt.Sprint("call-", call)), Amount: amount}
+	return ledger.Command{Op: op, Key: ledger.ChargeKey("t1", fmt.Sprint("call-", call)), Amount: amount}
 }
 
 // newCall returns a charge or a hold of one of 20 members.
@@ -121,7 +121,7 @@ type usageQuery struct {
 }
 
 func (w *largeTeam) byMember() usageQuery {
-	q := views.StatementQuery{Wallet: w.wallet, ByJob: true, WithArchive: true}
+	q := views.StatementQuery{Wallet: w.wallet, ByCharge: true, WithArchive: true}
 	return usageQuery{StatementQuery: q, attribute: "member", pageSize: db.MaxPageSize}
 }
 

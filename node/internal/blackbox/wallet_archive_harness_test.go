@@ -143,7 +143,7 @@ func (m *mall) checkOut(from, to int) {
 func (m *mall) overspend(i int) {
 	m.t.Helper()
 	c := storetest.Reserve(walletNumber(i), "", 5000)
-	c.Op, c.Key, c.TTL = ledger.OpCharge, ledger.JobKey("t1", fmt.Sprint("much-", i)), 0
+	c.Op, c.Key, c.TTL = ledger.OpCharge, ledger.ChargeKey("t1", fmt.Sprint("much-", i)), 0
 	c.Attributes = []ledger.Attribute{customerNumber(i)}
 	m.Refused(ledger.InsufficientBudget, c)
 }

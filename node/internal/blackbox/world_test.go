@@ -72,12 +72,12 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 	if w.expiry, err = scan.New(scan.DefaultConfig(), w.store, w.exec, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	if w.work, err = scan.NewWork(scan.DefaultWorkConfig(), w.store.Jobs, w.facts, zerolog.Nop()); err != nil {
+	if w.work, err = scan.NewWork(scan.DefaultWorkConfig(), w.store.Due, w.facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	pays := payments.New(w.store.Jobs, w.facts, chain.Orders, asker.New(outbound.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
+	pays := payments.New(w.store.Due, w.facts, chain.Orders, asker.New(outbound.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
 	w.expiry.BeforeExpire(pays.ExtendHolds)
-	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Jobs, pays.PollDue, zerolog.Nop()); err != nil {
+	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Due, pays.PollDue, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
 	w.sagas = w.runner()
@@ -91,8 +91,8 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 	w.drivers = relay.NewDrivers(outbound.Deps{Private: true})
 	deps := server.Deps{
 		Executor: chain.Internal, Reader: w.store.Auditor(), Lists: w.store.Lists, Orders: w.store.Reconciler, Previewer: w.store, Limits: w.store.Limits, Cases: w.store.Cases, Regions: w.store.Regions, Maintainer: w.store.Auditor(), Log: zerolog.Nop(),
-		Queue: w.store.Jobs, Facts: w.facts, FactLists: w.store.Jobs, Sagas: w.sagas, SagaLists: w.store.Jobs, Approvals: w.store.Approvals,
-		Coupons: w.store.Coupons, CodeChecker: w.store, Imports: w.store.Store, Payments: pays, PaymentStore: w.store.Jobs, Reports: w.store.Reports(), Leaving: leaving,
+		Queue: w.store.Due, Facts: w.facts, FactLists: w.store.Due, Sagas: w.sagas, SagaLists: w.store.Due, Approvals: w.store.Approvals,
+		Coupons: w.store.Coupons, CodeChecker: w.store, Imports: w.store.Store, Payments: pays, PaymentStore: w.store.Due, Reports: w.store.Reports(), Leaving: leaving,
 		Events: w.store.Outbox, EventSignals: w.signals, EventAttributes: w.store.Outbox.AddAttributes, Sinks: w.store.Outbox, SinkDrivers: w.drivers, Privacy: w.store.Privacy,
 		Keys: w.store.DB(), Locator: locate.New(st.Store, regions.New("", nil, false)),
 		Status: func(context.Context) server.Status { return server.Status{} },

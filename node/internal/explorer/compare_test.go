@@ -117,7 +117,7 @@ func (at *position) after(kind model.Kind) (now, calm time.Duration) {
 // catchUp does what a node does in the background: it evaluates open facts again, and reconciles the order.
 func (p *product) catchUp() {
 	ctx := p.t.Context()
-	view, err := p.store.Jobs.OrderFacts(ctx, tenant, orderID)
+	view, err := p.store.Due.OrderFacts(ctx, tenant, orderID)
 	p.must(err)
 	if slices.ContainsFunc(view.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		p.must(p.facts.Settle(ctx, tenant, orderID))

@@ -75,7 +75,7 @@ func newProduct(t *testing.T, world model.State, format uint64) *product {
 	p.must(err)
 	chain.Shard.SetPeers(secondNode{chain.Shard})
 	p.exec, p.facts = chain.Internal, chain.Facts
-	p.payments = payments.New(p.store.Jobs, p.facts, p.exec, nil, zerolog.Nop())
+	p.payments = payments.New(p.store.Due, p.facts, p.exec, nil, zerolog.Nop())
 	expiryConfig := scan.DefaultConfig()
 	expiryConfig.Rate, expiryConfig.CatchUpRate = 1<<24, 1<<24
 	p.expiry, err = scan.New(expiryConfig, p.store, p.exec, zerolog.Nop())

@@ -59,7 +59,7 @@ func (l *Locator) answerOrders(ctx context.Context, tenant string, questions []*
 func (l *Locator) readOrders(ctx context.Context, tenant string, ids []string) ([]*fact.View, error) {
 	views := make([]*fact.View, len(ids))
 	err := db.Overlap(ctx, len(ids), maxReads, func(i int) (err error) {
-		views[i], err = l.store.Jobs.OrderFacts(ctx, tenant, ids[i])
+		views[i], err = l.store.Due.OrderFacts(ctx, tenant, ids[i])
 		return err
 	})
 	return views, cmp.Or(err, ctx.Err())

@@ -57,7 +57,7 @@ func (l *Locator) keepReport(ctx context.Context, c *ledger.Command, owner strin
 
 	// The call is rejected either way, so its sender still has the report if this fails.
 	f := fact.OfMisdirected(c.Key.Tenant, c.Key.Order, kind, c.ID, revision)
-	_ = l.store.Jobs.KeepMisdirected(ctx, f, unheardBy(owner, &f))
+	_ = l.store.Due.KeepMisdirected(ctx, f, unheardBy(owner, &f))
 }
 
 func (f *FollowUp) followFacts(ctx context.Context, peers map[string]region.Region) error {
@@ -82,7 +82,7 @@ func (f *FollowUp) followFacts(ctx context.Context, peers map[string]region.Regi
 
 // followList asks about the due facts on the next page of a list.
 func (f *FollowUp) followList(ctx context.Context, peers map[string]region.Region, list factList) error {
-	rows, next, err := f.store.Jobs.Facts(ctx, list.tenant, list.state, db.Page{Size: factsPerPage, Token: f.pages[list]})
+	rows, next, err := f.store.Due.Facts(ctx, list.tenant, list.state, db.Page{Size: factsPerPage, Token: f.pages[list]})
 	f.pages.Put(list, next, maxRemembered)
 	if err != nil {
 		return err
@@ -135,7 +135,7 @@ func (f *FollowUp) askAboutFacts(ctx context.Context, peers map[string]region.Re
 			return nil
 		}
 
-		_, err := f.store.Jobs.MarkFacts(ctx, row.Order, []fact.Verdict{verdict}, fact.DefaultSchedule())
+		_, err := f.store.Due.MarkFacts(ctx, row.Order, []fact.Verdict{verdict}, fact.DefaultSchedule())
 		return err
 	})
 }

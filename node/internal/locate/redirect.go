@@ -164,10 +164,10 @@ func (l *Locator) belongsHere(ctx context.Context, m *miss) bool {
 	switch {
 	case m.home() != "", c.Grant != nil: // a redemption's wallet is here
 		return true
-	case c.Key.Order == "", c.Key.Benefit == ledger.JobBenefit:
+	case c.Key.Order == "", c.Key.Benefit == ledger.ChargeBenefit:
 		return false
 	}
 
-	view, err := l.store.Jobs.OrderFacts(ctx, m.tenant(), c.Key.Order)
+	view, err := l.store.Due.OrderFacts(ctx, m.tenant(), c.Key.Order)
 	return err != nil || view.Presence().Benefits
 }

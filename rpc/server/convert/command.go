@@ -52,7 +52,7 @@ func CommandOf(tenant string, m *cofferv1.Command) (ledger.Command, *ledger.Reje
 	case *cofferv1.Command_Refund:
 		return RefundOf(tenant, c.Refund)
 	case *cofferv1.Command_ReclaimCharge:
-		return JobCommand(ledger.OpReclaimCharge, tenant, c.ReclaimCharge), nil
+		return ChargeCommand(ledger.OpReclaimCharge, tenant, c.ReclaimCharge), nil
 	case *cofferv1.Command_Hold:
 		return HoldOf(tenant, c.Hold)
 	case *cofferv1.Command_Settle:
@@ -171,7 +171,7 @@ func ReinstateOf(tenant string, m *cofferv1.ReinstateRequest) ledger.Command {
 func ResolveOf(tenant string, m *cofferv1.ResolveRequest) ledger.Command {
 	c := orderCommand(ledger.OpResolve, tenant, m)
 	c.ID, c.Target = m.GetId(), opOf(m.GetOperation())
-	if c.Target == ledger.OpRefund && !c.Key.IsJob() {
+	if c.Target == ledger.OpRefund && !c.Key.IsCharge() {
 		c.Target = ledger.OpReverse
 	}
 	return c

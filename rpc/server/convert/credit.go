@@ -20,9 +20,9 @@ type chargeRequest interface {
 	GetCorrelationId() string
 }
 
-// JobCommand returns a command for a wallet charge with only the common fields set.
-func JobCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
-	c := ledger.Command{Op: op, Key: ledger.JobKey(tenant, m.GetJobId()), Attempt: m.GetAttempt(), Correlation: m.GetCorrelationId()}
+// ChargeCommand returns a command for a wallet charge with only the common fields set.
+func ChargeCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
+	c := ledger.Command{Op: op, Key: ledger.ChargeKey(tenant, m.GetJobId()), Attempt: m.GetAttempt(), Correlation: m.GetCorrelationId()}
 	c.Budget = optionalBudget(tenant, m.GetWallet())
 	if op.Opens() {
 		c.Budget.Tenant = tenant // set even without a wallet, so that validation reports the wallet as missing
@@ -32,7 +32,7 @@ func JobCommand(op ledger.Op, tenant string, m chargeRequest) ledger.Command {
 
 // ChargeOf converts a Charge request to a command.
 func ChargeOf(tenant string, m *cofferv1.ChargeRequest) ledger.Command {
-	c := JobCommand(ledger.OpCharge, tenant, m)
+	c := ChargeCommand(ledger.OpCharge, tenant, m)
 	c.Amount, c.Currency, c.Attributes = m.GetAmountMinor(), m.GetCurrency(), AttributesOf(m.GetAttributes())
 	c.Delivered, c.Usage = m.GetDelivered(), usageOf(m.GetUsage())
 	return c
@@ -40,7 +40,7 @@ func ChargeOf(tenant string, m *cofferv1.ChargeRequest) ledger.Command {
 
 // HoldOf converts a Hold request to a command.
 func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rejection) {
-	c := JobCommand(ledger.OpHold, tenant, m)
+	c := ChargeCommand(ledger.OpHold, tenant, m)
 	c.Amount, c.Currency, c.Attributes = m.GetAmountMinor(), m.GetCurrency(), AttributesOf(m.GetAttributes())
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("ttl", m.GetTtl())
@@ -49,7 +49,7 @@ func HoldOf(tenant string, m *cofferv1.HoldRequest) (ledger.Command, *ledger.Rej
 
 // SettleOf converts a Settle request to a command.
 func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
-	c := JobCommand(ledger.OpSettle, tenant, m)
+	c := ChargeCommand(ledger.OpSettle, tenant, m)
 	c.ID, c.Amount, c.Partial = m.GetOperationId(), m.GetAmountMinor(), m.GetPartial()
 	c.Usage = usageOf(m.GetUsage())
 	return c
@@ -57,7 +57,7 @@ func SettleOf(tenant string, m *cofferv1.SettleRequest) ledger.Command {
 
 // ReleaseHoldOf converts a ReleaseHold request to a command.
 func ReleaseHoldOf(tenant string, m *cofferv1.ReleaseHoldRequest) ledger.Command {
-	c := JobCommand(ledger.OpRelease, tenant, m)
+	c := ChargeCommand(ledger.OpRelease, tenant, m)
 	c.ID = m.GetOperationId()
 	return c
 }
@@ -153,17 +153,17 @@ func grantSharesOf(grants []ledger.Grant) []*cofferv1.GrantShare {
 	return out
 }
 
-// JobsOf converts all attempts of a wallet charge to messages.
-func JobsOf(now time.Time, r *ledger.Reservation) []*cofferv1.Job {
-	return jobsOf(r, AttemptsOf(now, r))
+// ChargesOf converts all attempts of a wallet charge to messages.
+func ChargesOf(now time.Time, r *ledger.Reservation) []*cofferv1.Job {
+	return chargesOf(r, AttemptsOf(now, r))
 }
 
-func jobsOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1.Job {
+func chargesOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1.Job {
 	var out []*cofferv1.Job
 	for _, m := range attempts {
 		a := r.Attempt(m.GetAttempt())
 		out = append(out, &cofferv1.Job{
-			JobId: m.GetOrderId(), Attempt: m.GetAttempt(), Wallet: m.GetBudget(), Currency: m.GetCurrency(), State: jobStateOf(a),
+			JobId: m.GetOrderId(), Attempt: m.GetAttempt(), Wallet: m.GetBudget(), Currency: m.GetCurrency(), State: chargeStateOf(a),
 			AmountMinor: m.GetAmountMinor(), HeldMinor: m.GetHeldMinor(), ChargedMinor: m.GetCommittedMinor(), RefundedMinor: m.GetReversedMinor(),
 			CreateTime: m.GetCreateTime(), ExpireTime: m.GetExpireTime(), Receipts: m.GetReceipts(), Overdue: m.GetOverdue(),
 		})
@@ -175,16 +175,16 @@ func jobsOf(r *ledger.Reservation, attempts []*cofferv1.Reservation) []*cofferv1
 // the second slice if r is a wallet charge, and in the first slice otherwise.
 func ListedOf(now time.Time, r *ledger.Reservation) (orders []*cofferv1.Reservation, jobs []*cofferv1.Job) {
 	orders = withoutReceipts(now, r)
-	if r.Key.IsJob() {
-		return nil, jobsOf(r, orders)
+	if r.Key.IsCharge() {
+		return nil, chargesOf(r, orders)
 	}
 	return orders, nil
 }
 
-func jobStateOf(a *ledger.Attempt) cofferv1.JobState {
+func chargeStateOf(a *ledger.Attempt) cofferv1.JobState {
 	switch {
 	case a.State != ledger.StateCommitted && a.State != ledger.StatePartlyReversed:
-		return jobStates.To(a.State)
+		return chargeStates.To(a.State)
 	case a.Delivered():
 		return cofferv1.JobState_JOB_STATE_DELIVERED
 	}

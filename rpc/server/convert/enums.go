@@ -113,8 +113,8 @@ var roundings = enumMap[cofferv1.Rounding, ledger.Rounding]{
 	{cofferv1.Rounding_ROUNDING_UP, ledger.RoundUp},
 }
 
-// jobStates maps the states of a wallet charge. DELIVERED has no ledger state of its own; jobStateOf derives it.
-var jobStates = enumMap[cofferv1.JobState, ledger.State]{
+// chargeStates maps the states of a wallet charge. DELIVERED has no ledger state of its own; jobStateOf derives it.
+var chargeStates = enumMap[cofferv1.JobState, ledger.State]{
 	{cofferv1.JobState_JOB_STATE_NONE, ledger.StateNone},
 	{cofferv1.JobState_JOB_STATE_HELD, ledger.StateReserved},
 	{cofferv1.JobState_JOB_STATE_CHARGED, ledger.StateCommitted},

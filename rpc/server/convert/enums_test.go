@@ -34,7 +34,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 	check("operations", cofferv1.Operation(0).Descriptor(), len(operations))
 	check("entryTypes", cofferv1.EntryType(0).Descriptor(), len(entryTypes))
 	check("sinkStates", cofferv1.SinkState(0).Descriptor(), len(SinkStates))
-	check("queueJobStates", cofferv1.QueueJobState(0).Descriptor(), len(QueueJobStates))
+	check("queueJobStates", cofferv1.QueueJobState(0).Descriptor(), len(TaskStates))
 	check("factKinds", cofferv1.FactKind(0).Descriptor(), len(factKinds))
 	check("factStates", cofferv1.FactState(0).Descriptor(), len(FactStates))
 	check("paymentStates", cofferv1.PaymentState(0).Descriptor(), len(PaymentStates))
@@ -83,7 +83,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 		}
 	}
 	for s := queue.Ready; s.Valid(); s++ {
-		if w := QueueJobStates.To(s); QueueJobStates.From(w) != s || w.String() != "QUEUE_JOB_STATE_"+s.String() {
+		if w := TaskStates.To(s); TaskStates.From(w) != s || w.String() != "QUEUE_JOB_STATE_"+s.String() {
 			t.Errorf("job state %s is %s on the wire", s, w)
 		}
 	}
@@ -104,7 +104,7 @@ func TestEnumTablesAreComplete(t *testing.T) {
 	}
 	check("kinds", cofferv1.BudgetKind(0).Descriptor(), len(kinds))
 	check("roundings", cofferv1.Rounding(0).Descriptor(), len(roundings))
-	check("jobStates", cofferv1.JobState(0).Descriptor(), len(jobStates)+1) // DELIVERED is not a domain state
+	check("jobStates", cofferv1.JobState(0).Descriptor(), len(chargeStates)+1) // DELIVERED is not a domain state
 	for e := ledger.EntryType(1); e < 64; e++ {
 		if !e.Valid() {
 			continue

@@ -124,7 +124,7 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, Operation: operations.To(c.Target), Id: c.ID,
 		}}}
 	default:
-		return jobMessage(c)
+		return chargeMessage(c)
 	}
 }
 
@@ -135,8 +135,8 @@ func releaseMessage(c *ledger.Command) *cofferv1.ReleaseRequest {
 	}
 }
 
-// jobMessage implements MessageOf for the commands that only wallets have.
-func jobMessage(c *ledger.Command) *cofferv1.Command {
+// chargeMessage implements MessageOf for the commands that only wallets have.
+func chargeMessage(c *ledger.Command) *cofferv1.Command {
 	job, wallet := c.Key.Order, c.Budget.String()
 	switch c.Op {
 	case ledger.OpCharge:

@@ -127,7 +127,7 @@ func TestForwardedCommands(t *testing.T) {
 			full := commands.Draw(t, "command")
 			full.Op, full.Key.Tenant = op, "shop"
 			if op >= ledger.OpCharge {
-				full.Key.Benefit = ledger.JobBenefit
+				full.Key.Benefit = ledger.ChargeBenefit
 			}
 			if !op.Opens() && rapid.Bool().Draw(t, "without its budget") {
 				full.Budget = ledger.BudgetID{}

@@ -162,7 +162,7 @@ func nonBudgetPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Comma
 // RefundOf converts a Refund request to a command. It rejects an amount without a refund ID, because the ledger would
 // ignore that amount and refund the whole charge.
 func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger.Rejection) {
-	c := JobCommand(ledger.OpRefund, tenant, m)
+	c := ChargeCommand(ledger.OpRefund, tenant, m)
 	c.ID, c.Amount = m.GetRefundId(), m.GetAmountMinor()
 	if c.Amount != 0 && c.ID == "" {
 		return c, ledger.CheckID("refund_id", c.ID)

@@ -10,8 +10,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// QueueJobStates maps the states of queued tasks.
-var QueueJobStates = enumMap[cofferv1.QueueJobState, queue.State]{
+// TaskStates maps the states of queued tasks.
+var TaskStates = enumMap[cofferv1.QueueJobState, queue.State]{
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_READY, queue.Ready},
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_LEASED, queue.Leased},
 	{cofferv1.QueueJobState_QUEUE_JOB_STATE_DONE, queue.Done},
@@ -25,8 +25,8 @@ var factKinds = enumMap[cofferv1.FactKind, fact.Kind]{
 	{cofferv1.FactKind_FACT_KIND_ORDER_CANCELLED, fact.OrderCancelled},
 	{cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, fact.RefundSucceeded},
 	{cofferv1.FactKind_FACT_KIND_REFUND_CANCELLED, fact.RefundCancelled},
-	{cofferv1.FactKind_FACT_KIND_JOB_SUCCEEDED, fact.JobSucceeded},
-	{cofferv1.FactKind_FACT_KIND_JOB_FAILED, fact.JobFailed},
+	{cofferv1.FactKind_FACT_KIND_JOB_SUCCEEDED, fact.ChargeSucceeded},
+	{cofferv1.FactKind_FACT_KIND_JOB_FAILED, fact.ChargeFailed},
 	{cofferv1.FactKind_FACT_KIND_ORDER_COMPLETED, fact.OrderCompleted},
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_DECLINED, fact.PaymentDeclined},
 	{cofferv1.FactKind_FACT_KIND_PAYMENT_REVERSED, fact.PaymentReversed},
@@ -48,11 +48,11 @@ var FactStates = enumMap[cofferv1.FactState, fact.State]{
 	{cofferv1.FactState_FACT_STATE_RESOLVED, fact.Resolved},
 }
 
-// NewJobOf converts and validates a task to enqueue.
-func NewJobOf(place queue.Place, m *cofferv1.NewJob) (queue.Request, *ledger.Rejection) {
+// NewTaskOf converts and validates a task to enqueue.
+func NewTaskOf(place queue.Place, m *cofferv1.NewJob) (queue.Request, *ledger.Rejection) {
 	r := queue.Request{
 		Key: queue.Key{Tenant: place.Tenant, Queue: place.Queue, ID: m.GetJobId()}, Payload: m.GetPayload(), Correlation: m.GetCorrelationId(),
-		Policy: queue.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: queue.Charge{Job: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
+		Policy: queue.Policy{MaxAttempts: m.GetPolicy().GetMaxAttempts()}, Charge: queue.Charge{ID: m.GetChargeJobId(), Attempt: m.GetChargeAttempt()},
 	}
 	var rej *ledger.Rejection
 	if r.Policy.Base, rej = DurationOf("policy.backoff_base", m.GetPolicy().GetBackoffBase()); rej != nil {
@@ -71,18 +71,18 @@ func NewJobOf(place queue.Place, m *cofferv1.NewJob) (queue.Request, *ledger.Rej
 	return r, r.Validate()
 }
 
-// JobOf converts a task to a message. The message includes the lease token only if withLeaseToken is true. Pass true
+// TaskOf converts a task to a message. The message includes the lease token only if withLeaseToken is true. Pass true
 // only if the recipient holds the lease.
-func JobOf(j *queue.Job, withLeaseToken bool) *cofferv1.QueueJob {
+func TaskOf(j *queue.Task, withLeaseToken bool) *cofferv1.QueueJob {
 	m := &cofferv1.QueueJob{
-		Queue: j.Key.Queue, JobId: j.Key.ID, State: QueueJobStates.To(j.State), Payload: j.Payload,
+		Queue: j.Key.Queue, JobId: j.Key.ID, State: TaskStates.To(j.State), Payload: j.Payload,
 		Policy: &cofferv1.JobPolicy{
 			MaxAttempts: j.Policy.MaxAttempts, BackoffBase: durationpb.New(j.Policy.Base), BackoffMax: durationpb.New(j.Policy.Max),
 			Keep: durationpb.New(j.Policy.Keep),
 		},
 		Attempt: j.Attempt, DueTime: Timestamp(j.Due), CreateTime: Timestamp(j.Created), EndTime: Timestamp(j.Ended),
 		Worker: j.Worker, LastError: Text(j.LastError), DiscardReason: j.Reason, CorrelationId: j.Correlation,
-		Leases: j.Leases, Deaths: j.Deaths, Replays: j.Replays, ChargeJobId: j.Charge.Job, ChargeAttempt: j.Charge.Attempt,
+		Leases: j.Leases, Deaths: j.Deaths, Replays: j.Replays, ChargeJobId: j.Charge.ID, ChargeAttempt: j.Charge.Attempt,
 	}
 	if j.Delay > 0 {
 		m.Delay = durationpb.New(j.Delay)
@@ -93,11 +93,11 @@ func JobOf(j *queue.Job, withLeaseToken bool) *cofferv1.QueueJob {
 	return m
 }
 
-// QueueJobsOf applies JobOf to each task.
-func QueueJobsOf(jobs []queue.Job, withLeaseToken bool) []*cofferv1.QueueJob {
-	out := make([]*cofferv1.QueueJob, len(jobs))
-	for i := range jobs {
-		out[i] = JobOf(&jobs[i], withLeaseToken)
+// TasksOf applies TaskOf to each task.
+func TasksOf(tasks []queue.Task, withLeaseToken bool) []*cofferv1.QueueJob {
+	out := make([]*cofferv1.QueueJob, len(tasks))
+	for i := range tasks {
+		out[i] = TaskOf(&tasks[i], withLeaseToken)
 	}
 	return out
 }

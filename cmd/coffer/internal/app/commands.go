@@ -39,7 +39,7 @@ func everydayCommands() []command {
 		{"card", "Promotions, checkout and credits", new(budgetcmd.Card), "Sell, extend and replace gift cards."},
 		{"order", "Promotions, checkout and credits", new(ordercmd.Order), "Price carts, commit payments, and enter returns and payouts."},
 		{"wallet", "Promotions, checkout and credits", new(budgetcmd.Wallet), "Create wallets, grant credits and read statements."},
-		{"charge", "Promotions, checkout and credits", new(ordercmd.Job), "Charge usage to a wallet, at once or after a hold."},
+		{"charge", "Promotions, checkout and credits", new(ordercmd.Charge), "Charge usage to a wallet, at once or after a hold."},
 
 		{"report", "Finance and review", new(reportcmd.Report), "Show the monthly figures of campaigns, wallets and gift cards."},
 		{"export", "Finance and review", new(reportcmd.Export), "Export orders, wallets, reports and more as CSV or Parquet."},

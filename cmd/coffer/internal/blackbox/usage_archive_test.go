@@ -32,7 +32,7 @@ func storeWithArchivedCharge(t *testing.T, archive string) (dir string) {
 	s := storetest.Open(t, engine, store.Options{Archive: in, Now: clock.Now})
 	charge := func(job string, amount int64) {
 		s.Must(ledger.Command{
-			Op: ledger.OpCharge, Key: ledger.JobKey("t1", job), Budget: storetest.Budget("acme"), Amount: amount, Currency: "BRL",
+			Op: ledger.OpCharge, Key: ledger.ChargeKey("t1", job), Budget: storetest.Budget("acme"), Amount: amount, Currency: "BRL",
 			Attributes: []ledger.Attribute{{Name: "member", Value: "ann"}},
 		})
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// JobOutcome prints the outcome of a job command, or explains its error.
-func JobOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error) error {
+// ChargeOutcome prints the outcome of a job command, or explains its error.
+func ChargeOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *cofferv1.Outcome, err error) error {
 	if err != nil {
 		var e *client.Error
 		if errors.As(err, &e) && e.Detail.GetSpent() != nil {

@@ -56,8 +56,8 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 		previewEvents(c, res.GetEvents())
 		return err
 	}
-	if o := res.GetResult().GetOutcome(); o.GetBenefitKey() == ledger.JobBenefit {
-		err = JobOutcome(ctx, c, s, o, nil)
+	if o := res.GetResult().GetOutcome(); o.GetBenefitKey() == ledger.ChargeBenefit {
+		err = ChargeOutcome(ctx, c, s, o, nil)
 	} else if o != nil {
 		err = Outcome(ctx, c, s, o)
 	}

@@ -27,7 +27,7 @@ var checks = []check{
 func purchasesStaySpent(n *node, history []exchange) error {
 	for key, before := range n.before.spent {
 		returned := before - n.seen.spent[key]
-		bought := !key.IsJob() && !strings.HasPrefix(key.Order, "redemption-")
+		bought := !key.IsCharge() && !strings.HasPrefix(key.Order, "redemption-")
 		if returned <= 0 || !bought {
 			continue
 		}

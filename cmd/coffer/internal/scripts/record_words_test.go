@@ -30,7 +30,7 @@ func follow(n *node, _ []string) (err error) {
 
 func backfill(n *node, _ []string) (err error) {
 	for more := true; more && err == nil; {
-		more, err = n.store.Jobs.ListEarlierOrders(n.ctx)
+		more, err = n.store.Due.ListEarlierOrders(n.ctx)
 	}
 	return err
 }

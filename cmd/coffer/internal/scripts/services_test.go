@@ -83,7 +83,7 @@ func (s *services) open(format uint64) (err error) {
 		return err
 	}
 
-	registered := payments.New(s.store.Jobs, s.chain.Facts, s.chain.Internal, nil, zerolog.Nop())
+	registered := payments.New(s.store.Due, s.chain.Facts, s.chain.Internal, nil, zerolog.Nop())
 	return errors.Join(s.openAPI(registered), s.openScanners(registered))
 }
 
@@ -95,7 +95,7 @@ func (s *services) openAPI(registered *payments.Payments) (err error) {
 	deps := server.Deps{
 		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
 		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
-		Facts: s.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs, Queue: st.Jobs,
+		Facts: s.chain.Facts, FactLists: st.Due, Payments: registered, PaymentStore: st.Due, Queue: st.Due,
 		Coupons: st.Coupons, CodeChecker: swappedStore{st, s}, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
 		Status:    func(context.Context) server.Status { return server.Status{} },
 		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
@@ -113,7 +113,7 @@ func (s *services) openScanners(registered *payments.Payments) error {
 	st, exec, log := s.store, s.chain.Internal, zerolog.Nop()
 
 	var errs [3]error
-	s.work, errs[0] = scan.NewWork(scan.DefaultWorkConfig(), st.Jobs, s.chain.Facts, log)
+	s.work, errs[0] = scan.NewWork(scan.DefaultWorkConfig(), st.Due, s.chain.Facts, log)
 	s.expiry, errs[1] = scan.New(scan.DefaultConfig(), st, exec, log)
 	s.lateExpiry, errs[2] = scan.New(scan.DefaultConfig(), lookahead{st}, exec, log)
 	if err := errors.Join(errs[:]...); err != nil {
@@ -216,7 +216,7 @@ func (n *node) reconcile() error {
 }
 
 func (s *services) settleFacts(order string) error {
-	view, err := s.store.Jobs.OrderFacts(s.ctx, tenant, order)
+	view, err := s.store.Due.OrderFacts(s.ctx, tenant, order)
 	if err != nil || !slices.ContainsFunc(view.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		return err
 	}

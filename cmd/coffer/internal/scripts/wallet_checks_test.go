@@ -119,7 +119,7 @@ func deliveredWorkIsBilled(n *node, history []exchange) error {
 			continue
 		}
 
-		cost, held, err := n.readCost(ledger.JobKey(tenant, id))
+		cost, held, err := n.readCost(ledger.ChargeKey(tenant, id))
 		if err != nil {
 			return err
 		}

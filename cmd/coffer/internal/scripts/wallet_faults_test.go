@@ -21,7 +21,7 @@ func TestNoticesWorkThatCostsTooLittle(t *testing.T) {
 		s.must(s.try(fundedWallet...))
 		s.must(s.try("job charge j --wallet acme --amount 30", "job refund j --refund goodwill --amount 5"))
 
-		s.secretly(ledger.Command{Op: ledger.OpRefund, Key: ledger.JobKey(tenant, "j"), ID: "unasked", Amount: 1})
+		s.secretly(ledger.Command{Op: ledger.OpRefund, Key: ledger.ChargeKey(tenant, "j"), ID: "unasked", Amount: 1})
 		wantError(s.t, s.try("job reclaim j"), "costs 24 minor units instead of 25")
 	})
 }
@@ -31,7 +31,7 @@ func TestNoticesWorkThatCostsTooMuch(t *testing.T) {
 		s.must(s.try(fundedWallet...))
 		s.must(s.try("job hold j --wallet acme --amount 80"))
 
-		s.secretly(ledger.Command{Op: ledger.OpSettle, Key: ledger.JobKey(tenant, "j"), ID: "unasked", Amount: 75})
+		s.secretly(ledger.Command{Op: ledger.OpSettle, Key: ledger.ChargeKey(tenant, "j"), ID: "unasked", Amount: 75})
 		wantError(s.t, s.try("job settle j --amount 5 --partial --operation part"), "costs 80 minor units instead of 5")
 	})
 }

@@ -194,7 +194,7 @@ func TestApprovalsAreTold(t *testing.T) {
 	b.agree(refund, "ben")
 	b.Clock.Advance(time.Second)
 	b.Must(refund)
-	notes, err := b.Jobs.Notes(context.Background(), "t1", 10)
+	notes, err := b.Due.Notes(context.Background(), "t1", 10)
 	if err != nil {
 		t.Fatal(err)
 	}

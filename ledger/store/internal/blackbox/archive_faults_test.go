@@ -238,9 +238,9 @@ func TestArchiveTakesOnlyWhatItHas(t *testing.T) {
 	s.Store = s.base.OpenPeer(s.base.Engine, store.Options{Archive: forgetful{s.files}})
 	s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000), reserve("spring", "a", 100), on(ledger.OpCommit, "a", "p-1", 0))
 	told := []fact.Fact{fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e1"}, Kind: fact.PaymentSucceeded, Order: "a", Ref: "p-1"}.Normalize()}
-	_, err := s.Jobs.SubmitFacts(t.Context(), told, fact.DefaultSchedule())
+	_, err := s.Due.SubmitFacts(t.Context(), told, fact.DefaultSchedule())
 	if err == nil {
-		_, err = s.Jobs.MarkFacts(t.Context(), "a", []fact.Verdict{{ID: told[0].ID, Version: 1, State: fact.Applied}}, fact.DefaultSchedule())
+		_, err = s.Due.MarkFacts(t.Context(), "a", []fact.Verdict{{ID: told[0].ID, Version: 1, State: fact.Applied}}, fact.DefaultSchedule())
 	}
 	if err != nil {
 		t.Fatal(storetest.Causes(err))

@@ -322,12 +322,12 @@ func TestArchiveTakesWhatHasNoEntry(t *testing.T) {
 	tea.Key.Benefit = "tea"
 	s.Must(tea)
 	told := []fact.Fact{fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e1"}, Kind: fact.PaymentSucceeded, Order: "a", Ref: "p-1"}.Normalize()}
-	if _, err := s.Jobs.SubmitFacts(t.Context(), told, fact.DefaultSchedule()); err != nil {
+	if _, err := s.Due.SubmitFacts(t.Context(), told, fact.DefaultSchedule()); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	facts := func() int { return len(s.Rows(s.Keys.FactsOf("t1", "a").All())) }
 	mark := fact.Verdict{ID: told[0].ID, Version: 1, State: fact.Applied}
-	if _, err := s.Jobs.MarkFacts(t.Context(), "a", []fact.Verdict{mark}, fact.DefaultSchedule()); err != nil {
+	if _, err := s.Due.MarkFacts(t.Context(), "a", []fact.Verdict{mark}, fact.DefaultSchedule()); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	s.Clock.Advance(time.Hour)

@@ -23,12 +23,12 @@ func paymentKey(id string) payments.Key { return payments.Key{Tenant: "t1", ID: 
 func (b *bench) pays(id, part string, results ...payment.Result) {
 	b.Helper()
 	r := payment.Request{Tenant: "t1", ID: id, Order: "o", Part: part, Parts: 4, Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()
-	if _, err := b.Jobs.StartPayment(context.Background(), r); err != nil {
+	if _, err := b.Due.StartPayment(context.Background(), r); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	for _, result := range results {
 		b.Clock.Advance(time.Second)
-		if _, err := b.Jobs.ReportPayment(context.Background(), paymentKey(id), payment.Report{Result: result, Source: payment.ByCaller, Code: "TIMEOUT"}); err != nil {
+		if _, err := b.Due.ReportPayment(context.Background(), paymentKey(id), payment.Report{Result: result, Source: payment.ByCaller, Code: "TIMEOUT"}); err != nil {
 			b.Fatal(storetest.Causes(err))
 		}
 	}
@@ -38,26 +38,26 @@ func (b *bench) pays(id, part string, results ...payment.Result) {
 func paymentStory(b *bench) {
 	b.pays("open", "a")
 	b.pays("paid", "b", payment.ResultUnknown, payment.ResultSucceeded)
-	if _, err := b.Jobs.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
+	if _, err := b.Due.RefundPayment(context.Background(), paymentKey("paid"), payment.Return{ID: "r", Taken: true, Lines: []fact.Line{{Benefit: "coupon", Amount: 5}}}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	b.pays("late", "c", payment.ResultFailed, payment.ResultSucceeded)
 	b.pays("closed", "d", payment.ResultFailed, payment.ResultSucceeded)
-	if _, err := b.Jobs.ReportPayment(context.Background(), paymentKey("closed"), payment.Report{Result: payment.ResultFailed, Source: payment.ByPerson, Text: "refunded"}); err != nil {
+	if _, err := b.Due.ReportPayment(context.Background(), paymentKey("closed"), payment.Report{Result: payment.ResultFailed, Source: payment.ByPerson, Text: "refunded"}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	st := payment.Statement{Tenant: "t1", Channel: "acme", ID: "s-1", From: storetest.Start, To: storetest.Start, Bookings: 3, Unknown: 2, UnknownAmount: 500, Currency: "BRL"}
-	if err := b.Jobs.PutStatement(context.Background(), st); err != nil {
+	if err := b.Due.PutStatement(context.Background(), st); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
-	if _, err := b.Jobs.SetChannel(context.Background(), payment.Channel{Tenant: "t1", Name: "acme", Queue: "ask"}, ledger.Caller{}); err != nil {
+	if _, err := b.Due.SetChannel(context.Background(), payment.Channel{Tenant: "t1", Name: "acme", Queue: "ask"}, ledger.Caller{}); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 }
 
 func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 	row := func(b *bench, id string) *payment.Payment {
-		v, err := b.Jobs.Payment(context.Background(), paymentKey(id))
+		v, err := b.Due.Payment(context.Background(), paymentKey(id))
 		if err != nil {
 			b.Fatal(storetest.Causes(err))
 		}

@@ -25,7 +25,7 @@ func (b *bench) storeFact(event string, st fact.State, effects ...fact.Effect) {
 	b.Helper()
 	ctx := context.Background()
 	f := fact.Fact{ID: factID(event), Kind: fact.PaymentSucceeded, Order: "o", Ref: event}.Normalize()
-	got, err := b.Jobs.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule())
+	got, err := b.Due.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule())
 	if err != nil || got[0].Err != nil {
 		b.Fatal(err, got)
 	}
@@ -36,11 +36,11 @@ func (b *bench) storeFact(event string, st fact.State, effects ...fact.Effect) {
 	if st == fact.Resolved {
 		v.State = fact.Exception
 	}
-	if n, err := b.Jobs.MarkFacts(ctx, "o", []fact.Verdict{v}, fact.DefaultSchedule()); err != nil || n != 1 {
+	if n, err := b.Due.MarkFacts(ctx, "o", []fact.Verdict{v}, fact.DefaultSchedule()); err != nil || n != 1 {
 		b.Fatal(err, n)
 	}
 	if st == fact.Resolved {
-		if _, _, err := b.Jobs.ResolveFact(ctx, f.ID, "by hand"); err != nil {
+		if _, _, err := b.Due.ResolveFact(ctx, f.ID, "by hand"); err != nil {
 			b.Fatal(storetest.Causes(err))
 		}
 	}
@@ -54,7 +54,7 @@ func workStory(b *bench) {
 		if j.Key.ID != id {
 			b.Fatalf("leased %s, want %s", j.Key.ID, id)
 		}
-		if _, err := b.Jobs.FailJob(ctx, j.Key, j.Token, "broken", true); err != nil {
+		if _, err := b.Due.FailTask(ctx, j.Key, j.Token, "broken", true); err != nil {
 			b.Fatal(storetest.Causes(err))
 		}
 	}
@@ -62,12 +62,12 @@ func workStory(b *bench) {
 	dead("dead")
 	b.enqueue(queued("gone"))
 	dead("gone")
-	if _, err := b.Jobs.DiscardJob(ctx, jobKey("gone"), "not wanted"); err != nil {
+	if _, err := b.Due.DiscardTask(ctx, taskKey("gone"), "not wanted"); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	b.enqueue(queued("done"))
 	j := b.lease(mail, 1)[0]
-	if _, err := b.Jobs.CompleteJob(ctx, j.Key, j.Token); err != nil {
+	if _, err := b.Due.CompleteTask(ctx, j.Key, j.Token); err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	b.enqueue(queued("held"))
@@ -91,16 +91,16 @@ func workStory(b *bench) {
 }
 
 func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
-	editJob := func(b *bench, id string, fn func(j *queue.Job)) {
-		j, err := b.Jobs.QueueJob(context.Background(), jobKey(id))
+	editTask := func(b *bench, id string, fn func(j *queue.Task)) {
+		j, err := b.Due.GetTask(context.Background(), taskKey(id))
 		if err != nil {
 			b.Fatal(storetest.Causes(err))
 		}
 		fn(j)
-		b.Set(b.Keys.Job(j.Key), schema.EncodeJob(j))
+		b.Set(b.Keys.Task(j.Key), schema.EncodeTask(j))
 	}
 	row := func(b *bench, event string) *fact.Row {
-		r, err := b.Jobs.Fact(context.Background(), factID(event))
+		r, err := b.Due.Fact(context.Background(), factID(event))
 		if err != nil {
 			b.Fatal(storetest.Causes(err))
 		}
@@ -119,34 +119,34 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"queue_jobs", "a ready job without a place", `job mail/ready of tenant t1 is READY and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneReady)) }},
 		{"queue_jobs", "a lease without a place", `job mail/held of tenant t1 is LEASED and missing from the due-index`, func(b *bench) { b.Drop(due(b, schema.LaneLeased)) }},
 		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the dead-letter index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
-		{"queue_jobs", "a job that is gone", `refers to job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Job(jobKey("ready"))) }},
+		{"queue_jobs", "a job that is gone", `refers to job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Task(taskKey("ready"))) }},
 		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale row in the due-index`, func(b *bench) {
-			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, jobKey("held")), nil)
+			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, taskKey("held")), nil)
 		}},
 		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has a stale row in the dead-letter index`, func(b *bench) {
-			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), jobKey("dead")), nil)
+			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), taskKey("dead")), nil)
 		}},
 		{"queue_jobs", "a lease that somebody holds of a ready job", `it is READY, with a lease "x"`, func(b *bench) {
-			editJob(b, "ready", func(j *queue.Job) { j.Token = "x" })
+			editTask(b, "ready", func(j *queue.Task) { j.Token = "x" })
 		}},
 		{"queue_jobs", "more attempts than the policy has", `it is READY after 10 of 10 attempts`, func(b *bench) {
-			editJob(b, "ready", func(j *queue.Job) { j.Attempt, j.Leases = 10, 10 })
+			editTask(b, "ready", func(j *queue.Task) { j.Attempt, j.Leases = 10, 10 })
 		}},
 		{"queue_jobs", "a replay that nobody asked for", `it is DEAD after 1 dead-letterings and 1 replays`, func(b *bench) {
-			editJob(b, "dead", func(j *queue.Job) { j.Replays++ })
+			editTask(b, "dead", func(j *queue.Task) { j.Replays++ })
 		}},
 		{"queue_jobs", "a discard without a reason", `it is DISCARDED for the reason ""`, func(b *bench) {
-			editJob(b, "gone", func(j *queue.Job) { j.Reason = "" })
+			editTask(b, "gone", func(j *queue.Task) { j.Reason = "" })
 		}},
-		{"rows_readable", "a job of another form", `job mail/ready of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Job(jobKey("ready")), []byte{9}) }},
+		{"rows_readable", "a job of another form", `job mail/ready of tenant t1 cannot be read`, func(b *bench) { b.Set(b.Keys.Task(taskKey("ready")), []byte{9}) }},
 		{"work_counters", "a queue that counts too many", `queue mail of tenant t1 counts 2 jobs that are READY, but its index has 1`, func(b *bench) {
-			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.JobCount(mail, queue.Ready), schema.One) })
+			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.TaskCount(mail, queue.Ready), schema.One) })
 		}},
-		{"work_counters", "a queue that forgot its leases", `queue mail of tenant t1 counts 0 jobs that are LEASED`, func(b *bench) { b.Drop(b.Keys.JobCount(mail, queue.Leased)) }},
+		{"work_counters", "a queue that forgot its leases", `queue mail of tenant t1 counts 0 jobs that are LEASED`, func(b *bench) { b.Drop(b.Keys.TaskCount(mail, queue.Leased)) }},
 		{"work_counters", "a queue without counters", `queue mail of tenant t1 counts 0 jobs that are DEAD and has at least one`, func(b *bench) {
-			b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.JobCountsOf("t1").All()) })
+			b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.TaskCountsOf("t1").All()) })
 		}},
-		{"work_counters", "a tenant that counts too few", `tenant t2 counts 0 open jobs, but its queues total 1`, func(b *bench) { b.Drop(b.Keys.OpenJobs("t2")) }},
+		{"work_counters", "a tenant that counts too few", `tenant t2 counts 0 open jobs, but its queues total 1`, func(b *bench) { b.Drop(b.Keys.OpenTasks("t2")) }},
 		{"work_counters", "a gauge of facts", `2 facts are counted as PENDING, but the indexes have 1`, func(b *bench) {
 			b.Tamper(func(tx kv.Tx) { tx.Add(b.Keys.FactGauge(fact.Pending), schema.One) })
 		}},
@@ -236,30 +236,30 @@ func TestAuditUnderWork(t *testing.T) {
 func (b *bench) workTraffic(ctx context.Context, id string) {
 	p := queue.Place{Tenant: "t1", Queue: "busy"}
 	r := queue.Request{Key: queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: queue.Policy{MaxAttempts: 2, Base: time.Millisecond, Keep: queue.MinKeep}}.Normalize()
-	_, _ = b.Jobs.Enqueue(ctx, []queue.Request{r})
-	jobs, _ := b.Jobs.Lease(ctx, p, 2, time.Second, "w")
-	for i, j := range jobs {
+	_, _ = b.Due.Enqueue(ctx, []queue.Request{r})
+	tasks, _ := b.Due.Lease(ctx, p, 2, time.Second, "w")
+	for i, j := range tasks {
 		switch (len(id) + i) % 4 {
 		case 0:
-			_, _ = b.Jobs.CompleteJob(ctx, j.Key, j.Token)
+			_, _ = b.Due.CompleteTask(ctx, j.Key, j.Token)
 		case 1:
-			_, _ = b.Jobs.FailJob(ctx, j.Key, j.Token, "broken", true)
-			_, _ = b.Jobs.ReplayJob(ctx, j.Key)
+			_, _ = b.Due.FailTask(ctx, j.Key, j.Token, "broken", true)
+			_, _ = b.Due.ReplayTask(ctx, j.Key)
 		case 2:
-			_, _ = b.Jobs.ReturnJob(ctx, j.Key, j.Token)
+			_, _ = b.Due.ReturnTask(ctx, j.Key, j.Token)
 		}
 	}
 	b.Clock.Advance(2 * time.Second)
-	_, _ = b.Jobs.LapseJobs(ctx, p, 10)
-	_, _ = b.Jobs.ForgetJobs(ctx, p, 10)
+	_, _ = b.Due.LapseTasks(ctx, p, 10)
+	_, _ = b.Due.ForgetTasks(ctx, p, 10)
 	f := fact.Fact{ID: factID(id), Kind: fact.PaymentSucceeded, Order: id, Ref: id}.Normalize()
-	got, err := b.Jobs.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule())
+	got, err := b.Due.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule())
 	if err != nil {
 		return
 	}
 	v := fact.Verdict{ID: f.ID, Version: got[0].Version, State: fact.Exception, Reason: "in vain"}
-	_, _ = b.Jobs.MarkFacts(ctx, id, []fact.Verdict{v}, fact.DefaultSchedule())
-	_, _, _ = b.Jobs.ResolveFact(ctx, f.ID, "by hand")
+	_, _ = b.Due.MarkFacts(ctx, id, []fact.Verdict{v}, fact.DefaultSchedule())
+	_, _, _ = b.Due.ResolveFact(ctx, f.ID, "by hand")
 }
 
 // A recount restores any wrong counters from the rows.
@@ -276,7 +276,7 @@ func TestRecount(t *testing.T) {
 	counters := func() map[string]int64 {
 		all := map[string]int64{}
 		for _, rng := range []kv.Range{
-			b.Keys.JobCountsOf("t1").All(), b.Keys.JobCountsOf("t2").All(), kv.KeyRange(b.Keys.OpenJobs("t1")), kv.KeyRange(b.Keys.OpenJobs("t2")),
+			b.Keys.TaskCountsOf("t1").All(), b.Keys.TaskCountsOf("t2").All(), kv.KeyRange(b.Keys.OpenTasks("t1")), kv.KeyRange(b.Keys.OpenTasks("t2")),
 			b.Keys.Table(schema.TableFact).Str("").All(), kv.KeyRange(b.Keys.SinkChanges()),
 		} {
 			for _, row := range b.Rows(rng) {
@@ -303,7 +303,7 @@ func TestRecount(t *testing.T) {
 		}
 	})
 	recount(uint64(len(right)))
-	b.Tamper(func(tx kv.Tx) { tx.Clear(b.Keys.JobCount(mail, queue.Leased)) })
+	b.Tamper(func(tx kv.Tx) { tx.Clear(b.Keys.TaskCount(mail, queue.Leased)) })
 	recount(1)
 	b.Audit()
 }

@@ -139,7 +139,7 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 	}
 
 	// The budget's ledger gets exactly one note per opening and closing.
-	notes, err := s.Jobs.Notes(context.Background(), "t1", 100)
+	notes, err := s.Due.Notes(context.Background(), "t1", 100)
 	var told []string
 	for _, n := range notes {
 		told = append(told, n.What)
@@ -181,16 +181,16 @@ func TestDeadLettersHaveOneCase(t *testing.T) {
 	mail := queue.Place{Tenant: "t1", Queue: "mail"}
 	for i := range 3 {
 		r := queue.Request{Key: queue.Key{Tenant: "t1", Queue: "mail", ID: fmt.Sprint(i)}}.Normalize()
-		if _, err := s.Jobs.Enqueue(ctx, []queue.Request{r}); err != nil {
+		if _, err := s.Due.Enqueue(ctx, []queue.Request{r}); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
-	leased, err := s.Jobs.Lease(ctx, mail, 3, time.Minute, "w")
+	leased, err := s.Due.Lease(ctx, mail, 3, time.Minute, "w")
 	if err != nil || len(leased) != 3 {
 		t.Fatal(leased, err)
 	}
 	for _, j := range leased {
-		if _, err := s.Jobs.FailJob(ctx, j.Key, j.Token, "no", true); err != nil {
+		if _, err := s.Due.FailTask(ctx, j.Key, j.Token, "no", true); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
@@ -198,7 +198,7 @@ func TestDeadLettersHaveOneCase(t *testing.T) {
 		if got := caseIDs(s, cases.Query{State: casefile.Open}, 10); !slices.Equal(got, []string{"DEAD_LETTERS/mail"}) {
 			t.Errorf("with %d dead letters there is %q", 3-i, got)
 		}
-		if _, err := s.Jobs.DiscardJob(ctx, j.Key, "old"); err != nil {
+		if _, err := s.Due.DiscardTask(ctx, j.Key, "old"); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}

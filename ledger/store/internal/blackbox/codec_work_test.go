@@ -12,8 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-func sampleJob() queue.Job {
-	j := queue.Job{
+func sampleJob() queue.Task {
+	j := queue.Task{
 		Request: queued("j"), State: queue.Leased, Attempt: 3, Due: storetest.Start, Created: storetest.Start.Add(-time.Hour), Ended: storetest.Start.Add(time.Second),
 		Token: "tok", Worker: "w", LastToken: "old", LastEnd: queue.Lapsed, LastError: "boom", Reason: "why", Leases: 4, Deaths: 2, Replays: 1,
 	}
@@ -43,14 +43,14 @@ func sampleFact() fact.Row {
 func TestWorkCodecs(t *testing.T) {
 	t.Parallel()
 	j, f := sampleJob(), sampleFact()
-	readJob := func(v []byte) (any, error) { return schema.DecodeJob(j.Key, v) }
+	readJob := func(v []byte) (any, error) { return schema.DecodeTask(j.Key, v) }
 	readFact := func(v []byte) (any, error) { return schema.DecodeFact(f.Order, f.ID, v) }
 	for _, tc := range []struct {
 		name string
 		v    []byte
 		want any
 		read func([]byte) (any, error)
-	}{{"job", schema.EncodeJob(&j), j, readJob}, {"fact", schema.EncodeFact(&f), f, readFact}} {
+	}{{"job", schema.EncodeTask(&j), j, readJob}, {"fact", schema.EncodeFact(&f), f, readFact}} {
 		got, err := tc.read(tc.v)
 		if err != nil || !reflect.DeepEqual(got, tc.want) {
 			t.Errorf("%s: %v\n got %+v\nwant %+v", tc.name, err, got, tc.want)
@@ -71,13 +71,13 @@ func TestWorkCodecs(t *testing.T) {
 
 func FuzzDecodeJob(f *testing.F) {
 	j := sampleJob()
-	f.Add(schema.EncodeJob(&j))
+	f.Add(schema.EncodeTask(&j))
 	f.Fuzz(func(t *testing.T, v []byte) {
-		got, err := schema.DecodeJob(j.Key, v)
+		got, err := schema.DecodeTask(j.Key, v)
 		if err != nil {
 			return
 		}
-		again, err := schema.DecodeJob(j.Key, schema.EncodeJob(&got))
+		again, err := schema.DecodeTask(j.Key, schema.EncodeTask(&got))
 		if err != nil || !reflect.DeepEqual(got, again) {
 			t.Errorf("%v: %+v, then %+v", err, got, again)
 		}

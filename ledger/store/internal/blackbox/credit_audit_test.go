@@ -19,7 +19,7 @@ func TestAuditFindsPlantedCreditCorruption(t *testing.T) {
 	t.Parallel()
 	id := ledger.BucketID{Budget: budgetID("acme")}
 	editJob := func(b *bench, fn func(r *ledger.Reservation)) {
-		r, err := b.Job(context.Background(), "t1", "j")
+		r, err := b.Charge(context.Background(), "t1", "j")
 		if err != nil {
 			b.Fatal(storetest.Causes(err))
 		}

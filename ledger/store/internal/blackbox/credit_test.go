@@ -25,7 +25,7 @@ func wallet(key string, p ledger.Policy) ledger.Command {
 }
 
 func job(op ledger.Op, id string, amount int64) ledger.Command {
-	c := ledger.Command{Op: op, Key: ledger.JobKey("t1", id), Amount: amount}
+	c := ledger.Command{Op: op, Key: ledger.ChargeKey("t1", id), Amount: amount}
 	if op.Opens() {
 		c.Budget, c.Currency = budgetID("acme"), "BRL"
 	}
@@ -148,7 +148,7 @@ func TestLostAnswersOfCredits(t *testing.T) {
 				b.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 				b.Must(tc.before...)
 				id := budgetID("acme")
-				if !tc.lost.Key.IsJob() {
+				if !tc.lost.Key.IsCharge() {
 					id = budgetID("spring")
 				}
 				entries := len(b.AllEntries(id))
@@ -277,7 +277,7 @@ func TestHoldOfAJobExpires(t *testing.T) {
 	}
 	b.Refused(ledger.JobDelivered, job(ledger.OpRefund, "j", 0))
 	b.Audit()
-	ex, err := b.Explain(context.Background(), "t1", "j", ledger.JobBenefit)
+	ex, err := b.Explain(context.Background(), "t1", "j", ledger.ChargeBenefit)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -306,7 +306,7 @@ func TestReclaimAboveTheDebtCap(t *testing.T) {
 	if got := b.Totals(budgetID("acme")); got != (ledger.Balances{Funded: 105, Available: -50, Committed: 155}) {
 		t.Errorf("%+v", got)
 	}
-	ex, err := b.Explain(context.Background(), "t1", "j", ledger.JobBenefit)
+	ex, err := b.Explain(context.Background(), "t1", "j", ledger.ChargeBenefit)
 	if err != nil || len(ex.Timeline) != 5 || !strings.HasSuffix(ex.Timeline[2].Text, "was opened: work was delivered, and its cost of 0.80 BRL exceeds the wallet's debt limit") ||
 		!strings.HasSuffix(ex.Timeline[4].Text, "was closed: the amount was later committed") {
 		t.Errorf("%+v, %v", ex, err)

@@ -44,7 +44,7 @@ func (b *bench) wantUnpaid(t *testing.T, amount int64) *casefile.Case {
 
 func (b *bench) wantCost(t *testing.T, want int64) {
 	t.Helper()
-	res, err := b.Job(t.Context(), "t1", "j")
+	res, err := b.Charge(t.Context(), "t1", "j")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestRejectedSettlementIsCollectedOnce(t *testing.T) {
 				b.Must(onBudget(ledger.OpFund, "acme", "more", 100))
 				collect := tc.settlement
 				if first == "repair" {
-					res, err := b.Job(t.Context(), "t1", "j")
+					res, err := b.Charge(t.Context(), "t1", "j")
 					if err != nil {
 						t.Fatal(err)
 					}

@@ -201,9 +201,9 @@ func TestFencedSweeps(t *testing.T) {
 	due := b.due()
 	old := db.WithTerm(ctx, 1)
 	wantCode(t, ledger.Fenced, b.DropDue(old, due))
-	_, err := b.Jobs.LapseJobs(old, mail, 10)
+	_, err := b.Due.LapseTasks(old, mail, 10)
 	wantCode(t, ledger.Fenced, err)
-	_, err = b.Jobs.ForgetJobs(old, mail, 10)
+	_, err = b.Due.ForgetTasks(old, mail, 10)
 	wantCode(t, ledger.Fenced, err)
 	if n := len(b.Rows(b.Keys.Table(schema.TableExpiry).All())); n != 1 {
 		t.Errorf("%d expiry rows, want 1", n)
@@ -211,7 +211,7 @@ func TestFencedSweeps(t *testing.T) {
 	if st := b.stats(mail); st.Leased != 1 {
 		t.Errorf("queue %+v, want 1 leased", st)
 	}
-	if n, err := b.Jobs.LapseJobs(db.WithTerm(ctx, 2), mail, 10); n != 1 || err != nil {
+	if n, err := b.Due.LapseTasks(db.WithTerm(ctx, 2), mail, 10); n != 1 || err != nil {
 		t.Errorf("in the current term %d leases ended, %v", n, err)
 	}
 	if err := b.DropDue(db.WithTerm(ctx, 2), due); err != nil || len(b.Rows(b.Keys.Table(schema.TableExpiry).All())) != 0 {

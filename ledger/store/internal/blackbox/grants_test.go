@@ -92,7 +92,7 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 	}
 	paid := func(edit func(g []ledger.Grant)) func(b *bench) {
 		return func(b *bench) {
-			r, err := b.Job(context.Background(), "t1", "j")
+			r, err := b.Charge(context.Background(), "t1", "j")
 			if err != nil {
 				b.Fatal(storetest.Causes(err))
 			}

@@ -30,7 +30,7 @@ func (w *limitsWorld) wallet(key, limit string) {
 }
 
 func walletJob(op ledger.Op, wallet, id string, amount int64) ledger.Command {
-	c := ledger.Command{Op: op, Key: ledger.JobKey("t1", id), Budget: storetest.Budget(wallet), Amount: amount}
+	c := ledger.Command{Op: op, Key: ledger.ChargeKey("t1", id), Budget: storetest.Budget(wallet), Amount: amount}
 	if op == ledger.OpCharge {
 		c.Currency = "BRL"
 	}

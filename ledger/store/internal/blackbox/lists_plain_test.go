@@ -31,7 +31,7 @@ func anyCommand(rt *rapid.T, at ledger.BudgetID) ledger.Command {
 	if at.Key == "spring" {
 		c.Op = rapid.SampledFrom([]ledger.Op{ledger.OpReserve, ledger.OpReserve, ledger.OpCommit, ledger.OpRelease}).Draw(rt, "op")
 	} else {
-		c.Key = ledger.JobKey(at.Tenant, order)
+		c.Key = ledger.ChargeKey(at.Tenant, order)
 		c.Op = rapid.SampledFrom([]ledger.Op{ledger.OpCharge, ledger.OpHold, ledger.OpSettle, ledger.OpRefund}).Draw(rt, "op")
 	}
 	c.Attempt = uint32(rapid.IntRange(1, 2).Draw(rt, "attempt"))

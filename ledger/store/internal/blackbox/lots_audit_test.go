@@ -24,7 +24,7 @@ func TestAuditFindsPlantedLots(t *testing.T) {
 	}
 	inCharge := func(edit func(a *lots.Allocation)) func(*bench) {
 		return func(b *bench) {
-			r, err := b.Job(t.Context(), "t1", "j")
+			r, err := b.Charge(t.Context(), "t1", "j")
 			if err != nil {
 				b.Fatal(storetest.Causes(err))
 			}

@@ -32,17 +32,17 @@ func TestPaymentOfALostCommit(t *testing.T) {
 		return c
 	}
 	b.Clock.Advance(30 * time.Second)
-	if c := decide("a look", func() (payment.Change, error) { return b.Jobs.CheckPayment(t.Context(), k) }); len(c.Questions) != 1 {
+	if c := decide("a look", func() (payment.Change, error) { return b.Due.CheckPayment(t.Context(), k) }); len(c.Questions) != 1 {
 		t.Errorf("%d questions", len(c.Questions))
 	}
 	c := decide("a report", func() (payment.Change, error) {
-		return b.Jobs.ReportPayment(t.Context(), k, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
+		return b.Due.ReportPayment(t.Context(), k, payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
 	})
 	if r := c.Payment.Reports[len(c.Payment.Reports)-1]; c.Standing != payment.Applied || r.Count != 1 {
 		t.Errorf("%s, %+v", c.Standing, r)
 	}
 	decide("a refund", func() (payment.Change, error) {
-		return b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 5})
+		return b.Due.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 5})
 	})
 	b.OnCommit(nil)
 	b.Audit()
@@ -56,7 +56,7 @@ func TestCaseFollowsTheMoney(t *testing.T) {
 	book := func(n uint32) {
 		t.Helper()
 		k := payment.Booking{Payment: "p", Amount: 10000, Currency: "BRL", Day: payment.Day(b.Clock.Now()), Occurrence: n}
-		if _, err := b.Jobs.BookPayment(context.Background(), "t1", "acme", k); err != nil {
+		if _, err := b.Due.BookPayment(context.Background(), "t1", "acme", k); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
@@ -80,18 +80,18 @@ func TestStoryOfPayments(t *testing.T) {
 	say := func(r payment.Report) {
 		t.Helper()
 		b.Clock.Advance(time.Second)
-		if _, err := b.Jobs.ReportPayment(t.Context(), k, r); err != nil {
+		if _, err := b.Due.ReportPayment(t.Context(), k, r); err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
 	}
 	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByQuery, Ref: "ch-1"})
 	say(payment.Report{Result: payment.ResultSucceeded, Source: payment.ByPerson, Text: "seen in the bank"})
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 3000}); err != nil {
+	if _, err := b.Due.RefundPayment(t.Context(), k, payment.Return{ID: "r", Amount: 3000}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	b.Clock.Advance(time.Second)
-	if _, err := b.Jobs.RefundPayment(t.Context(), k, payment.Return{ID: "d", Amount: 2000, Taken: true}); err != nil {
+	if _, err := b.Due.RefundPayment(t.Context(), k, payment.Return{ID: "d", Amount: 2000, Taken: true}); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	ex, err := b.Explain(t.Context(), "t1", "o", "")
@@ -133,7 +133,7 @@ func TestPaymentGauges(t *testing.T) {
 	b.pays("done", "c", payment.ResultUnknown, payment.ResultSucceeded, payment.ResultFailed)
 	check := func() {
 		t.Helper()
-		g, err := b.Jobs.PaymentGauges(t.Context())
+		g, err := b.Due.PaymentGauges(t.Context())
 		if err != nil || !g.OldestUnknown.Equal(storetest.Start) {
 			t.Errorf("%+v, %v", g, storetest.Causes(err))
 		}
@@ -159,15 +159,15 @@ func TestPaymentGauges(t *testing.T) {
 func TestFullRefundReopensThePaymentsException(t *testing.T) {
 	t.Parallel()
 	b, ctx := newBench(t), t.Context()
-	if _, err := b.Jobs.StartPayment(ctx, payment.Request{Tenant: "t1", ID: "p", Order: "o", Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()); err != nil {
+	if _, err := b.Due.StartPayment(ctx, payment.Request{Tenant: "t1", ID: "p", Order: "o", Amount: 10000, Currency: "BRL", Channel: "acme"}.Normalize()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
+	if _, err := b.Due.ReportPayment(ctx, paymentKey("p"), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
 		t.Fatal(err)
 	}
 	inState := func(state fact.State) []fact.Row {
 		t.Helper()
-		all, _, err := b.Jobs.Facts(ctx, "t1", state, db.Page{})
+		all, _, err := b.Due.Facts(ctx, "t1", state, db.Page{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,14 +175,14 @@ func TestFullRefundReopensThePaymentsException(t *testing.T) {
 	}
 	success := inState(fact.Pending)[0]
 	verdict := fact.Verdict{ID: success.ID, Version: success.Version, State: fact.Exception, Reason: "paid after the release"}
-	if _, err := b.Jobs.MarkFacts(ctx, success.Order, []fact.Verdict{verdict}, fact.DefaultSchedule()); err != nil {
+	if _, err := b.Due.MarkFacts(ctx, success.Order, []fact.Verdict{verdict}, fact.DefaultSchedule()); err != nil {
 		t.Fatal(err)
 	}
 	for i, id := range []string{"first half", "second half"} {
-		if _, err := b.Jobs.RefundPayment(ctx, paymentKey("p"), payment.Return{ID: id, Amount: 5000}); err != nil {
+		if _, err := b.Due.RefundPayment(ctx, paymentKey("p"), payment.Return{ID: id, Amount: 5000}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := b.Jobs.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
+		if _, err := b.Due.ReportPayment(ctx, paymentKey("p"), payment.Report{Refund: id, Result: payment.ResultSucceeded, Source: payment.ByCaller}); err != nil {
 			t.Fatal(err)
 		}
 		if pending, exceptions := inState(fact.Pending), inState(fact.Exception); len(pending) != i || len(exceptions) != 1-i {

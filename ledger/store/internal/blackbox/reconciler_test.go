@@ -36,10 +36,10 @@ func openShop(t *testing.T) *shop {
 func (s *shop) pay(order string, result payment.Result) {
 	s.Helper()
 	r := payment.Request{Tenant: "t1", ID: order, Order: order, Amount: 9000, Currency: "BRL", Channel: "acme"}.Normalize()
-	if _, err := s.Jobs.StartPayment(s.ctx, r); err != nil {
+	if _, err := s.Due.StartPayment(s.ctx, r); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
-	if _, err := s.Jobs.ReportPayment(s.ctx, payments.Key{Tenant: "t1", ID: order}, payment.Report{Result: result, Source: payment.ByCaller}); err != nil {
+	if _, err := s.Due.ReportPayment(s.ctx, payments.Key{Tenant: "t1", ID: order}, payment.Report{Result: result, Source: payment.ByCaller}); err != nil {
 		s.Fatal(storetest.Causes(err))
 	}
 }
@@ -184,7 +184,7 @@ func TestChangedOrders(t *testing.T) {
 	s.pay("o1", payment.ResultUnknown)
 	s.Clock.Advance(time.Minute)
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e"}, Kind: fact.OrderCancelled, Order: "o2"}.Normalize()
-	if _, err := s.Jobs.SubmitFacts(s.ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil {
+	if _, err := s.Due.SubmitFacts(s.ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
 	for step, want := range []struct {

@@ -123,7 +123,7 @@ func TestRollForward(t *testing.T) {
 	wallet.Kind = ledger.KindWallet
 	grant := storetest.OnBudget(ledger.OpFund, "w", "gift", 50)
 	grant.TTL = 40 * day
-	b.Must(wallet, grant, ledger.Command{Op: ledger.OpCharge, Key: ledger.JobKey("t1", "j"), Budget: wallet.Budget, Amount: 20, Currency: "BRL"})
+	b.Must(wallet, grant, ledger.Command{Op: ledger.OpCharge, Key: ledger.ChargeKey("t1", "j"), Budget: wallet.Budget, Amount: 20, Currency: "BRL"})
 	b.sell("SPRING", "march", 5)
 	b.Clock.Advance(30*day + 15*time.Hour - time.Millisecond) // the last millisecond of March in São Paulo
 	b.Must(storetest.Reserve("SPRING", "late", 7))

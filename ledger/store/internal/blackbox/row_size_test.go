@@ -59,7 +59,7 @@ func TestLargestReservation(t *testing.T) {
 			t.Errorf("%s: %.400s", op, storetest.Causes(err))
 		}
 	}
-	v := b.Rows(kv.KeyRange(b.Keys.Reservation(ledger.JobKey("t1", "last"))))[0].Value
+	v := b.Rows(kv.KeyRange(b.Keys.Reservation(ledger.ChargeKey("t1", "last"))))[0].Value
 	t.Logf("attempt %d has a row of %d bytes", last, len(v))
 	if last < 3 || len(v) < 50_000 {
 		t.Errorf("attempt %d has a row of %d bytes", last, len(v))

@@ -85,7 +85,7 @@ func TestAuditOfSagas(t *testing.T) {
 			b := newBench(t)
 			ctx := context.Background()
 			want := sampleSaga(t)
-			s, calls, err := b.Jobs.ChangeSaga(ctx, want.Key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+			s, calls, err := b.Due.ChangeSaga(ctx, want.Key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 				next, _, r := saga.Start(now, cur, saga.Request{Key: want.Key, Definition: want.Definition, Input: want.Input, Signer: want.Signer})
 				return next, r
 			})
@@ -93,7 +93,7 @@ func TestAuditOfSagas(t *testing.T) {
 				t.Fatalf("%v, %d calls", err, len(calls))
 			}
 			for _, st := range []saga.Status{0, saga.Running, saga.Completed} {
-				got, _, err := b.Jobs.Sagas(ctx, "t1", st, db.Page{})
+				got, _, err := b.Due.Sagas(ctx, "t1", st, db.Page{})
 				if want := map[saga.Status]int{0: 1, saga.Running: 1}[st]; err != nil || len(got) != want {
 					t.Errorf("%d sagas are %q, want %d; %v", len(got), st, want, err)
 				}
@@ -117,7 +117,7 @@ func TestSagaAfterAClockThatWasAhead(t *testing.T) {
 	b := newBench(t)
 	want := sampleSaga(t)
 	b.Clock.Advance(24 * time.Hour)
-	_, _, err := b.Jobs.ChangeSaga(context.Background(), want.Key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+	_, _, err := b.Due.ChangeSaga(context.Background(), want.Key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 		next, _, r := saga.Start(now, cur, saga.Request{Key: want.Key, Definition: want.Definition, Signer: want.Signer})
 		return next, r
 	})
@@ -125,11 +125,11 @@ func TestSagaAfterAClockThatWasAhead(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Clock.Advance(-24 * time.Hour)
-	if err := b.Jobs.RepairDueTimes(context.Background()); err != nil {
+	if err := b.Due.RepairDueTimes(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	b.Clock.Advance(20 * time.Second)
-	if due, err := b.Jobs.DueSagas(context.Background(), "t1", 10); err != nil || len(due) != 1 || due[0].ID != "o-1" {
+	if due, err := b.Due.DueSagas(context.Background(), "t1", 10); err != nil || len(due) != 1 || due[0].ID != "o-1" {
 		t.Errorf("%v, %v", due, err)
 	}
 	b.Audit()

@@ -55,7 +55,7 @@ func TestEveryOrderOfSignals(t *testing.T) {
 		if !b.Must(job(ledger.OpReclaimCharge, name, 0)).Replayed {
 			t.Fatal("a late success is not replayed")
 		}
-		a := must(b.Job(context.Background(), "t1", name))(t).Attempts[0]
+		a := must(b.Charge(context.Background(), "t1", name))(t).Attempts[0]
 		if int(a.Leg.Committed-a.Leg.Reversed) != 3 {
 			t.Fatalf("order %b has net %d", mask, a.Leg.Committed-a.Leg.Reversed)
 		}

@@ -50,10 +50,10 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 			ids = append(ids, id)
 			old.Clock.Advance(time.Minute)
 			r := payment.Request{Tenant: "t1", ID: id, Order: id, Amount: 1, Currency: "BRL", Channel: "acme"}
-			_, err := s.Jobs.StartPayment(ctx, r.Normalize())
+			_, err := s.Due.StartPayment(ctx, r.Normalize())
 			ok(err)
 			key := saga.Key{Tenant: "t1", ID: id}
-			_, _, err = s.Jobs.ChangeSaga(ctx, key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+			_, _, err = s.Due.ChangeSaga(ctx, key, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 				req := saga.Request{Key: key, Definition: sample.Definition, Input: sample.Input, Signer: sample.Signer}
 				next, _, rej := saga.Start(now, cur, req)
 				return next, rej
@@ -75,10 +75,10 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	}
 	start(old, 10)
 	wantTails(1)
-	first, err := old.Jobs.Payment(ctx, paymentKey(ids[0]))
+	first, err := old.Due.Payment(ctx, paymentKey(ids[0]))
 	ok(err)
 	query := payments.Query{Status: first.Status()}
-	listed, token, err := old.Jobs.Payments(ctx, "t1", query, db.Page{Size: 7})
+	listed, token, err := old.Due.Payments(ctx, "t1", query, db.Page{Size: 7})
 	ok(err)
 
 	old.RaiseFormat()
@@ -88,14 +88,14 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	s.Audit()
 	for token != "" {
 		var page []payment.Payment
-		page, token, err = s.Jobs.Payments(ctx, "t1", query, db.Page{Size: 7, Token: token})
+		page, token, err = s.Due.Payments(ctx, "t1", query, db.Page{Size: 7, Token: token})
 		ok(err)
 		listed = append(listed, page...)
 	}
 	if !slices.EqualFunc(listed, ids, func(p payment.Payment, id string) bool { return p.ID == id }) {
 		t.Errorf("%d payments are listed, or they are out of order", len(listed))
 	}
-	sagas, _, err := s.Jobs.Sagas(ctx, "t1", saga.Running, db.Page{})
+	sagas, _, err := s.Due.Sagas(ctx, "t1", saga.Running, db.Page{})
 	if !slices.EqualFunc(sagas, ids, func(g *saga.Saga, id string) bool { return g.ID == id }) {
 		t.Errorf("%d sagas are listed, or they are out of order; %v", len(sagas), err)
 	}
@@ -103,23 +103,23 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	old.Clock.Advance(time.Hour)
 	for _, id := range ids {
 		old.Clock.Advance(time.Millisecond)
-		payments, err := s.Jobs.DuePayments(ctx, "t1", 1)
+		payments, err := s.Due.DuePayments(ctx, "t1", 1)
 		ok(err)
-		owners, err := s.Jobs.DueOwners(ctx, due.LanePayments, queue.Place{}, 8)
+		owners, err := s.Due.DueOwners(ctx, due.LanePayments, queue.Place{}, 8)
 		ok(err)
 		if len(payments) != 1 || payments[0].ID != id || len(owners) != 1 || !owners[0].Due.Equal(payments[0].Due) {
 			t.Fatalf("want payment %s next; due are %v, of %v", id, payments, owners)
 		}
-		_, err = old.Jobs.ReportPayment(ctx, paymentKey(id), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
+		_, err = old.Due.ReportPayment(ctx, paymentKey(id), payment.Report{Result: payment.ResultSucceeded, Source: payment.ByCaller})
 		ok(err)
-		wake, err := s.Jobs.DueSagas(ctx, "t1", 1)
+		wake, err := s.Due.DueSagas(ctx, "t1", 1)
 		if len(wake) != 1 || wake[0].ID != id {
 			t.Fatalf("want saga %s next; due are %v, %v", id, wake, err)
 		}
-		_, err = old.Jobs.WakeSaga(ctx, wake[0])
+		_, err = old.Due.WakeSaga(ctx, wake[0])
 		ok(err)
 	}
-	facts, _, err := s.Jobs.Facts(ctx, "t1", fact.Pending, db.Page{})
+	facts, _, err := s.Due.Facts(ctx, "t1", fact.Pending, db.Page{})
 	if !slices.EqualFunc(facts, ids, func(f fact.Row, id string) bool { return f.Order == id }) {
 		t.Errorf("%d facts are listed, or they are out of order; %v", len(facts), err)
 	}

@@ -23,7 +23,7 @@ func costOfNewestPage(t *testing.T, charges, perBlock int) (reads, bytes int64) 
 	peer := b.OpenPeer(engine, store.Options{})
 	readsBefore, bytesBefore := engine.Counts().Reads(), engine.BytesRead()
 
-	q := views.StatementQuery{Wallet: budgetID("acme"), ByJob: true, NewestFirst: true, WithArchive: true}
+	q := views.StatementQuery{Wallet: budgetID("acme"), ByCharge: true, NewestFirst: true, WithArchive: true}
 	v, next, err := peer.QueryStatement(t.Context(), q, db.Page{Size: 50})
 	b.check(err)
 	if newest := fmt.Sprintf("j%06d", charges-1); len(v.Rows) != 50 || v.Rows[0].Order != newest || next == "" {

@@ -102,10 +102,10 @@ func TestStatementIsTheSameInEitherOrderAndFromTheArchive(t *testing.T) {
 			b.Clock.Advance(time.Hour)
 			end := b.Now()
 
-			queries := []views.StatementQuery{{}, {ByJob: true}, {Cutoff: storetest.Start.Add(-time.Hour)}}
+			queries := []views.StatementQuery{{}, {ByCharge: true}, {Cutoff: storetest.Start.Add(-time.Hour)}}
 			for i := range 10 {
 				from := r.IntN(len(times))
-				q := views.StatementQuery{From: times[from], Cutoff: times[from+r.IntN(len(times)-from)], ByJob: i%2 == 0}
+				q := views.StatementQuery{From: times[from], Cutoff: times[from+r.IntN(len(times)-from)], ByCharge: i%2 == 0}
 				queries = append(queries, q)
 			}
 
@@ -183,7 +183,7 @@ func TestArchivedChargesKeepTheirAttributes(t *testing.T) {
 	b.Must(wallet("acme", ledger.Policy{}), onBudget(ledger.OpFund, "acme", "pack", 1000))
 	b.chargeMany(charges, 100)
 	b.Clock.Advance(2 * day)
-	q := views.StatementQuery{Wallet: budgetID("acme"), ByJob: true}
+	q := views.StatementQuery{Wallet: budgetID("acme"), ByCharge: true}
 	want := b.statementLines(q, db.MaxPageSize)
 	b.ArchiveBudget("acme", day)
 

@@ -93,7 +93,7 @@ func TestStatement(t *testing.T) {
 	wantCode(t, ledger.BudgetKindMismatch, err)
 	_, err = b.Wallet(ctx, budgetID("spring"))
 	wantCode(t, ledger.BudgetKindMismatch, err)
-	_, err = b.Job(ctx, "t1", "nothing")
+	_, err = b.Charge(ctx, "t1", "nothing")
 	wantCode(t, ledger.ReservationNotFound, err)
 }
 

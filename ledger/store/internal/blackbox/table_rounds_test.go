@@ -57,16 +57,16 @@ func TestReadRoundsOfDeadLetters(t *testing.T) {
 	for batch := range 10 {
 		reqs := make([]queue.Request, queue.MaxBatch)
 		for i := range reqs {
-			reqs[i] = queue.Request{Key: jobKey(fmt.Sprint(batch, "-", i)), Policy: queue.Policy{MaxAttempts: 1}}.Normalize()
+			reqs[i] = queue.Request{Key: taskKey(fmt.Sprint(batch, "-", i)), Policy: queue.Policy{MaxAttempts: 1}}.Normalize()
 		}
 		b.enqueue(reqs...)
-		b.takes("lease", 100, 4, func() (int, error) { return length(b.Jobs.Lease(ctx, mail, 100, time.Second, "w")) })
+		b.takes("lease", 100, 4, func() (int, error) { return length(b.Due.Lease(ctx, mail, 100, time.Second, "w")) })
 		b.Clock.Advance(time.Minute)
-		b.takes("lapse", 100, 4+min(batch, 1), func() (int, error) { return b.Jobs.LapseJobs(ctx, mail, 100) })
+		b.takes("lapse", 100, 4+min(batch, 1), func() (int, error) { return b.Due.LapseTasks(ctx, mail, 100) })
 	}
-	b.takes("dead letters", 1000, 4, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, largestPage)) })
-	b.takes("default page", 100, 2, func() (int, error) { return pageLength(b.Jobs.DeadJobs(ctx, mail, db.Page{})) })
-	b.takes("filtered list", 0, 3, func() (int, error) { return pageLength(b.Jobs.QueueJobs(ctx, mail, queue.Ready, db.Page{})) })
+	b.takes("dead letters", 1000, 4, func() (int, error) { return pageLength(b.Due.DeadTasks(ctx, mail, largestPage)) })
+	b.takes("default page", 100, 2, func() (int, error) { return pageLength(b.Due.DeadTasks(ctx, mail, db.Page{})) })
+	b.takes("filtered list", 0, 3, func() (int, error) { return pageLength(b.Due.ListTasks(ctx, mail, queue.Ready, db.Page{})) })
 }
 
 func TestReadRoundsOfManyQueues(t *testing.T) {
@@ -74,22 +74,22 @@ func TestReadRoundsOfManyQueues(t *testing.T) {
 	place := func(i int) queue.Place { return queue.Place{Tenant: "t1", Queue: fmt.Sprintf("q%02d", i)} }
 	for i := range 50 {
 		b.enqueue(queue.Request{Key: queue.Key{Tenant: "t1", Queue: place(i).Queue, ID: "j"}}.Normalize())
-		if _, err := b.Jobs.Lease(ctx, place(i), 1, time.Duration(100-i)*time.Second, "w"); err != nil {
+		if _, err := b.Due.Lease(ctx, place(i), 1, time.Duration(100-i)*time.Second, "w"); err != nil {
 			t.Fatal(err)
 		}
 	}
-	b.takes("queues", 50, 2, func() (int, error) { return pageLength(b.Jobs.Queues(ctx, "t1", largestPage)) })
+	b.takes("queues", 50, 2, func() (int, error) { return pageLength(b.Due.Queues(ctx, "t1", largestPage)) })
 
 	// Only the last queue is due. Each call examines 20 queues, and the next continues where it stopped.
 	b.Clock.Advance(51 * time.Second)
 	for call, want := range [][]queue.Place{nil, nil, {place(49)}} {
-		owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 5)
+		owners, err := b.Due.DueOwners(ctx, due.LaneLeased, queue.Place{}, 5)
 		if err != nil || !slices.EqualFunc(owners, want, func(o due.Owner, p queue.Place) bool { return o.Place == p }) {
 			t.Errorf("call %d: %v (%v), want %v", call, owners, err, want)
 		}
 	}
 	b.Clock.Advance(time.Minute)
-	b.takes("owners", 50, 4, func() (int, error) { return length(b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 64)) })
+	b.takes("owners", 50, 4, func() (int, error) { return length(b.Due.DueOwners(ctx, due.LaneLeased, queue.Place{}, 64)) })
 }
 
 func TestReadRoundsOfFactsAndCases(t *testing.T) {
@@ -100,21 +100,21 @@ func TestReadRoundsOfFactsAndCases(t *testing.T) {
 	}
 	var stored []factstore.Submitted
 	submit := func() (_ int, err error) {
-		stored, err = b.Jobs.SubmitFacts(ctx, facts, fact.DefaultSchedule())
+		stored, err = b.Due.SubmitFacts(ctx, facts, fact.DefaultSchedule())
 		return len(stored), err
 	}
 	b.takes("new facts", 100, 1, submit)
 	b.takes("duplicates", 100, 2, submit)
-	b.takes("list", 100, 2, func() (int, error) { return pageLength(b.Jobs.Facts(ctx, "t1", fact.Pending, largestPage)) })
-	b.takes("gauges", 100, 4, func() (int, error) { g, err := b.Jobs.FactGauges(ctx); return int(g.Pending), err })
+	b.takes("list", 100, 2, func() (int, error) { return pageLength(b.Due.Facts(ctx, "t1", fact.Pending, largestPage)) })
+	b.takes("gauges", 100, 4, func() (int, error) { g, err := b.Due.FactGauges(ctx); return int(g.Pending), err })
 	var verdicts []fact.Verdict
 	for _, f := range stored[:32] {
 		verdicts = append(verdicts, fact.Verdict{ID: f.ID, Version: f.Version, State: fact.Exception, Reason: "in vain"})
 	}
-	b.takes("exceptions", 32, 2, func() (int, error) { return b.Jobs.MarkFacts(ctx, "o31", verdicts, fact.DefaultSchedule()) })
+	b.takes("exceptions", 32, 2, func() (int, error) { return b.Due.MarkFacts(ctx, "o31", verdicts, fact.DefaultSchedule()) })
 	b.takes("cases", 32, 2, func() (int, error) { return pageLength(b.Cases.List(ctx, cases.Query{Tenant: "t1"}, largestPage)) })
 	for _, v := range verdicts {
-		if _, _, err := b.Jobs.ResolveFact(ctx, v.ID, "by hand"); err != nil {
+		if _, _, err := b.Due.ResolveFact(ctx, v.ID, "by hand"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -130,22 +130,22 @@ func TestReadRoundsOfPayments(t *testing.T) {
 		b.Must(reserve("spring", order, 100))
 		holds[i] = schema.DueKey{OrderKey: orderKey(order), Attempt: 1}
 		r := payment.Request{Tenant: "t1", ID: "p" + order, Order: order, Amount: 100, Currency: "BRL", Channel: "acme"}.Normalize()
-		if _, err := b.Jobs.StartPayment(ctx, r); err != nil {
+		if _, err := b.Due.StartPayment(ctx, r); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.Clock.Advance(time.Hour)
-	b.takes("holds", 50, 3, func() (int, error) { return length(b.Jobs.HoldsAwaitingPayment(ctx, holds)) })
-	b.takes("due", 50, 3, func() (int, error) { return length(b.Jobs.DuePayments(ctx, "t1", 100)) })
+	b.takes("holds", 50, 3, func() (int, error) { return length(b.Due.HoldsAwaitingPayment(ctx, holds)) })
+	b.takes("due", 50, 3, func() (int, error) { return length(b.Due.DuePayments(ctx, "t1", 100)) })
 	b.takes("list", 50, 2, func() (int, error) {
-		return pageLength(b.Jobs.Payments(ctx, "t1", payments.Query{Status: payment.Processing}, largestPage))
+		return pageLength(b.Due.Payments(ctx, "t1", payments.Query{Status: payment.Processing}, largestPage))
 	})
 	day := storetest.Start.Truncate(24 * time.Hour)
 	st := payment.Statement{Tenant: "t1", Channel: "acme", ID: "s", From: day.AddDate(0, 0, -1), To: day.AddDate(0, 3, 0)}
-	if err := b.Jobs.PutStatement(ctx, st); err != nil {
+	if err := b.Due.PutStatement(ctx, st); err != nil {
 		t.Fatal(err)
 	}
-	b.takes("missing", 50, 4, func() (int, error) { return pageLength(b.Jobs.MissingPayments(ctx, &st, "")) })
+	b.takes("missing", 50, 4, func() (int, error) { return pageLength(b.Due.MissingPayments(ctx, &st, "")) })
 }
 
 func TestReadRoundsOfSagas(t *testing.T) {
@@ -153,7 +153,7 @@ func TestReadRoundsOfSagas(t *testing.T) {
 	sample := sampleSaga(t)
 	for i := range 20 {
 		k := saga.Key{Tenant: "t1", ID: fmt.Sprint(i)}
-		_, _, err := b.Jobs.ChangeSaga(ctx, k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
+		_, _, err := b.Due.ChangeSaga(ctx, k, func(now time.Time, cur *saga.Saga) (*saga.Saga, *ledger.Rejection) {
 			next, _, r := saga.Start(now, cur, saga.Request{Key: k, Definition: sample.Definition, Input: sample.Input, Signer: sample.Signer})
 			return next, r
 		})
@@ -161,6 +161,6 @@ func TestReadRoundsOfSagas(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	b.takes("list", 20, 2, func() (int, error) { return pageLength(b.Jobs.Sagas(ctx, "t1", saga.Running, largestPage)) })
-	b.takes("gauges", 20, 1, func() (int, error) { g, err := b.Jobs.SagaGauges(ctx); return int(g.Count[saga.Running]), err })
+	b.takes("list", 20, 2, func() (int, error) { return pageLength(b.Due.Sagas(ctx, "t1", saga.Running, largestPage)) })
+	b.takes("gauges", 20, 1, func() (int, error) { g, err := b.Due.SagaGauges(ctx); return int(g.Count[saga.Running]), err })
 }

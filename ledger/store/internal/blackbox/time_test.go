@@ -213,7 +213,7 @@ func TestRebuildRecallsWork(t *testing.T) {
 	b.enqueue(queued("failing"), queued("leased"), patient)
 	for _, j := range wrong.lease(mail, 3) {
 		if j.Key.ID != "leased" {
-			if _, err := wrong.Jobs.FailJob(ctx, j.Key, j.Token, "no answer", false); err != nil {
+			if _, err := wrong.Due.FailTask(ctx, j.Key, j.Token, "no answer", false); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -221,15 +221,15 @@ func TestRebuildRecallsWork(t *testing.T) {
 	late := queued("late")
 	late.Delay = time.Minute
 	wrong.enqueue(late)
-	b.enqueue(queue.Request{Key: jobKey("tomorrow"), Delay: 24 * time.Hour}.Normalize())
+	b.enqueue(queue.Request{Key: taskKey("tomorrow"), Delay: 24 * time.Hour}.Normalize())
 	f := fact.Fact{ID: fact.ID{Tenant: "t1", Source: "shop", Event: "e1"}, Kind: fact.PaymentSucceeded, Order: "o1"}.Normalize()
-	if got, err := wrong.Jobs.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil || got[0].Err != nil {
+	if got, err := wrong.Due.SubmitFacts(ctx, []fact.Fact{f}, fact.DefaultSchedule()); err != nil || got[0].Err != nil {
 		t.Fatal(err, got)
 	}
 	if err := b.Auditor().RebuildExpiry(ctx, nil); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	if orders, err := b.Jobs.DueFacts(ctx, "t1", 10); err != nil || len(orders) != 1 {
+	if orders, err := b.Due.DueFacts(ctx, "t1", 10); err != nil || len(orders) != 1 {
 		t.Errorf("facts of %v are due, %v", orders, err)
 	}
 	b.Clock.Advance(time.Minute)

@@ -29,12 +29,12 @@ func TestFloodStarvesNobody(t *testing.T) {
 	measure := func() int64 {
 		b.enqueue(one)
 		engine.reset()
-		jobs := b.lease(quiet, 10)
-		if len(jobs) != 1 {
-			t.Fatalf("leased %v", ids(jobs))
+		tasks := b.lease(quiet, 10)
+		if len(tasks) != 1 {
+			t.Fatalf("leased %v", ids(tasks))
 		}
 		reads := engine.reads.Load()
-		if _, err := b.Jobs.FailJob(ctx, jobs[0].Key, jobs[0].Token, "", true); err != nil {
+		if _, err := b.Due.FailTask(ctx, tasks[0].Key, tasks[0].Token, "", true); err != nil {
 			t.Fatal(err)
 		}
 		one.Key.ID += "+"
@@ -57,12 +57,12 @@ func TestFloodStarvesNobody(t *testing.T) {
 		b.lease(mail, 100)
 	}
 	b.Clock.Advance(time.Minute)
-	owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
+	owners, err := b.Due.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
 	if err != nil || len(owners) != 2 {
 		t.Fatalf("owners %v %v", owners, err)
 	}
 	engine.reset()
-	if owners, err = b.Jobs.DueOwners(ctx, due.LaneLeased, mail, 1); err != nil || len(owners) != 1 || owners[0].Place != quiet {
+	if owners, err = b.Due.DueOwners(ctx, due.LaneLeased, mail, 1); err != nil || len(owners) != 1 || owners[0].Place != quiet {
 		t.Errorf("after %v comes %v, %v", mail, owners, err)
 	}
 	b.checkWork()
@@ -72,7 +72,7 @@ func TestWorkLimits(t *testing.T) {
 	t.Parallel()
 	ctx := context.Background()
 	b := newBench(t)
-	b.Jobs.Limits = queues.Limits{OpenJobs: 3, Leases: 2}
+	b.Due.Limits = queues.Limits{OpenTasks: 3, Leases: 2}
 	got := b.enqueue(queued("a"), queued("b"), queued("a"), queued("c"), queued("d"))
 	for i := range 4 {
 		if got[i].Err != nil {
@@ -89,13 +89,13 @@ func TestWorkLimits(t *testing.T) {
 	if got := b.enqueue(elsewhere)[0]; got.Err != nil {
 		t.Errorf("another tenant is refused: %v", got.Err)
 	}
-	jobs := b.lease(mail, 10)
-	if len(jobs) != 2 {
-		t.Fatalf("leased %v", ids(jobs))
+	tasks := b.lease(mail, 10)
+	if len(tasks) != 2 {
+		t.Fatalf("leased %v", ids(tasks))
 	}
-	_, err := b.Jobs.Lease(ctx, mail, 1, time.Minute, "w2")
+	_, err := b.Due.Lease(ctx, mail, 1, time.Minute, "w2")
 	wantCode(t, ledger.LeaseLimit, err)
-	if _, err := b.Jobs.CompleteJob(ctx, jobs[0].Key, jobs[0].Token); err != nil {
+	if _, err := b.Due.CompleteTask(ctx, tasks[0].Key, tasks[0].Token); err != nil {
 		t.Fatal(err)
 	}
 	if more := b.lease(mail, 10); len(more) != 1 {
@@ -123,20 +123,20 @@ func TestWorkUnknownOutcomes(t *testing.T) {
 				}
 			}
 			b.NextCommits(fates...)
-			jobs := b.lease(mail, 10)
-			if !slices.Equal(ids(jobs), []string{"a", "b"}) || jobs[0].Leases != 1 {
-				t.Fatalf("leased %+v", jobs)
+			tasks := b.lease(mail, 10)
+			if !slices.Equal(ids(tasks), []string{"a", "b"}) || tasks[0].Leases != 1 {
+				t.Fatalf("leased %+v", tasks)
 			}
 			b.NextCommits(fates...)
-			if d, err := b.Jobs.CompleteJob(ctx, jobs[0].Key, jobs[0].Token); err != nil || d.Replayed || d.Job.State != queue.Done {
+			if d, err := b.Due.CompleteTask(ctx, tasks[0].Key, tasks[0].Token); err != nil || d.Replayed || d.Task.State != queue.Done {
 				t.Errorf("complete: %+v, %v", d, err)
 			}
 			b.NextCommits(fates...)
-			if d, err := b.Jobs.FailJob(ctx, jobs[1].Key, jobs[1].Token, "x", true); err != nil || d.Replayed || d.Job.Attempt != 1 || d.Job.State != queue.Dead {
+			if d, err := b.Due.FailTask(ctx, tasks[1].Key, tasks[1].Token, "x", true); err != nil || d.Replayed || d.Task.Attempt != 1 || d.Task.State != queue.Dead {
 				t.Errorf("fail: %+v, %v", d, err)
 			}
 			b.NextCommits(fates...)
-			if d, err := b.Jobs.ReplayJob(ctx, jobs[1].Key); err != nil || d.Replayed || d.Job.Replays != 1 {
+			if d, err := b.Due.ReplayTask(ctx, tasks[1].Key); err != nil || d.Replayed || d.Task.Replays != 1 {
 				t.Errorf("replay: %+v, %v", d, err)
 			}
 			if st := b.stats(mail); st.Ready != 1 || st.Done != 1 || st.Dead != 0 {
@@ -152,8 +152,8 @@ func TestLeasesAreExclusive(t *testing.T) {
 	ctx := context.Background()
 	b := newBench(t)
 	other := b.OpenPeer(b.Engine, store.Options{Writer: "n2"})
-	const jobs = 200
-	for i := range jobs / 50 {
+	const tasks = 200
+	for i := range tasks / 50 {
 		reqs := make([]queue.Request, 50)
 		for k := range reqs {
 			reqs[k] = queued(fmt.Sprintf("j%03d", i*50+k))
@@ -166,7 +166,7 @@ func TestLeasesAreExclusive(t *testing.T) {
 	for _, st := range []*storetest.Store{b.Store, other, b.Store, other} {
 		wg.Go(func() {
 			for {
-				got, err := st.Jobs.Lease(ctx, mail, 7, time.Minute, "w")
+				got, err := st.Due.Lease(ctx, mail, 7, time.Minute, "w")
 				if err != nil {
 					t.Error(storetest.Causes(err))
 					return
@@ -183,8 +183,8 @@ func TestLeasesAreExclusive(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	if len(used) != jobs {
-		t.Errorf("%d jobs were leased, want %d", len(used), jobs)
+	if len(used) != tasks {
+		t.Errorf("%d jobs were leased, want %d", len(used), tasks)
 	}
 	for id, n := range used {
 		if n != 1 {
@@ -205,7 +205,7 @@ func TestQueuesList(t *testing.T) {
 	var names []string
 	p := db.Page{Size: 2}
 	for range 3 {
-		got, next, err := b.Jobs.Queues(ctx, "t1", p)
+		got, next, err := b.Due.Queues(ctx, "t1", p)
 		if err != nil {
 			t.Fatal(storetest.Causes(err))
 		}
@@ -222,6 +222,6 @@ func TestQueuesList(t *testing.T) {
 	if !slices.Equal(names, []string{"a", "b", "c"}) {
 		t.Errorf("queues %v", names)
 	}
-	_, _, err := b.Jobs.QueueJobs(ctx, mail, 0, db.Page{Token: "made-up"})
+	_, _, err := b.Due.ListTasks(ctx, mail, 0, db.Page{Token: "made-up"})
 	wantCode(t, ledger.BadPageToken, err)
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
-// naiveJob is the reference model of a task.
-type naiveJob struct {
+// naiveTask is the reference model of a task.
+type naiveTask struct {
 	state  string
 	failed int
 	due    time.Time // lease expiry or earliest start
@@ -33,9 +33,9 @@ func TestQueueFollowsModel(t *testing.T) {
 	seeded.Check(t, func(rt *rapid.T) {
 		run++
 		p := queue.Place{Tenant: "t1", Queue: fmt.Sprint("q", run)}
-		jobs := map[string]*naiveJob{}
+		tasks := map[string]*naiveTask{}
 		var tokens []string
-		end := func(m *naiveJob, dead bool, next time.Time) {
+		end := func(m *naiveTask, dead bool, next time.Time) {
 			m.token = ""
 			if m.failed++; dead || m.failed >= attempts {
 				m.state = "DEAD"
@@ -47,8 +47,8 @@ func TestQueueFollowsModel(t *testing.T) {
 		rt.Repeat(map[string]func(*rapid.T){
 			"": func(rt *rapid.T) {
 				steps++
-				for id, m := range jobs {
-					j, err := b.Jobs.QueueJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
+				for id, m := range tasks {
+					j, err := b.Due.GetTask(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
 					if err != nil {
 						rt.Fatalf("%v", err)
 					}
@@ -61,36 +61,36 @@ func TestQueueFollowsModel(t *testing.T) {
 				id := name.Draw(rt, "job")
 				r := queue.Request{Key: queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}, Policy: queue.Policy{MaxAttempts: attempts}}.Normalize()
 				got := b.enqueue(r)[0]
-				if got.Err != nil || got.Replayed != (jobs[id] != nil) {
+				if got.Err != nil || got.Replayed != (tasks[id] != nil) {
 					rt.Fatalf("%+v", got)
 				}
-				if jobs[id] == nil {
-					jobs[id] = &naiveJob{state: "READY", due: b.Now()}
+				if tasks[id] == nil {
+					tasks[id] = &naiveTask{state: "READY", due: b.Now()}
 				}
 			},
 			"lease": func(rt *rapid.T) {
 				n := rapid.IntRange(1, 4).Draw(rt, "n")
-				got, err := b.Jobs.Lease(ctx, p, n, 30*time.Second, "w")
+				got, err := b.Due.Lease(ctx, p, n, 30*time.Second, "w")
 				if err != nil {
 					rt.Fatalf("%v", err)
 				}
-				given := map[string]queue.Job{}
+				given := map[string]queue.Task{}
 				for _, j := range got {
 					given[j.Key.ID] = j
 				}
 				lapsed := 0
-				for _, m := range jobs { // a call examines at most n expired leases
+				for _, m := range tasks { // a call examines at most n expired leases
 					if m.state == "LEASED" && !m.due.After(b.Now()) {
 						lapsed++
 					}
 				}
 				due := 0
-				for id, m := range jobs {
+				for id, m := range tasks {
 					j, leased := given[id]
 					if m.state == "LEASED" && !m.due.After(b.Now()) && (leased || lapsed <= n) {
 						end(m, false, b.Now())
 					} else if m.state == "LEASED" && !m.due.After(b.Now()) { // beyond the n leases examined
-						if row, _ := b.Jobs.QueueJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}); row.State == queue.Dead {
+						if row, _ := b.Due.GetTask(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}); row.State == queue.Dead {
 							end(m, false, b.Now())
 						}
 					}
@@ -116,19 +116,19 @@ func TestQueueFollowsModel(t *testing.T) {
 				}
 				id, token := name.Draw(rt, "job"), rapid.SampledFrom(tokens).Draw(rt, "token")
 				k := queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id}
-				m := jobs[id]
+				m := tasks[id]
 				var d queue.Decision
 				var err error
 				how := rapid.SampledFrom([]string{"complete", "fail", "permanent", "return", "extend"}).Draw(rt, "how")
 				switch how {
 				case "complete":
-					d, err = b.Jobs.CompleteJob(ctx, k, token)
+					d, err = b.Due.CompleteTask(ctx, k, token)
 				case "fail", "permanent":
-					d, err = b.Jobs.FailJob(ctx, k, token, "x", how == "permanent")
+					d, err = b.Due.FailTask(ctx, k, token, "x", how == "permanent")
 				case "return":
-					d, err = b.Jobs.ReturnJob(ctx, k, token)
+					d, err = b.Due.ReturnTask(ctx, k, token)
 				case "extend":
-					d, err = b.Jobs.ExtendJob(ctx, k, token, time.Minute)
+					d, err = b.Due.ExtendTask(ctx, k, token, time.Minute)
 				}
 				switch {
 				case m == nil:
@@ -142,17 +142,17 @@ func TestQueueFollowsModel(t *testing.T) {
 				case how == "complete":
 					m.state, m.token = "DONE", ""
 				case how == "fail", how == "permanent":
-					end(m, how == "permanent", d.Job.Due)
+					end(m, how == "permanent", d.Task.Due)
 				case how == "return":
 					m.state, m.token, m.due = "READY", "", b.Now()
 				default:
-					m.due = d.Job.Due
+					m.due = d.Task.Due
 				}
 			},
 			"replay": func(rt *rapid.T) {
 				id := name.Draw(rt, "job")
-				d, err := b.Jobs.ReplayJob(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
-				if m := jobs[id]; m != nil && m.state == "DEAD" {
+				d, err := b.Due.ReplayTask(ctx, queue.Key{Tenant: p.Tenant, Queue: p.Queue, ID: id})
+				if m := tasks[id]; m != nil && m.state == "DEAD" {
 					if err != nil || d.Replayed {
 						rt.Fatalf("%+v %v", d, err)
 					}
@@ -162,10 +162,10 @@ func TestQueueFollowsModel(t *testing.T) {
 				}
 			},
 			"sweep": func(rt *rapid.T) {
-				if _, err := b.Jobs.LapseJobs(ctx, p, 100); err != nil {
+				if _, err := b.Due.LapseTasks(ctx, p, 100); err != nil {
 					rt.Fatalf("%v", err)
 				}
-				for _, m := range jobs {
+				for _, m := range tasks {
 					if m.state == "LEASED" && !m.due.After(b.Now()) {
 						end(m, false, b.Now())
 					}

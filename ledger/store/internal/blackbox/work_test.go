@@ -17,41 +17,41 @@ import (
 
 var mail = queue.Place{Tenant: "t1", Queue: "mail"}
 
-func jobKey(id string) queue.Key { return queue.Key{Tenant: "t1", Queue: "mail", ID: id} }
+func taskKey(id string) queue.Key { return queue.Key{Tenant: "t1", Queue: "mail", ID: id} }
 
 func queued(id string) queue.Request {
-	return queue.Request{Key: jobKey(id), Payload: []byte("payload of " + id)}.Normalize()
+	return queue.Request{Key: taskKey(id), Payload: []byte("payload of " + id)}.Normalize()
 }
 
 func (b *bench) enqueue(reqs ...queue.Request) []queues.Enqueued {
 	b.Helper()
-	got, err := b.Jobs.Enqueue(context.Background(), reqs)
+	got, err := b.Due.Enqueue(context.Background(), reqs)
 	if err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
 	return got
 }
 
-func (b *bench) lease(p queue.Place, n int) []queue.Job {
+func (b *bench) lease(p queue.Place, n int) []queue.Task {
 	b.Helper()
-	jobs, err := b.Jobs.Lease(context.Background(), p, n, 30*time.Second, "w1")
+	tasks, err := b.Due.Lease(context.Background(), p, n, 30*time.Second, "w1")
 	if err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
-	return jobs
+	return tasks
 }
 
-func ids(jobs []queue.Job) []string {
-	out := make([]string, 0, len(jobs))
-	for i := range jobs {
-		out = append(out, jobs[i].Key.ID)
+func ids(tasks []queue.Task) []string {
+	out := make([]string, 0, len(tasks))
+	for i := range tasks {
+		out = append(out, tasks[i].Key.ID)
 	}
 	return out
 }
 
 func (b *bench) stats(p queue.Place) queues.Stats {
 	b.Helper()
-	st, err := b.Jobs.Queue(context.Background(), p)
+	st, err := b.Due.Queue(context.Background(), p)
 	if err != nil {
 		b.Fatal(storetest.Causes(err))
 	}
@@ -64,13 +64,13 @@ func (b *bench) checkWork() {
 	b.Helper()
 	want := map[string]string{}
 	counts := map[string]int64{}
-	for _, row := range b.Rows(b.Keys.Table(schema.TableJob).All()) {
-		k, err := b.Keys.ReadJob(row.Key)
+	for _, row := range b.Rows(b.Keys.Table(schema.TableTask).All()) {
+		k, err := b.Keys.ReadTask(row.Key)
 		if err != nil {
 			counts[string(row.Key)] -= schema.DecodeCount(row.Value)
 			continue
 		}
-		j, err := schema.DecodeJob(k, row.Value)
+		j, err := schema.DecodeTask(k, row.Value)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -80,9 +80,9 @@ func (b *bench) checkWork() {
 		if j.State == queue.Dead {
 			want[string(b.Keys.Dead(j.Ended, k))] = "dead letter"
 		}
-		counts[string(b.Keys.JobCount(k.Place(), j.State))]++
+		counts[string(b.Keys.TaskCount(k.Place(), j.State))]++
 		if j.State.Open() {
-			counts[string(b.Keys.OpenJobs(k.Tenant))]++
+			counts[string(b.Keys.OpenTasks(k.Tenant))]++
 		}
 	}
 	for k, n := range counts {
@@ -124,39 +124,39 @@ func TestQueueLife(t *testing.T) {
 	if st := b.stats(mail); st.Ready != 3 || !st.OldestDue.Equal(storetest.Start) {
 		t.Errorf("stats %+v", st)
 	}
-	jobs := b.lease(mail, 10)
-	if !slices.Equal(ids(jobs), []string{"a", "b"}) || string(jobs[0].Payload) != "payload of a" || jobs[0].Leases != 1 || jobs[0].Worker != "w1" {
-		t.Fatalf("leased %+v", jobs)
+	tasks := b.lease(mail, 10)
+	if !slices.Equal(ids(tasks), []string{"a", "b"}) || string(tasks[0].Payload) != "payload of a" || tasks[0].Leases != 1 || tasks[0].Worker != "w1" {
+		t.Fatalf("leased %+v", tasks)
 	}
 	if again := b.lease(mail, 10); len(again) != 0 {
 		t.Errorf("leased twice: %v", ids(again))
 	}
-	tok := jobs[0].Token
-	if d, err := b.Jobs.CompleteJob(ctx, jobKey("a"), tok); err != nil || d.Job.State != queue.Done || d.Replayed {
+	tok := tasks[0].Token
+	if d, err := b.Due.CompleteTask(ctx, taskKey("a"), tok); err != nil || d.Task.State != queue.Done || d.Replayed {
 		t.Errorf("complete: %+v %v", d, err)
 	}
-	if d, err := b.Jobs.CompleteJob(ctx, jobKey("a"), tok); err != nil || !d.Replayed {
+	if d, err := b.Due.CompleteTask(ctx, taskKey("a"), tok); err != nil || !d.Replayed {
 		t.Errorf("complete again: %+v %v", d, err)
 	}
-	if d, err := b.Jobs.FailJob(ctx, jobKey("b"), tok, "no route", false); err != nil || d.Job.State != queue.Ready || d.Job.Attempt != 1 {
+	if d, err := b.Due.FailTask(ctx, taskKey("b"), tok, "no route", false); err != nil || d.Task.State != queue.Ready || d.Task.Attempt != 1 {
 		t.Errorf("fail: %+v %v", d, err)
 	}
-	if got := b.enqueue(queued("a"))[0]; !got.Replayed || got.Job.State != queue.Done {
+	if got := b.enqueue(queued("a"))[0]; !got.Replayed || got.Task.State != queue.Done {
 		t.Errorf("enqueue of a done job: %+v", got)
 	}
-	_, err := b.Jobs.CompleteJob(ctx, jobKey("nobody"), tok)
+	_, err := b.Due.CompleteTask(ctx, taskKey("nobody"), tok)
 	wantCode(t, ledger.JobNotFound, err)
-	_, err = b.Jobs.ExtendJob(ctx, jobKey("b"), tok, time.Minute)
+	_, err = b.Due.ExtendTask(ctx, taskKey("b"), tok, time.Minute)
 	wantCode(t, ledger.LeaseLost, err)
 	if st := b.stats(mail); st.Ready != 2 || st.Done != 1 || st.Leased != 0 {
 		t.Errorf("stats %+v", st)
 	}
 	b.Clock.Advance(time.Minute)
-	if jobs := b.lease(mail, 1); !slices.Equal(ids(jobs), []string{"b"}) {
-		t.Errorf("the longest due is not first: %v", ids(jobs))
+	if tasks := b.lease(mail, 1); !slices.Equal(ids(tasks), []string{"b"}) {
+		t.Errorf("the longest due is not first: %v", ids(tasks))
 	}
-	if jobs := b.lease(mail, 1); !slices.Equal(ids(jobs), []string{"later"}) {
-		t.Errorf("then %v", ids(jobs))
+	if tasks := b.lease(mail, 1); !slices.Equal(ids(tasks), []string{"later"}) {
+		t.Errorf("then %v", ids(tasks))
 	}
 }
 
@@ -168,10 +168,10 @@ func TestWorkerDies(t *testing.T) {
 	b.enqueue(queued("a"))
 	dead := b.lease(mail, 1)[0]
 	b.Clock.Advance(29 * time.Second)
-	if jobs := b.lease(mail, 1); len(jobs) != 0 {
-		t.Fatalf("leased while another holds it: %v", ids(jobs))
+	if tasks := b.lease(mail, 1); len(tasks) != 0 {
+		t.Fatalf("leased while another holds it: %v", ids(tasks))
 	}
-	if d, err := b.Jobs.ExtendJob(ctx, dead.Key, dead.Token, 30*time.Second); err != nil || !d.Job.Due.Equal(b.Now().Add(30*time.Second)) {
+	if d, err := b.Due.ExtendTask(ctx, dead.Key, dead.Token, 30*time.Second); err != nil || !d.Task.Due.Equal(b.Now().Add(30*time.Second)) {
 		t.Fatalf("extend: %+v, %v", d, err)
 	}
 	b.Clock.Advance(30 * time.Second)
@@ -180,14 +180,14 @@ func TestWorkerDies(t *testing.T) {
 		t.Fatalf("after the lease ran out: %+v", next)
 	}
 	for what, err := range map[string]error{
-		"complete": last(b.Jobs.CompleteJob(ctx, dead.Key, dead.Token)), "fail": last(b.Jobs.FailJob(ctx, dead.Key, dead.Token, "x", false)),
-		"extend": last(b.Jobs.ExtendJob(ctx, dead.Key, dead.Token, time.Second)), "return": last(b.Jobs.ReturnJob(ctx, dead.Key, dead.Token)),
+		"complete": last(b.Due.CompleteTask(ctx, dead.Key, dead.Token)), "fail": last(b.Due.FailTask(ctx, dead.Key, dead.Token, "x", false)),
+		"extend": last(b.Due.ExtendTask(ctx, dead.Key, dead.Token, time.Second)), "return": last(b.Due.ReturnTask(ctx, dead.Key, dead.Token)),
 	} {
 		if r := wantCode(t, ledger.LeaseLost, err); r.State != "LEASED" {
 			t.Errorf("%s: %+v", what, r)
 		}
 	}
-	if _, err := b.Jobs.CompleteJob(ctx, next[0].Key, next[0].Token); err != nil {
+	if _, err := b.Due.CompleteTask(ctx, next[0].Key, next[0].Token); err != nil {
 		t.Error(err)
 	}
 	b.checkWork()
@@ -204,31 +204,31 @@ func TestSweeps(t *testing.T) {
 	r.Policy.MaxAttempts = 1
 	b.enqueue(r, queued("b"), queued("c"))
 	leased := b.lease(mail, 3)
-	if _, err := b.Jobs.CompleteJob(ctx, jobKey("c"), leased[2].Token); err != nil {
+	if _, err := b.Due.CompleteTask(ctx, taskKey("c"), leased[2].Token); err != nil {
 		t.Fatal(err)
 	}
-	if owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10); err != nil || len(owners) != 0 {
+	if owners, err := b.Due.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10); err != nil || len(owners) != 0 {
 		t.Errorf("nothing ran out yet: %v %v", owners, err)
 	}
 	b.Clock.Advance(30 * time.Second)
-	owners, err := b.Jobs.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
+	owners, err := b.Due.DueOwners(ctx, due.LaneLeased, queue.Place{}, 10)
 	if err != nil || len(owners) != 1 || owners[0].Place != mail {
 		t.Fatalf("owners %v %v", owners, err)
 	}
-	if n, err := b.Jobs.LapseJobs(ctx, mail, 10); err != nil || n != 2 {
+	if n, err := b.Due.LapseTasks(ctx, mail, 10); err != nil || n != 2 {
 		t.Errorf("lapsed %d, %v", n, err)
 	}
 	if st := b.stats(mail); st.Dead != 1 || st.Ready != 1 || st.Done != 1 || st.Leased != 0 {
 		t.Errorf("stats %+v", st)
 	}
 	b.Clock.Advance(queue.DefaultKeep)
-	if owners, err := b.Jobs.DueOwners(ctx, due.LaneFinished, queue.Place{}, 10); err != nil || len(owners) != 1 {
+	if owners, err := b.Due.DueOwners(ctx, due.LaneFinished, queue.Place{}, 10); err != nil || len(owners) != 1 {
 		t.Fatalf("owners %v %v", owners, err)
 	}
-	if n, err := b.Jobs.ForgetJobs(ctx, mail, 10); err != nil || n != 1 {
+	if n, err := b.Due.ForgetTasks(ctx, mail, 10); err != nil || n != 1 {
 		t.Errorf("forgot %d, %v", n, err)
 	}
-	_, err = b.Jobs.QueueJob(ctx, jobKey("c"))
+	_, err = b.Due.GetTask(ctx, taskKey("c"))
 	wantCode(t, ledger.JobNotFound, err)
 	if st := b.stats(mail); st.Dead != 1 || st.Done != 0 {
 		t.Errorf("stats %+v: a dead letter waits for a person", st)
@@ -242,40 +242,40 @@ func TestDeadLetters(t *testing.T) {
 	for _, id := range []string{"z", "a", "m"} {
 		b.enqueue(queued(id))
 		j := b.lease(mail, 1)[0]
-		if _, err := b.Jobs.FailJob(ctx, j.Key, j.Token, "broken "+id, true); err != nil {
+		if _, err := b.Due.FailTask(ctx, j.Key, j.Token, "broken "+id, true); err != nil {
 			t.Fatal(err)
 		}
 		b.Clock.Advance(time.Second)
 	}
-	dead, next, err := b.Jobs.DeadJobs(ctx, mail, db.Page{Size: 2})
+	dead, next, err := b.Due.DeadTasks(ctx, mail, db.Page{Size: 2})
 	if err != nil || !slices.Equal(ids(dead), []string{"z", "a"}) || next == "" || dead[0].LastError != "broken z" {
 		t.Fatalf("dead letters %v, %q, %v", ids(dead), next, err)
 	}
-	if dead, next, err = b.Jobs.DeadJobs(ctx, mail, db.Page{Size: 2, Token: next}); err != nil || !slices.Equal(ids(dead), []string{"m"}) || next != "" {
+	if dead, next, err = b.Due.DeadTasks(ctx, mail, db.Page{Size: 2, Token: next}); err != nil || !slices.Equal(ids(dead), []string{"m"}) || next != "" {
 		t.Fatalf("second page %v, %q, %v", ids(dead), next, err)
 	}
-	if jobs := b.lease(mail, 10); len(jobs) != 0 {
-		t.Errorf("dead letters are leased: %v", ids(jobs))
+	if tasks := b.lease(mail, 10); len(tasks) != 0 {
+		t.Errorf("dead letters are leased: %v", ids(tasks))
 	}
-	if d, err := b.Jobs.ReplayJob(ctx, jobKey("a")); err != nil || d.Job.State != queue.Ready {
+	if d, err := b.Due.ReplayTask(ctx, taskKey("a")); err != nil || d.Task.State != queue.Ready {
 		t.Fatalf("%+v %v", d, err)
 	}
-	if d, err := b.Jobs.DiscardJob(ctx, jobKey("z"), "no longer wanted"); err != nil || d.Job.State != queue.Discarded {
+	if d, err := b.Due.DiscardTask(ctx, taskKey("z"), "no longer wanted"); err != nil || d.Task.State != queue.Discarded {
 		t.Fatalf("%+v %v", d, err)
 	}
-	_, err = b.Jobs.ReplayJob(ctx, jobKey("z"))
+	_, err = b.Due.ReplayTask(ctx, taskKey("z"))
 	wantCode(t, ledger.JobIllegalState, err)
-	jobs := b.lease(mail, 10)
-	if !slices.Equal(ids(jobs), []string{"a"}) || jobs[0].Attempt != 0 || string(jobs[0].Payload) != "payload of a" {
-		t.Errorf("after the replay: %+v", jobs)
+	tasks := b.lease(mail, 10)
+	if !slices.Equal(ids(tasks), []string{"a"}) || tasks[0].Attempt != 0 || string(tasks[0].Payload) != "payload of a" {
+		t.Errorf("after the replay: %+v", tasks)
 	}
-	if got := b.enqueue(queued("z"))[0]; !got.Replayed || got.Job.State != queue.Discarded {
+	if got := b.enqueue(queued("z"))[0]; !got.Replayed || got.Task.State != queue.Discarded {
 		t.Errorf("a discarded job comes back: %+v", got)
 	}
 	if st := b.stats(mail); st.Dead != 1 || st.Discarded != 1 || st.Leased != 1 {
 		t.Errorf("stats %+v", st)
 	}
-	list, _, err := b.Jobs.QueueJobs(ctx, mail, queue.Dead, db.Page{})
+	list, _, err := b.Due.ListTasks(ctx, mail, queue.Dead, db.Page{})
 	if err != nil || !slices.Equal(ids(list), []string{"m"}) {
 		t.Errorf("jobs that are dead: %v %v", ids(list), err)
 	}

@@ -102,7 +102,7 @@ func costsIn(blocks []*ledger.Block, leaf span) (entries []costEntry, complete b
 
 // totalCosts reads the charges behind a leaf's costs, and adds them up.
 func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry, archived map[ledger.OrderKey]*ledger.Reservation) (*totals, error) {
-	hasOrder := slices.ContainsFunc(entries, func(en costEntry) bool { return !en.key.IsJob() })
+	hasOrder := slices.ContainsFunc(entries, func(en costEntry) bool { return !en.key.IsCharge() })
 	if hasOrder {
 		return noTotals(), nil
 	}

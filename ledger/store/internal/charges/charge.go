@@ -10,7 +10,7 @@ import (
 // IsCost reports whether an entry of a charge or order may spend or refund. A charge or a settlement counts even if it is free.
 // A free one that is late counts only if it states its usage, which [NetCost] finds out.
 func IsCost(en *ledger.Entry) bool {
-	isLate := en.Type == ledger.EntryReclaim && en.Benefit == ledger.JobBenefit
+	isLate := en.Type == ledger.EntryReclaim && en.Benefit == ledger.ChargeBenefit
 	return en.Order != "" && (isLate || countsByItself(en))
 }
 

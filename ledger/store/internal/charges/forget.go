@@ -23,7 +23,7 @@ type Leaf struct{ span }
 
 // LeavesOf returns the leaves whose totals may have the attributes of a reservation.
 func LeavesOf(res *ledger.Reservation) (leaves []Leaf) {
-	if !res.Key.IsJob() {
+	if !res.Key.IsCharge() {
 		return nil
 	}
 

@@ -28,7 +28,7 @@ func Follow(tx kv.Tx, d *db.DB, blocks []*ledger.Block) {
 	for _, b := range blocks {
 		for i := range b.Entries {
 			en := &b.Entries[i]
-			inWallet := b.Wallet.Known || en.Benefit == ledger.JobBenefit
+			inWallet := b.Wallet.Known || en.Benefit == ledger.ChargeBenefit
 			if inWallet && en.Seq > 0 && en.Seq%LeafEntries == 0 {
 				enqueue(tx, &d.Keys, spanAt(b.Bucket.Budget, 0, en.Seq), time.Time{})
 			}

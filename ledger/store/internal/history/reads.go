@@ -45,7 +45,7 @@ func ReadBenefits(keys *schema.Keys, r kv.Reader, benefits []ledger.OrderKey) ([
 	reads, shared := make([]kv.Value, len(benefits)), map[ledger.OrderKey]kv.Rows{}
 	for i, k := range benefits {
 		switch o := orderOf(k); {
-		case wanted[o] == 1 || k.IsJob():
+		case wanted[o] == 1 || k.IsCharge():
 			reads[i] = r.Get(keys.Reservation(k))
 		case shared[o] == nil:
 			shared[o] = r.Range(keys.OrderPrefix(k.Tenant, k.Order).All(), kv.RangeOptions{Limit: 2 * wanted[o]})

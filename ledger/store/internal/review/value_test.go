@@ -58,7 +58,7 @@ func (s *shop) create(name string, p ledger.Policy) ledger.Command {
 
 func (s *shop) spend(op ledger.Op, wallet string, amount int64) ledger.Command {
 	c := s.command(op, wallet, amount, nil)
-	c.Key, c.ID, c.TTL = ledger.JobKey("t1", c.ID), "", 5*day
+	c.Key, c.ID, c.TTL = ledger.ChargeKey("t1", c.ID), "", 5*day
 	return c
 }
 

@@ -129,7 +129,7 @@ func (s *Rows) loadOrders(cmds []*ledger.Command) error {
 
 // attach adds a row to the order's benefits, which stay sorted by key. It ignores a wallet charge with the order's ID.
 func (o *Order) attach(res *ledger.Reservation) {
-	if !res.Key.IsJob() {
+	if !res.Key.IsCharge() {
 		i, _ := slices.BinarySearchFunc(o.Benefits, res.Key.Benefit, func(r *ledger.Reservation, key string) int { return cmp.Compare(r.Key.Benefit, key) })
 		o.Benefits = slices.Insert(o.Benefits, i, res)
 	}

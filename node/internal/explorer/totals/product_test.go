@@ -99,7 +99,7 @@ func (p *product) open() *connect.Client {
 	config.Meter = func(executors.Executor) executors.Executor { return p }
 	p.chain, err = executors.New(config, st, log)
 	p.must(err)
-	registered := payments.New(st.Jobs, p.chain.Facts, p.chain.Internal, nil, log)
+	registered := payments.New(st.Due, p.chain.Facts, p.chain.Internal, nil, log)
 
 	expiryConfig := scan.DefaultConfig()
 	expiryConfig.Rate, expiryConfig.CatchUpRate = 1<<24, 1<<24
@@ -111,7 +111,7 @@ func (p *product) open() *connect.Client {
 	apiConfig.DefaultTenant, apiConfig.Reflection = tenant, false
 	server, err := server.NewServer(apiConfig, server.Deps{
 		Executor: p.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
-		Cases: st.Cases, Orders: st.Reconciler, Facts: p.chain.Facts, FactLists: st.Jobs, Payments: registered, PaymentStore: st.Jobs,
+		Cases: st.Cases, Orders: st.Reconciler, Facts: p.chain.Facts, FactLists: st.Due, Payments: registered, PaymentStore: st.Due,
 		Coupons: st.Coupons, CodeChecker: st, Status: func(context.Context) server.Status { return server.Status{} }, Log: log,
 		RecordsResent: st.DB().RecordsResent, RequireLive: func(ctx context.Context) error { return st.DB().Read(ctx, st.DB().RequireLive) },
 	})
@@ -182,7 +182,7 @@ func (p *product) catchUp() {
 }
 
 func (p *product) storedFacts() []fact.Row {
-	stored, err := p.store.Jobs.OrderFacts(p.t.Context(), tenant, orderID)
+	stored, err := p.store.Due.OrderFacts(p.t.Context(), tenant, orderID)
 	p.must(err)
 	return stored.Facts
 }

@@ -11,21 +11,21 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-type jobGet struct {
+type chargeGet struct {
 	Job           string `arg:"" name:"charge" help:"Charge ID."`
 	cli.WatchFlag `embed:""`
 }
 
-func (jobGet) Help() string { return "Example:\n  coffer charge get j-1" }
+func (chargeGet) Help() string { return "Example:\n  coffer charge get j-1" }
 
-func (j *jobGet) Run(c *cli.Context) error { return showJob(c, j.Job, false) }
+func (j *chargeGet) Run(c *cli.Context) error { return showCharge(c, j.Job, false) }
 
-type jobExplain struct {
+type chargeExplain struct {
 	Job           string `arg:"" name:"charge" help:"Charge ID."`
 	cli.WatchFlag `embed:""`
 }
 
-func (jobExplain) Help() string {
+func (chargeExplain) Help() string {
 	return `Also shows duplicate and rejected commands, like "coffer order explain". Those from the last
 few seconds may be missing.
 
@@ -34,13 +34,13 @@ Example:
 }
 
 // Run shows a job and its timeline.
-func (j *jobExplain) Run(c *cli.Context) error { return showJob(c, j.Job, true) }
+func (j *chargeExplain) Run(c *cli.Context) error { return showCharge(c, j.Job, true) }
 
-func showJob(c *cli.Context, id string, withTimeline bool) error {
+func showCharge(c *cli.Context, id string, withTimeline bool) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		res, err := s.GetJob(ctx, id)
 		if withTimeline && client.ReasonOf(err) == ledger.ReservationNotFound { // a job without a charge can still have rejected commands to show
-			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.JobBenefit); explainErr == nil {
+			if explained, explainErr := s.ExplainOrder(ctx, id, ledger.ChargeBenefit); explainErr == nil {
 				res, err = &cofferv1.GetJobResponse{Timeline: explained.GetTimeline()}, nil
 			}
 		}

@@ -20,13 +20,13 @@ func request() Request {
 	return Request{Key: Key{Tenant: "t", Queue: "mail", ID: "j1"}, Payload: []byte("hello")}.Normalize()
 }
 
-func enqueued(t *testing.T) Job {
+func enqueued(t *testing.T) Task {
 	t.Helper()
 	d, r := Enqueue(t0, nil, request())
 	if r != nil || d.Replayed {
 		t.Fatalf("%+v, %v", d, r)
 	}
-	return d.Job
+	return d.Task
 }
 
 func refused(t *testing.T, r *ledger.Rejection, want ledger.Code) *ledger.Rejection {
@@ -37,7 +37,7 @@ func refused(t *testing.T, r *ledger.Rejection, want ledger.Code) *ledger.Reject
 	return r
 }
 
-func leased(t *testing.T, j Job, at time.Time, token string) Job {
+func leased(t *testing.T, j Task, at time.Time, token string) Task {
 	t.Helper()
 	j, ok := Grant(at, j, "w", token, 30*time.Second)
 	if !ok {
@@ -70,16 +70,16 @@ func TestBackoffValues(t *testing.T) {
 
 // Tasks that failed together are retried at different times.
 func TestBackoffSpreads(t *testing.T) {
-	const jobs, parts = 4000, 8
+	const tasks, parts = 4000, 8
 	var hits [parts]int
-	for i := range jobs {
+	for i := range tasks {
 		d := Backoff(time.Minute, time.Hour, 0, "t", "q", strings.Repeat("x", i%50)+string(rune('a'+i%26))+time.Duration(i).String())
 		part := int((d - 30*time.Second) * parts / (30*time.Second + 1))
 		hits[part]++
 	}
 	for i, n := range hits {
-		if n < jobs/parts*3/4 || n > jobs/parts*5/4 {
-			t.Errorf("part %d of the jitter has %d of %d jobs", i, n, jobs)
+		if n < tasks/parts*3/4 || n > tasks/parts*5/4 {
+			t.Errorf("part %d of the jitter has %d of %d jobs", i, n, tasks)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestAttemptsThenDead(t *testing.T) {
 	r := request()
 	r.Policy.MaxAttempts = 3
 	d, _ := Enqueue(t0, nil, r)
-	j, now := d.Job, t0
+	j, now := d.Task, t0
 	for n := range uint32(3) {
 		j = leased(t, j, now, string(rune('a'+n)))
 		if _, ok := Grant(now, j, "other", "z", time.Second); ok {
@@ -110,7 +110,7 @@ func TestAttemptsThenDead(t *testing.T) {
 		if rej != nil {
 			t.Fatal(rej)
 		}
-		j = d.Job
+		j = d.Task
 		if n < 2 {
 			want := now.Add(Backoff(r.Policy.Base, r.Policy.Max, n, "t", "mail", "j1"))
 			if j.State != Ready || j.Attempt != n+1 || !j.Due.Equal(want) || j.LastError != "boom" {
@@ -133,8 +133,8 @@ func TestAttemptsThenDead(t *testing.T) {
 func TestPermanentFailure(t *testing.T) {
 	j := leased(t, enqueued(t), t0, "a")
 	d, r := Fail(t0, j, "a", strings.Repeat("é", 2000), true)
-	if r != nil || d.Job.State != Dead || d.Job.Attempt != 1 || len(d.Job.LastError) != MaxError {
-		t.Errorf("%v, %+v", r, d.Job)
+	if r != nil || d.Task.State != Dead || d.Task.Attempt != 1 || len(d.Task.LastError) != MaxError {
+		t.Errorf("%v, %+v", r, d.Task)
 	}
 }
 
@@ -146,7 +146,7 @@ func TestLapse(t *testing.T) {
 	if _, ok := ExpireLease(j.Due.Add(-time.Millisecond), j); ok {
 		t.Error("lapsed before its time")
 	}
-	if d, r := Complete(late, j, "a"); r != nil || d.Job.State != Done {
+	if d, r := Complete(late, j, "a"); r != nil || d.Task.State != Done {
 		t.Errorf("completing late: %v", r)
 	}
 	back, ok := ExpireLease(late, j)
@@ -173,47 +173,47 @@ func second(_ Decision, r *ledger.Rejection) *ledger.Rejection { return r }
 // Repeating the call that ended a lease is a replay. Any other token or call is rejected.
 func TestRepeats(t *testing.T) {
 	for name, tc := range map[string]struct {
-		do    func(Job, string) (Decision, *ledger.Rejection)
+		do    func(Task, string) (Decision, *ledger.Rejection)
 		after State
 	}{
-		"complete": {func(j Job, tok string) (Decision, *ledger.Rejection) { return Complete(t0, j, tok) }, Done},
-		"fail":     {func(j Job, tok string) (Decision, *ledger.Rejection) { return Fail(t0, j, tok, "x", false) }, Ready},
-		"return":   {func(j Job, tok string) (Decision, *ledger.Rejection) { return Return(t0, j, tok) }, Ready},
+		"complete": {func(j Task, tok string) (Decision, *ledger.Rejection) { return Complete(t0, j, tok) }, Done},
+		"fail":     {func(j Task, tok string) (Decision, *ledger.Rejection) { return Fail(t0, j, tok, "x", false) }, Ready},
+		"return":   {func(j Task, tok string) (Decision, *ledger.Rejection) { return Return(t0, j, tok) }, Ready},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := leased(t, enqueued(t), t0, "a")
 			refused(t, second(tc.do(j, "b")), ledger.LeaseLost)
 			refused(t, second(tc.do(j, "")), ledger.LeaseLost)
 			d, r := tc.do(j, "a")
-			if r != nil || d.Replayed || d.Job.State != tc.after {
+			if r != nil || d.Replayed || d.Task.State != tc.after {
 				t.Fatalf("%v, %+v", r, d)
 			}
-			again, r := tc.do(d.Job, "a")
-			if r != nil || !again.Replayed || again.Job.State != tc.after {
+			again, r := tc.do(d.Task, "a")
+			if r != nil || !again.Replayed || again.Task.State != tc.after {
 				t.Errorf("again: %v, %+v", r, again)
 			}
 			if name != "complete" {
-				refused(t, second(Complete(t0, d.Job, "a")), ledger.LeaseLost)
-				taken := leased(t, d.Job, d.Job.Due, "b")
-				if again, r := tc.do(taken, "a"); r != nil || !again.Replayed || again.Job.Token != "b" {
+				refused(t, second(Complete(t0, d.Task, "a")), ledger.LeaseLost)
+				taken := leased(t, d.Task, d.Task.Due, "b")
+				if again, r := tc.do(taken, "a"); r != nil || !again.Replayed || again.Task.Token != "b" {
 					t.Errorf("while another holds it: %v, %+v", r, again)
 				}
 			}
 		})
 	}
 	j := leased(t, enqueued(t), t0, "a")
-	if d, r := Return(t0.Add(time.Second), j, "a"); r != nil || d.Job.Attempt != 0 || !d.Job.Due.Equal(t0.Add(time.Second)) {
-		t.Errorf("returned: %v %+v", r, d.Job)
+	if d, r := Return(t0.Add(time.Second), j, "a"); r != nil || d.Task.Attempt != 0 || !d.Task.Due.Equal(t0.Add(time.Second)) {
+		t.Errorf("returned: %v %+v", r, d.Task)
 	}
 }
 
 func TestExtend(t *testing.T) {
 	j := leased(t, enqueued(t), t0, "a")
-	if d, r := Extend(t0.Add(10*time.Second), j, "a", time.Minute); r != nil || !d.Job.Due.Equal(t0.Add(70*time.Second)) {
-		t.Errorf("%v %+v", r, d.Job)
+	if d, r := Extend(t0.Add(10*time.Second), j, "a", time.Minute); r != nil || !d.Task.Due.Equal(t0.Add(70*time.Second)) {
+		t.Errorf("%v %+v", r, d.Task)
 	}
-	if d, r := Extend(t0, j, "a", time.Second); r != nil || !d.Job.Due.Equal(j.Due) {
-		t.Errorf("a shorter lease shortens: %v %+v", r, d.Job)
+	if d, r := Extend(t0, j, "a", time.Second); r != nil || !d.Task.Due.Equal(j.Due) {
+		t.Errorf("a shorter lease shortens: %v %+v", r, d.Task)
 	}
 	refused(t, second(Extend(t0, j, "b", time.Minute)), ledger.LeaseLost)
 }
@@ -223,37 +223,37 @@ func TestReplayAndDiscard(t *testing.T) {
 	refused(t, second(Replay(t0, j)), ledger.JobIllegalState)
 	refused(t, second(Discard(t0, j, "why")), ledger.JobIllegalState)
 	d, _ := Fail(t0, leased(t, j, t0, "a"), "a", "x", true)
-	dead := d.Job
+	dead := d.Task
 	for _, reason := range []string{"", "  ", strings.Repeat("x", MaxReason+1), "\xff"} {
 		refused(t, second(Discard(t0, dead, reason)), ledger.InvalidArgument)
 	}
 	d, r := Replay(t0.Add(time.Hour), dead)
-	if r != nil || d.Job.State != Ready || d.Job.Attempt != 0 || d.Job.Replays != 1 || d.Job.Key != j.Key || !d.Job.Ended.IsZero() {
-		t.Errorf("replayed: %v %+v", r, d.Job)
+	if r != nil || d.Task.State != Ready || d.Task.Attempt != 0 || d.Task.Replays != 1 || d.Task.Key != j.Key || !d.Task.Ended.IsZero() {
+		t.Errorf("replayed: %v %+v", r, d.Task)
 	}
-	if again, r := Replay(t0, d.Job); r != nil || !again.Replayed {
+	if again, r := Replay(t0, d.Task); r != nil || !again.Replayed {
 		t.Errorf("replayed again: %v %+v", r, again)
 	}
 	d, r = Discard(t0, dead, "the customer left")
-	if r != nil || d.Job.State != Discarded || d.Job.Reason != "the customer left" || !d.Job.Due.Equal(t0.Add(DefaultKeep)) {
-		t.Errorf("discarded: %v %+v", r, d.Job)
+	if r != nil || d.Task.State != Discarded || d.Task.Reason != "the customer left" || !d.Task.Due.Equal(t0.Add(DefaultKeep)) {
+		t.Errorf("discarded: %v %+v", r, d.Task)
 	}
-	if again, r := Discard(t0, d.Job, "the customer left"); r != nil || !again.Replayed {
+	if again, r := Discard(t0, d.Task, "the customer left"); r != nil || !again.Replayed {
 		t.Errorf("discarded again: %v", r)
 	}
-	if r := refused(t, second(Discard(t0, d.Job, "other")), ledger.IdempotencyConflict); !slices.Equal(r.Fields, []string{"reason"}) {
+	if r := refused(t, second(Discard(t0, d.Task, "other")), ledger.IdempotencyConflict); !slices.Equal(r.Fields, []string{"reason"}) {
 		t.Errorf("fields %v", r.Fields)
 	}
-	refused(t, second(Replay(t0, d.Job)), ledger.JobIllegalState)
+	refused(t, second(Replay(t0, d.Task)), ledger.JobIllegalState)
 }
 
 func TestEnqueueAgain(t *testing.T) {
 	j := enqueued(t)
 	done, _ := Complete(t0, leased(t, j, t0, "a"), "a")
-	for _, cur := range []Job{j, done.Job} {
+	for _, cur := range []Task{j, done.Task} {
 		r := request()
 		r.Correlation = "another trace"
-		if d, rej := Enqueue(t0, &cur, r); rej != nil || !d.Replayed || d.Job.State != cur.State {
+		if d, rej := Enqueue(t0, &cur, r); rej != nil || !d.Replayed || d.Task.State != cur.State {
 			t.Errorf("again: %v %+v", rej, d)
 		}
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 )
 
-// StatementByJob is like [Views.Statement], but has one row for each charge or order, with its net cost in the
+// StatementByCharge is like [Views.Statement], but has one row for each charge or order, with its net cost in the
 // period. Holds are not costs, so the Available amount of every balance includes held credits.
-func (s *Views) StatementByJob(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
-	return s.QueryStatement(ctx, StatementQuery{Wallet: id, From: from, Cutoff: cutoff, ByJob: true}, p)
+func (s *Views) StatementByCharge(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
+	return s.QueryStatement(ctx, StatementQuery{Wallet: id, From: from, Cutoff: cutoff, ByCharge: true}, p)
 }
 
 // startsRow reports whether an entry can start a row of the statement.
 func (q *StatementQuery) startsRow(en *ledger.Entry) bool {
 	switch {
-	case !q.ByJob:
+	case !q.ByCharge:
 		return en.Delta != (ledger.Balances{})
 	case en.Order == "":
 		return en.Delta.Available != 0 && en.Type != ledger.EntryRollover
@@ -28,10 +28,10 @@ func (q *StatementQuery) startsRow(en *ledger.Entry) bool {
 	return charges.IsCost(en)
 }
 
-// groupByJob reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
+// groupByCharge reduces the page to one row per charge and sets the running balances. A charge's row is at its first entry
 // in the statement, so its other entries give no row, on any page. The net cost comes from the
 // charge's receipts, which also cover its entries on other pages.
-func (st *statementReader) groupByJob(attempts map[uint64]*ledger.Attempt) {
+func (st *statementReader) groupByCharge(attempts map[uint64]*ledger.Attempt) {
 	v := st.view
 	v.Opening, v.Closing = withoutHolds(v.Opening), withoutHolds(v.Closing)
 

@@ -39,14 +39,14 @@ func chargeRefundRequest(r *cofferv1.Reservation, reason string) *cofferv1.Refun
 	return &cofferv1.RefundRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
-func (v *visit) confirmRefundJob() (*confirmation, error) {
+func (v *visit) confirmRefundCharge() (*confirmation, error) {
 	const text = "Use this if the work failed. The charged amount returns to the wallet."
 	return v.chargeForm("Refund", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Refund{Refund: chargeRefundRequest(r, "")}}
 	})
 }
 
-func (v *visit) refundJob() (string, error) {
+func (v *visit) refundCharge() (string, error) {
 	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
 		_, err := v.credits.Refund(v.ctx, chargeRefundRequest(r, reason))
 		return err
@@ -57,14 +57,14 @@ func chargeReclaimRequest(r *cofferv1.Reservation, reason string) *cofferv1.Cred
 	return &cofferv1.CreditServiceReclaimRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
-func (v *visit) confirmReclaimJob() (*confirmation, error) {
+func (v *visit) confirmReclaimCharge() (*confirmation, error) {
 	const text = "Use this if the work succeeded after all. The refunded amount is charged again."
 	return v.chargeForm("Reclaim", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReclaimCharge{ReclaimCharge: chargeReclaimRequest(r, "")}}
 	})
 }
 
-func (v *visit) reclaimJob() (string, error) {
+func (v *visit) reclaimCharge() (string, error) {
 	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
 		_, err := v.credits.Reclaim(v.ctx, chargeReclaimRequest(r, reason))
 		return err
@@ -75,14 +75,14 @@ func chargeReleaseRequest(r *cofferv1.Reservation, reason string) *cofferv1.Rele
 	return &cofferv1.ReleaseHoldRequest{JobId: r.GetOrderId(), Attempt: r.GetAttempt(), Wallet: r.GetBudget(), CorrelationId: reason}
 }
 
-func (v *visit) confirmReleaseJob() (*confirmation, error) {
+func (v *visit) confirmReleaseCharge() (*confirmation, error) {
 	const text = "The held amount returns to the wallet."
 	return v.chargeForm("Release", text, func(r *cofferv1.Reservation) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_ReleaseHold{ReleaseHold: chargeReleaseRequest(r, "")}}
 	})
 }
 
-func (v *visit) releaseJob() (string, error) {
+func (v *visit) releaseCharge() (string, error) {
 	return v.doChargeAction(func(r *cofferv1.Reservation, reason string) error {
 		_, err := v.credits.ReleaseHold(v.ctx, chargeReleaseRequest(r, reason))
 		return err

@@ -14,32 +14,32 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Job is the command "coffer charge".
-type Job struct {
+// Charge is the command "coffer charge".
+type Charge struct {
 	cli.ServerFlags `embed:""`
 
-	Create  jobCharge  `cmd:"" aliases:"charge" help:"Charge a known cost to a wallet."`
-	Hold    jobHold    `cmd:"" help:"Hold an estimate of a cost."`
-	Settle  jobSettle  `cmd:"" help:"Charge the actual cost after a hold."`
-	Release jobRelease `cmd:"" help:"Release a hold."`
-	Extend  jobExtend  `cmd:"" help:"Give a hold more time."`
-	Refund  jobRefund  `cmd:"" help:"Refund the charge for failed work, or part of any charge."`
-	Reclaim jobReclaim `cmd:"" help:"Report that the work succeeded, reversing any earlier refund."`
-	Get     jobGet     `cmd:"" help:"Show a charge."`
-	List    jobList    `cmd:"" help:"List the charges of a wallet, or those with an attribute."`
-	Explain jobExplain `cmd:"" help:"Show a charge and everything that happened to it."`
-	Resolve jobResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
+	Create  chargeCreate  `cmd:"" aliases:"charge" help:"Charge a known cost to a wallet."`
+	Hold    chargeHold    `cmd:"" help:"Hold an estimate of a cost."`
+	Settle  chargeSettle  `cmd:"" help:"Charge the actual cost after a hold."`
+	Release chargeRelease `cmd:"" help:"Release a hold."`
+	Extend  chargeExtend  `cmd:"" help:"Give a hold more time."`
+	Refund  chargeRefund  `cmd:"" help:"Refund the charge for failed work, or part of any charge."`
+	Reclaim chargeReclaim `cmd:"" help:"Report that the work succeeded, reversing any earlier refund."`
+	Get     chargeGet     `cmd:"" help:"Show a charge."`
+	List    chargeList    `cmd:"" help:"List the charges of a wallet, or those with an attribute."`
+	Explain chargeExplain `cmd:"" help:"Show a charge and everything that happened to it."`
+	Resolve chargeResolve `cmd:"" help:"Determine the outcome of a command whose response was lost."`
 }
 
-// jobArgs identifies one attempt to charge a job.
-type jobArgs struct {
+// chargeArgs identifies one attempt to charge a job.
+type chargeArgs struct {
 	Job     string `arg:"" name:"charge" help:"Charge ID."`
 	Attempt uint32 `help:"Attempt number, 1 to 16. A new attempt requires all earlier ones to be rejected, released or expired." default:"1" range:"1 to 16"`
 }
 
 // amountOf converts the amount in f to minor units. If the amount is in major units, amountOf fetches the job to learn
 // its currency.
-func (j jobArgs) amountOf(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
+func (j chargeArgs) amountOf(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
 	if f.Amount != "" {
 		got, err := s.GetJob(ctx, j.Job)
 		if err != nil {
@@ -73,8 +73,8 @@ func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server, f cli.Amou
 	return f.MinorUnits(p.Currency)
 }
 
-type jobCharge struct {
-	jobArgs             `embed:""`
+type chargeCreate struct {
+	chargeArgs          `embed:""`
 	chargeFlags         `embed:""`
 	costFlags           `embed:""`
 	Delivered           bool `help:"The work is done: pass limits and a freeze, and use the debt cap. The cost may be zero."`
@@ -84,7 +84,7 @@ type jobCharge struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobCharge) Help() string {
+func (chargeCreate) Help() string {
 	return `Repeating a charge has no effect and returns the original response. A charge that was
 rejected for insufficient credits stays rejected; add credits, then charge again with
 --attempt 2.
@@ -97,7 +97,7 @@ Examples:
   coffer charge create j-2 --wallet acme --amount 80 --delivered --model small --input-tokens 1200`
 }
 
-func (j *jobCharge) Run(c *cli.Context) error {
+func (j *chargeCreate) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountMinor(ctx, s, cli.AmountFlags(j.costFlags))
 		if err != nil {
@@ -111,19 +111,19 @@ func (j *jobCharge) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		o, err := s.Charge(ctx, req)
-		return display.JobOutcome(ctx, c, s, o, err)
+		return display.ChargeOutcome(ctx, c, s, o, err)
 	})
 }
 
-type jobRefund struct {
-	jobArgs             `embed:""`
+type chargeRefund struct {
+	chargeArgs          `embed:""`
 	cli.AmountFlags     `embed:""`
 	Refund              string `help:"ID of a partial refund. Each ID refunds once." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobRefund) Help() string {
+func (chargeRefund) Help() string {
 	return `Send this on every failure. The charge is refunded only once. The refund is rejected if the
 work's success was reported first.
 
@@ -135,7 +135,7 @@ Examples:
   coffer charge refund j-1 --amount 5 --refund ticket-81`
 }
 
-func (j *jobRefund) Run(c *cli.Context) error {
+func (j *chargeRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountOf(ctx, s, j.AmountFlags)
 		if err != nil {
@@ -146,17 +146,17 @@ func (j *jobRefund) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		o, err := s.Refund(ctx, req)
-		return display.JobOutcome(ctx, c, s, o, err)
+		return display.ChargeOutcome(ctx, c, s, o, err)
 	})
 }
 
-type jobReclaim struct {
-	jobArgs             `embed:""`
+type chargeReclaim struct {
+	chargeArgs          `embed:""`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobReclaim) Help() string {
+func (chargeReclaim) Help() string {
 	return `Send this on every success. It reverses an earlier refund, putting the wallet into debt if
 necessary, and charges the price of a settlement that was rejected. If the charge is already
 paid, no money moves. Later failures are not refunded.
@@ -165,19 +165,19 @@ Example:
   coffer charge reclaim j-1`
 }
 
-func (j *jobReclaim) Run(c *cli.Context) error {
+func (j *chargeReclaim) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.CreditServiceReclaimRequest{JobId: j.Job, Attempt: j.Attempt, CorrelationId: j.Correlation}
 		if j.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
 		o, err := s.ReclaimCharge(ctx, req)
-		return display.JobOutcome(ctx, c, s, o, err)
+		return display.ChargeOutcome(ctx, c, s, o, err)
 	})
 }
 
-type jobHold struct {
-	jobArgs             `embed:""`
+type chargeHold struct {
+	chargeArgs          `embed:""`
 	chargeFlags         `embed:""`
 	cli.RequiredAmount  `embed:""`
 	TTL                 time.Duration `help:"How long the hold lasts." default:"15m" name:"ttl" range:"1ms to 9600h"`
@@ -186,7 +186,7 @@ type jobHold struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobHold) Help() string {
+func (chargeHold) Help() string {
 	return `Use a hold when the cost is known only afterwards, then settle or release it. Otherwise the
 hold returns to the wallet automatically after --ttl.
 
@@ -194,7 +194,7 @@ Example:
   coffer charge hold j-2 --wallet acme --amount 50 --ttl 1h`
 }
 
-func (j *jobHold) Run(c *cli.Context) error {
+func (j *chargeHold) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountMinor(ctx, s, j.AmountFlags)
 		if err != nil {
@@ -207,7 +207,7 @@ func (j *jobHold) Run(c *cli.Context) error {
 			return display.Preview(ctx, c, s, req)
 		}
 		o, err := s.Hold(ctx, req)
-		return display.JobOutcome(ctx, c, s, o, err)
+		return display.ChargeOutcome(ctx, c, s, o, err)
 	})
 }
 
@@ -225,8 +225,8 @@ func (costFlags) Check(given map[string]bool) error {
 	return nil
 }
 
-type jobSettle struct {
-	jobArgs             `embed:""`
+type chargeSettle struct {
+	chargeArgs          `embed:""`
 	costFlags           `embed:""`
 	Partial             bool   `help:"Keep the rest held for further settlements."`
 	Operation           string `help:"Operation ID that distinguishes a charge's settlements. Each ID settles once." placeholder:"ID"`
@@ -235,7 +235,7 @@ type jobSettle struct {
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobSettle) Help() string {
+func (chargeSettle) Help() string {
 	return `The unused part of the hold returns to the wallet. The cost may be zero.
 
 Repeating the command has no effect and returns the original response, so give each
@@ -246,7 +246,7 @@ Examples:
   coffer charge settle j-3 --amount 10 --partial --operation part-1`
 }
 
-func (j *jobSettle) Run(c *cli.Context) error {
+func (j *chargeSettle) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		amount, err := j.amountOf(ctx, s, cli.AmountFlags(j.costFlags))
 		if err != nil {
@@ -264,42 +264,42 @@ func (j *jobSettle) Run(c *cli.Context) error {
 		if j.Partial {
 			op.warnIfReplayed(c, o)
 		}
-		return op.explainConflict(display.JobOutcome(ctx, c, s, o, err))
+		return op.explainConflict(display.ChargeOutcome(ctx, c, s, o, err))
 	})
 }
 
-type jobRelease struct {
-	jobArgs             `embed:""`
+type chargeRelease struct {
+	chargeArgs          `embed:""`
 	Operation           string `help:"Optional operation ID, for use with resolve." placeholder:"ID"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 }
 
-func (jobRelease) Help() string {
+func (chargeRelease) Help() string {
 	return `If the release arrives before the charge or hold, the later charge is rejected.
 
 Example:
   coffer charge release j-2`
 }
 
-func (j *jobRelease) Run(c *cli.Context) error {
+func (j *chargeRelease) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.ReleaseHoldRequest{JobId: j.Job, Attempt: j.Attempt, OperationId: j.Operation, CorrelationId: j.Correlation}
 		if j.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
 		o, err := s.ReleaseHold(ctx, req)
-		return display.JobOutcome(ctx, c, s, o, err)
+		return display.ChargeOutcome(ctx, c, s, o, err)
 	})
 }
 
-type jobResolve struct {
-	jobArgs `embed:""`
-	Op      string `help:"Command whose response was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
-	ID      string `help:"Operation ID or refund ID of the command, if it had one." name:"id" placeholder:"ID"`
+type chargeResolve struct {
+	chargeArgs `embed:""`
+	Op         string `help:"Command whose response was lost: charge, refund, reclaim, hold, settle or release." required:"" enum:"charge,refund,reclaim,hold,settle,release" placeholder:"OP"`
+	ID         string `help:"Operation ID or refund ID of the command, if it had one." name:"id" placeholder:"ID"`
 }
 
-func (jobResolve) Help() string {
+func (chargeResolve) Help() string {
 	return `Returns the command's outcome. If the command has not taken effect, resolve guarantees that
 it never will.
 
@@ -307,14 +307,14 @@ Example:
   coffer charge resolve j-1 --op charge`
 }
 
-func (j *jobResolve) Run(c *cli.Context) error {
+func (j *chargeResolve) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		op := cli.EnumName(j.Op)
 		if op == "RECLAIM" {
 			op = "RECLAIM_CHARGE"
 		}
 		res, err := s.Resolve(ctx, &cofferv1.ResolveRequest{
-			OrderId: j.Job, BenefitKey: ledger.JobBenefit, Attempt: j.Attempt, Id: j.ID, Operation: cofferv1.Operation(cofferv1.Operation_value["OPERATION_"+op]),
+			OrderId: j.Job, BenefitKey: ledger.ChargeBenefit, Attempt: j.Attempt, Id: j.ID, Operation: cofferv1.Operation(cofferv1.Operation_value["OPERATION_"+op]),
 		})
 		if err != nil {
 			return s.ExplainError(err)
@@ -330,7 +330,7 @@ func (j *jobResolve) Run(c *cli.Context) error {
 		default:
 			c.Printf("applied: the %s took effect\n\n", j.Op)
 			res.Outcome.Replayed = false
-			return display.JobOutcome(ctx, c, s, res.Outcome, nil)
+			return display.ChargeOutcome(ctx, c, s, res.Outcome, nil)
 		}
 		return nil
 	})

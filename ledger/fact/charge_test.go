@@ -8,15 +8,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// jobView returns a view of a charge with one attempt and one fact of each kind, both for attempt 1.
-func jobView(st ledger.State, receipts ...ledger.Receipt) *View {
+// chargeView returns a view of a charge with one attempt and one fact of each kind, both for attempt 1.
+func chargeView(st ledger.State, receipts ...ledger.Receipt) *View {
 	wallet := ledger.BudgetID{Tenant: "t", Key: "w"}
 	v := &View{Now: t0, Budgets: map[ledger.BudgetID]*ledger.Budget{wallet: {ID: wallet, Kind: ledger.KindWallet}}}
-	for _, k := range []Kind{JobFailed, JobSucceeded} {
+	for _, k := range []Kind{ChargeFailed, ChargeSucceeded} {
 		v.Facts = append(v.Facts, Row{Fact: says(k, ""), State: Pending, Version: 1, Deadline: t0.Add(time.Hour)})
 	}
 	v.Reservations = []ledger.Reservation{{
-		Key: ledger.JobKey("t", "o"),
+		Key: ledger.ChargeKey("t", "o"),
 		Attempts: []ledger.Attempt{{
 			Number: 1, State: st, Receipts: receipts, Leg: ledger.Leg{Bucket: ledger.BucketID{Budget: wallet}, Currency: "BRL", Amount: 30, Committed: 30},
 		}},
@@ -33,29 +33,29 @@ func TestJobFactsTogether(t *testing.T) {
 		change              func(*View)
 		succeeded, failWith string // the expected command or state, and part of the reason
 	}{
-		"charged":            {jobView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
-		"refunded":           {jobView(ledger.StateReversed, rc(ledger.OpRefund, "")), nil, "RECLAIM_CHARGE", "APPLIED"},
-		"delivered":          {jobView(ledger.StateCommitted, rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
-		"refund taken back":  {jobView(ledger.StateCommitted, rc(ledger.OpRefund, ""), rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED"},
-		"settled":            {jobView(ledger.StateCommitted, rc(ledger.OpSettle, "s1")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
-		"held":               {jobView(ledger.StateReserved), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
-		"settled in part":    {jobView(ledger.StateReserved, rc(ledger.OpSettle, "s1")), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
-		"released":           {jobView(ledger.StateReleased), nil, "RECLAIM_CHARGE", "APPLIED"},
-		"delivery ruled out": {jobView(ledger.StateCommitted, void), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
-		"success resolved":   {jobView(ledger.StateCommitted), func(v *View) { v.Facts[1].State = Resolved }, "", "REFUND"},
+		"charged":            {chargeView(ledger.StateCommitted), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
+		"refunded":           {chargeView(ledger.StateReversed, rc(ledger.OpRefund, "")), nil, "RECLAIM_CHARGE", "APPLIED"},
+		"delivered":          {chargeView(ledger.StateCommitted, rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
+		"refund taken back":  {chargeView(ledger.StateCommitted, rc(ledger.OpRefund, ""), rc(ledger.OpReclaimCharge, "")), nil, "APPLIED", "APPLIED"},
+		"settled":            {chargeView(ledger.StateCommitted, rc(ledger.OpSettle, "s1")), nil, "APPLIED", "APPLIED the job was delivered, so nothing is refunded"},
+		"held":               {chargeView(ledger.StateReserved), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
+		"settled in part":    {chargeView(ledger.StateReserved, rc(ledger.OpSettle, "s1")), nil, "PENDING its hold is not settled yet", "PENDING its hold is not settled yet"},
+		"released":           {chargeView(ledger.StateReleased), nil, "RECLAIM_CHARGE", "APPLIED"},
+		"delivery ruled out": {chargeView(ledger.StateCommitted, void), nil, "RECLAIM_CHARGE", "PENDING its delivery is not recorded yet"},
+		"success resolved":   {chargeView(ledger.StateCommitted), func(v *View) { v.Facts[1].State = Resolved }, "", "REFUND"},
 		"held, success resolved": {
-			jobView(ledger.StateReserved), func(v *View) { v.Facts[1].State = Resolved }, "", "RELEASE",
+			chargeView(ledger.StateReserved), func(v *View) { v.Facts[1].State = Resolved }, "", "RELEASE",
 		},
-		"success of attempt 2": {jobView(ledger.StateReserved), func(v *View) { v.Facts[1].Attempt = 2 }, "PENDING nothing is charged yet", "RELEASE"},
+		"success of attempt 2": {chargeView(ledger.StateReserved), func(v *View) { v.Facts[1].Attempt = 2 }, "PENDING nothing is charged yet", "RELEASE"},
 		"raced with a delivery": { // rejected, and the delivery is not yet in the view
-			jobView(ledger.StateCommitted), func(v *View) {
+			chargeView(ledger.StateCommitted), func(v *View) {
 				v.Facts[1].State = Resolved
-				v.Refused = map[CommandKey]*ledger.Rejection{{Op: ledger.OpRefund, Benefit: ledger.JobBenefit, Attempt: 1}: {Code: ledger.JobDelivered}}
+				v.Refused = map[CommandKey]*ledger.Rejection{{Op: ledger.OpRefund, Benefit: ledger.ChargeBenefit, Attempt: 1}: {Code: ledger.JobDelivered}}
 			}, "", "PENDING REFUND was refused: JOB_DELIVERED",
 		},
 		"debt": {
-			jobView(ledger.StateReversed, rc(ledger.OpRefund, "")), func(v *View) {
-				v.Refused = map[CommandKey]*ledger.Rejection{{Op: ledger.OpReclaimCharge, Benefit: ledger.JobBenefit, Attempt: 1}: {Code: ledger.DebtCapReached}}
+			chargeView(ledger.StateReversed, rc(ledger.OpRefund, "")), func(v *View) {
+				v.Refused = map[CommandKey]*ledger.Rejection{{Op: ledger.OpReclaimCharge, Benefit: ledger.ChargeBenefit, Attempt: 1}: {Code: ledger.DebtCapReached}}
 			}, "PENDING RECLAIM_CHARGE was refused: DEBT_CAP", "APPLIED",
 		},
 	} {
@@ -86,13 +86,13 @@ func TestJobFactsTogether(t *testing.T) {
 // Facts about an order do not affect a charge with the same ID.
 func TestOrderFactsLeaveJobsAlone(t *testing.T) {
 	for k := PaymentSucceeded; k.Valid(); k++ {
-		if k.isJob() || k == RefundSucceeded {
+		if k.isCharge() || k == RefundSucceeded {
 			continue // a charge fact, or one that requires lines
 		}
 		if k == PaymentReversed || k == OrderUnbalanced || k.AwaitsDate() {
 			continue // the whole order decides it, and leaves charges out of its benefits
 		}
-		v := jobView(ledger.StateReserved)
+		v := chargeView(ledger.StateReserved)
 		v.Facts = []Row{{Fact: says(k, "r"), State: Pending, Version: 1, Deadline: t0.Add(time.Hour)}}
 		state, reason := Pending, "the order has no reservation yet"
 		if k == PaymentFailed || k == PaymentDeclined { // a failure does not wait for a reserve

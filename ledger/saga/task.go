@@ -7,13 +7,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
-// jobKey returns the key of the task that carries a message. Resends use the same key.
-func jobKey(k Key, s *Step, m Message) queue.Key {
+// taskKey returns the key of the task that carries a message. Resends use the same key.
+func taskKey(k Key, s *Step, m Message) queue.Key {
 	return queue.Key{Tenant: k.Tenant, Queue: s.Queue, ID: queue.SagaPrefix + k.ID + "/" + s.Name + "/" + string(m)}
 }
 
-// OfJob returns the saga that a task belongs to, or false if there is none.
-func OfJob(k queue.Key) (Key, bool) {
+// OfTask returns the saga that a task belongs to, or false if there is none.
+func OfTask(k queue.Key) (Key, bool) {
 	rest, ok := strings.CutPrefix(k.ID, queue.SagaPrefix)
 	for range 2 { // strip the message and the step, which contain no slash
 		rest = rest[:max(strings.LastIndexByte(rest, '/'), 0)]
@@ -21,21 +21,21 @@ func OfJob(k queue.Key) (Key, bool) {
 	return Key{Tenant: k.Tenant, ID: rest}, ok && rest != ""
 }
 
-// Job returns the call as a queue task.
-func (c *Call) Job() queue.Request {
+// Task returns the call as a queue task.
+func (c *Call) Task() queue.Request {
 	p := c.Step.policy(c.Message)
-	return queue.Request{Key: jobKey(c.Key, c.Step, c.Message), Payload: c.Body(), Policy: p, Correlation: c.ID}.Normalize()
+	return queue.Request{Key: taskKey(c.Key, c.Step, c.Message), Payload: c.Body(), Policy: p, Correlation: c.ID}.Normalize()
 }
 
-// AwaitedJob returns the task that step i is waiting for, or false if there is none.
-func (s *Saga) AwaitedJob(i int) (queue.Key, bool) {
+// AwaitedTask returns the task that step i is waiting for, or false if there is none.
+func (s *Saga) AwaitedTask(i int) (queue.Key, bool) {
 	d, p := &s.Definition.Steps[i], &s.Steps[i]
-	return jobKey(s.Key, d, transitions[p.State].message), p.Sent && d.Queue != ""
+	return taskKey(s.Key, d, transitions[p.State].message), p.Sent && d.Queue != ""
 }
 
-// ApplyJob updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
+// ApplyTask updates step i from the state of its task j, which is nil if the task no longer exists. It reports whether
 // the caller must remove the task from its queue so that it cannot run late.
-func (s *Saga) ApplyJob(now time.Time, i int, j *queue.Job) (remove bool) {
+func (s *Saga) ApplyTask(now time.Time, i int, j *queue.Task) (remove bool) {
 	p := &s.Steps[i]
 	r := Reply{Step: s.Definition.Steps[i].Name, Message: transitions[p.State].message, Attempt: p.Tries, Answer: NoResponse, Last: true}
 	stopWaiting := !p.Due.IsZero() && !p.Due.After(now) || s.Phase == PhaseCompensate && r.Message == Try

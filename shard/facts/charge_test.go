@@ -32,9 +32,9 @@ func TestEveryOrderOfResults(t *testing.T) {
 		id := fmt.Sprint("j", mask)
 		b.must(job(ledger.OpCharge, id, 3))
 		for i := range n {
-			k := fact.JobFailed
+			k := fact.ChargeFailed
 			if mask>>i&1 == 1 {
-				k = fact.JobSucceeded
+				k = fact.ChargeSucceeded
 			}
 			if got := b.submit(makeFact(k, id, fmt.Sprint(i)))[0]; got.State != fact.Applied || got.Replayed {
 				t.Fatalf("order %b, fact %d: %s is %s (%s)", mask, i, k, got.State, got.Reason)
@@ -63,25 +63,25 @@ func TestJobRefundAfterSuccess(t *testing.T) {
 	b.wallet(1000, 0)
 	b.must(job(ledger.OpCharge, "j1", 70))
 	for i := range 5 { // five signals of one failure
-		b.submit(makeFact(fact.JobFailed, "j1", fmt.Sprint(i)))
+		b.submit(makeFact(fact.ChargeFailed, "j1", fmt.Sprint(i)))
 	}
 	b.credits(1000, 0)
-	b.submit(makeFact(fact.JobSucceeded, "j1", ""))
+	b.submit(makeFact(fact.ChargeSucceeded, "j1", ""))
 	b.credits(1000, 70)
-	b.submit(makeFact(fact.JobFailed, "j1", "late"))
+	b.submit(makeFact(fact.ChargeFailed, "j1", "late"))
 	b.credits(1000, 70)
 	if n := b.rows("j1"); n != 3 {
 		t.Errorf("%d rows, want charge, refund and reclaim", n)
 	}
 	// A caller refunds directly after the success.
 	b.must(job(ledger.OpCharge, "j2", 70))
-	if row := b.submit(makeFact(fact.JobSucceeded, "j2", ""))[0]; len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReclaimCharge || row.Effects[0].Outcome.Seq != 0 {
+	if row := b.submit(makeFact(fact.ChargeSucceeded, "j2", ""))[0]; len(row.Effects) != 1 || row.Effects[0].Op != ledger.OpReclaimCharge || row.Effects[0].Outcome.Seq != 0 {
 		t.Errorf("the delivery of a charged job: %+v", row.Effects)
 	}
 	if _, err := b.exec.Do(context.Background(), job(ledger.OpRefund, "j2", 0)); code(err) != ledger.JobDelivered {
 		t.Errorf("a refund after the success: %v", err)
 	}
-	late := makeFact(fact.JobFailed, "j2", "")
+	late := makeFact(fact.ChargeFailed, "j2", "")
 	b.submit(late)
 	if row := b.wantState(late, fact.Applied, "the job was delivered, so nothing is refunded"); len(row.Effects) != 0 {
 		t.Errorf("a late failure did %+v", row.Effects)
@@ -110,7 +110,7 @@ func TestLostJobRefund(t *testing.T) {
 			return embedded.Fault{Kind: embedded.FaultTimeoutLate, Release: release, Landed: func(_ kv.Stamp, err error) { done <- err }}
 		}
 		b.st.OnCommit(late)
-		failed, succeeded := makeFact(fact.JobFailed, "j", ""), makeFact(fact.JobSucceeded, "j", "")
+		failed, succeeded := makeFact(fact.ChargeFailed, "j", ""), makeFact(fact.ChargeSucceeded, "j", "")
 		if got := b.submit(failed)[0]; got.State != fact.Pending || got.Code != ledger.OutcomeUnknown {
 			t.Errorf("the refund was not lost: %s %s", got.State, got.Reason)
 		}
@@ -172,10 +172,10 @@ func TestRefundRacesWithDelivery(t *testing.T) {
 	b.must(job(ledger.OpCharge, "j", 70))
 	r := &racing{Executor: b.exec}
 	var err error
-	if b.Intake, err = New(DefaultConfig(), b.st.Jobs, r, b.log); err != nil {
+	if b.Intake, err = New(DefaultConfig(), b.st.Due, r, b.log); err != nil {
 		t.Fatal(err)
 	}
-	failed := makeFact(fact.JobFailed, "j", "")
+	failed := makeFact(fact.ChargeFailed, "j", "")
 	b.submit(failed)
 	b.wantState(failed, fact.Applied, "the job was delivered, so nothing is refunded")
 	if len(r.refused) != 1 || r.refused[0] != ledger.JobDelivered {
@@ -197,14 +197,14 @@ func TestDebtCap(t *testing.T) {
 		b := newBench(t, DefaultConfig())
 		b.wallet(100, 20)
 		b.must(job(ledger.OpCharge, "j", 100))
-		b.submit(makeFact(fact.JobFailed, "j", ""))
+		b.submit(makeFact(fact.ChargeFailed, "j", ""))
 		b.must(job(ledger.OpCharge, "other", 100)) // spends the refunded amount
-		done := makeFact(fact.JobSucceeded, "j", "")
+		done := makeFact(fact.ChargeSucceeded, "j", "")
 		b.submit(done, done)
 		if row := b.wantState(done, fact.Pending, "RECLAIM_CHARGE was refused: DEBT_CAP"); row.Code != ledger.DebtCapReached || row.Due.IsZero() {
 			t.Errorf("%+v", row)
 		}
-		b.submit(makeFact(fact.JobFailed, "j", "again"))
+		b.submit(makeFact(fact.ChargeFailed, "j", "again"))
 		b.credits(100, 100)
 		if c, err := b.st.Cases.Case(ctx, "t", "UNPAID_WORK/j"); err != nil || c.Amount != 100 {
 			t.Errorf("case %v %v", c, err)
@@ -239,16 +239,16 @@ func TestHoldsByFacts(t *testing.T) {
 	b := newBench(t, DefaultConfig())
 	b.wallet(1000, 0)
 	b.must(job(ledger.OpHold, "failed", 100))
-	b.submit(makeFact(fact.JobFailed, "failed", ""))
+	b.submit(makeFact(fact.ChargeFailed, "failed", ""))
 	b.credits(1000, 0)
 	if got := b.st.Totals(acme).Reserved; got != 0 {
 		t.Errorf("%d held after the failure", got)
 	}
-	b.submit(makeFact(fact.JobSucceeded, "failed", "")) // succeeds after the failure
+	b.submit(makeFact(fact.ChargeSucceeded, "failed", "")) // succeeds after the failure
 	b.credits(1000, 100)
 
 	b.must(job(ledger.OpHold, "settled", 100))
-	done, failed := makeFact(fact.JobSucceeded, "settled", ""), makeFact(fact.JobFailed, "settled", "")
+	done, failed := makeFact(fact.ChargeSucceeded, "settled", ""), makeFact(fact.ChargeFailed, "settled", "")
 	b.submit(done, failed)
 	b.wantState(done, fact.Pending, "its hold is not settled yet")
 	b.wantState(failed, fact.Pending, "its hold is not settled yet")
@@ -274,7 +274,7 @@ func TestHoldsByFacts(t *testing.T) {
 	b.must(job(ledger.OpHold, "expired", 100))
 	b.st.Clock.Advance(16 * time.Minute)
 	b.must(job(ledger.OpExpire, "expired", 0))
-	b.submit(makeFact(fact.JobFailed, "expired", ""), makeFact(fact.JobSucceeded, "expired", ""))
+	b.submit(makeFact(fact.ChargeFailed, "expired", ""), makeFact(fact.ChargeSucceeded, "expired", ""))
 	b.credits(1000, 250)
 	b.st.Audit()
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Jobs has the methods of [queues.Store], [facts.Store], [payments.Store] and [sagas.Store].
-type Jobs struct {
+// Store has the methods of [queues.Store], [facts.Store], [payments.Store] and [sagas.Store].
+type Store struct {
 	*queueStore
 	*factStore
 	*paymentStore
@@ -36,9 +36,9 @@ type (
 	sagaStore    = sagas.Store
 )
 
-// New returns a Jobs backed by d.
-func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits queues.Limits) *Jobs {
-	s := &Jobs{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c)}
+// New returns a Store backed by d.
+func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits queues.Limits) *Store {
+	s := &Store{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c)}
 	s.queueStore = queues.New(d, c, s.factStore, &s.Limits)
 	s.paymentStore = payments.New(d, c, a, s.factStore, s.queueStore)
 	s.sagaStore = sagas.New(d, c, s.queueStore)
@@ -46,13 +46,13 @@ func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits queues.Limits)
 }
 
 // Now returns the ledger's current time, against which due times are compared.
-func (s *Jobs) Now() time.Time { return s.db.Now() }
+func (s *Store) Now() time.Time { return s.db.Now() }
 
 // RepairDueTimes repairs due times that were written while the clock was far ahead. Tasks are rescheduled according to
 // their policy. Facts and payments become due immediately, which is harmless.
-func (s *Jobs) RepairDueTimes(ctx context.Context) error {
+func (s *Store) RepairDueTimes(ctx context.Context) error {
 	latestValid := s.db.Now().Add(db.MaxClockLead)
-	for _, repair := range []func(context.Context, time.Time) error{s.RepairJobDueTimes, s.RepairPaymentDueTimes, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
+	for _, repair := range []func(context.Context, time.Time) error{s.RepairTaskDueTimes, s.RepairPaymentDueTimes, s.RepairSagaDueTimes, s.RepairFactDueTimes} {
 		if err := repair(ctx, latestValid); err != nil {
 			return err
 		}

@@ -12,7 +12,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-type jobList struct {
+type chargeList struct {
 	Name          string            `arg:"" optional:"" name:"wallet" help:"Name of the wallet: KEY or FUNDER/KEY. Optional with --attribute."`
 	Wallet        string            `help:"The same as the argument, as in the other charge commands." placeholder:"WALLET"`
 	Attribute     map[string]string `help:"Only charges with this attribute, such as member=ann; repeatable." placeholder:"NAME=VALUE" mapsep:"none"`
@@ -23,8 +23,8 @@ type jobList struct {
 	cli.PageFlags `embed:""`
 }
 
-// jobStates maps the values of --state to the states under which the index lists jobs.
-var jobStates = map[string]cofferv1.ReservationState{
+// chargeStates maps the values of --state to the states under which the index lists jobs.
+var chargeStates = map[string]cofferv1.ReservationState{
 	"held":            cofferv1.ReservationState_RESERVATION_STATE_RESERVED,
 	"charged":         cofferv1.ReservationState_RESERVATION_STATE_COMMITTED,
 	"partly_refunded": cofferv1.ReservationState_RESERVATION_STATE_PARTLY_REVERSED,
@@ -33,7 +33,7 @@ var jobStates = map[string]cofferv1.ReservationState{
 	"expired":         cofferv1.ReservationState_RESERVATION_STATE_EXPIRED,
 }
 
-func (jobList) Help() string {
+func (chargeList) Help() string {
 	return `Lists charges and holds in their current state; "charged" includes delivered work. Changes from
 the last two seconds may be missing. "coffer order list" also shows the orders that a wallet
 has paid.
@@ -45,7 +45,7 @@ Examples:
 }
 
 // Check requires one wallet or --attribute.
-func (j *jobList) Check(map[string]bool) error {
+func (j *chargeList) Check(map[string]bool) error {
 	switch {
 	case j.Name != "" && j.Wallet != "" && j.Name != j.Wallet:
 		return errors.New("name one wallet, as the argument or with --wallet")
@@ -55,9 +55,9 @@ func (j *jobList) Check(map[string]bool) error {
 	return nil
 }
 
-func (j *jobList) Run(c *cli.Context) error {
+func (j *chargeList) Run(c *cli.Context) error {
 	req := &cofferv1.ListReservationsRequest{
-		Budget: cmp.Or(j.Name, j.Wallet), State: jobStates[j.State], Attributes: j.Attribute, NewestFirst: j.Newest,
+		Budget: cmp.Or(j.Name, j.Wallet), State: chargeStates[j.State], Attributes: j.Attribute, NewestFirst: j.Newest,
 		PageSize: j.Rows, PageToken: j.Page,
 	}
 	if j.OlderThan != 0 {

@@ -142,15 +142,14 @@ type Request struct {
 	Correlation string
 }
 
-// Charge identifies an attempt of a wallet charge. Its Job field is the charge's ID, not a task's. An Attempt of 0 is
-// treated as 1.
+// Charge identifies an attempt of a wallet charge. An Attempt of 0 is treated as 1.
 type Charge struct {
-	Job     string
+	ID      string
 	Attempt uint32
 }
 
-// Job is the stored state of a task.
-type Job struct {
+// Task is the stored state of a task.
+type Task struct {
 	Request
 	State State
 	// Attempt counts the failed attempts since the task was enqueued or last replayed.
@@ -177,7 +176,7 @@ type Job struct {
 func (r Request) Normalize() Request {
 	r.Policy = r.Policy.normalize()
 	r.Delay = r.Delay.Truncate(time.Millisecond)
-	if r.Charge.Job != "" {
+	if r.Charge.ID != "" {
 		r.Charge.Attempt = max(r.Charge.Attempt, 1)
 	}
 	return r
@@ -218,12 +217,12 @@ func (r *Request) Validate() *ledger.Rejection {
 
 func (c *Charge) validate() *ledger.Rejection {
 	switch {
-	case c.Job == "" && c.Attempt != 0:
+	case c.ID == "" && c.Attempt != 0:
 		return invalid("charge_attempt", fmt.Sprint(c.Attempt), "0 without a charge_job_id", "requires a charge_job_id")
 	case c.Attempt > ledger.MaxAttempts:
 		return invalid("charge_attempt", fmt.Sprint(c.Attempt), fmt.Sprintf("1 to %d", ledger.MaxAttempts), "is out of range")
 	}
-	return ledger.CheckOptionalID("charge_job_id", c.Job)
+	return ledger.CheckOptionalID("charge_job_id", c.ID)
 }
 
 // Validate checks each part of the key.
@@ -257,7 +256,7 @@ func CheckLease(d time.Duration) *ledger.Rejection {
 }
 
 // Check returns an error if the stored task violates an invariant.
-func (j *Job) Check() error {
+func (j *Task) Check() error {
 	leased, ended := j.State == Leased, j.State == Done || j.State == Dead || j.State == Discarded
 	unreplayedDeaths := uint32(0)
 	if j.State == Dead || j.State == Discarded {

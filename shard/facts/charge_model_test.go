@@ -22,10 +22,10 @@ const debtCap = 20
 // naiveWallet is a simple reference model of a wallet and its charges.
 type naiveWallet struct {
 	granted int64
-	jobs    map[string]*naiveJob
+	jobs    map[string]*naiveCharge
 }
 
-type naiveJob struct {
+type naiveCharge struct {
 	state     string // "", held, charged, refunded, released, rejected
 	cost      int64
 	delivered bool
@@ -51,7 +51,7 @@ func (w *naiveWallet) totals() ledger.Balances {
 }
 
 // deliver applies a charge's success and reports whether it could.
-func (w *naiveWallet) deliver(j *naiveJob) bool {
+func (w *naiveWallet) deliver(j *naiveCharge) bool {
 	switch j.state {
 	case "charged":
 	case "refunded", "released":
@@ -66,20 +66,20 @@ func (w *naiveWallet) deliver(j *naiveJob) bool {
 }
 
 // refund applies an explicit refund request.
-func (j *naiveJob) refund() bool {
+func (j *naiveCharge) refund() bool {
 	if j.state == "charged" && !j.delivered {
 		j.state, j.refunded = "refunded", true
 	}
 	return j.refunded
 }
 
-func (j *naiveJob) succeeded() bool {
-	return slices.ContainsFunc(j.facts, func(f *naiveFact) bool { return f.Kind == fact.JobSucceeded && f.state != fact.Resolved })
+func (j *naiveCharge) succeeded() bool {
+	return slices.ContainsFunc(j.facts, func(f *naiveFact) bool { return f.Kind == fact.ChargeSucceeded && f.state != fact.Resolved })
 }
 
 // try applies a fact and returns its resulting state.
-func (w *naiveWallet) try(j *naiveJob, f *naiveFact) fact.State {
-	if f.Kind == fact.JobSucceeded {
+func (w *naiveWallet) try(j *naiveCharge, f *naiveFact) fact.State {
+	if f.Kind == fact.ChargeSucceeded {
 		switch {
 		case j.delivered, w.deliver(j):
 			return fact.Applied
@@ -99,9 +99,9 @@ func (w *naiveWallet) try(j *naiveJob, f *naiveFact) fact.State {
 	return fact.Applied
 }
 
-func (w *naiveWallet) settle(j *naiveJob, now time.Time) {
+func (w *naiveWallet) settle(j *naiveCharge, now time.Time) {
 	slices.SortStableFunc(j.facts, func(a, b *naiveFact) int {
-		first := func(f *naiveFact) int { return map[bool]int{true: 0, false: 1}[f.Kind == fact.JobSucceeded] }
+		first := func(f *naiveFact) int { return map[bool]int{true: 0, false: 1}[f.Kind == fact.ChargeSucceeded] }
 		return cmp.Or(first(a)-first(b), a.received.Compare(b.received), strings.Compare(a.Event, b.Event))
 	})
 	for _, f := range j.facts {
@@ -125,7 +125,7 @@ func TestJobFactsFollowModel(t *testing.T) {
 	property := func(rt *rapid.T) {
 		b := newBench(rt, DefaultConfig())
 		b.wallet(40, debtCap)
-		w := &naiveWallet{granted: 40, jobs: map[string]*naiveJob{"a": {}, "b": {}, "c": {}}}
+		w := &naiveWallet{granted: 40, jobs: map[string]*naiveCharge{"a": {}, "b": {}, "c": {}}}
 		for i := range rapid.IntRange(20, 60).Draw(rt, "steps") {
 			id := rapid.SampledFrom([]string{"a", "b", "c"}).Draw(rt, "job")
 			w.step(rt, b, id, i)
@@ -157,7 +157,7 @@ func (w *naiveWallet) step(rt *rapid.T, b *bench, id string, n int) {
 	cost := rapid.Int64Range(1, 4).Draw(rt, "cost") * 10
 	switch what := rapid.SampledFrom([]string{"fact", "fact", "fact", "charge", "hold", "settle", "release", "expire", "refund", "reclaim", "grant", "clock", "deadline", "resolve"}).Draw(rt, "step"); what {
 	case "fact":
-		k := rapid.SampledFrom([]fact.Kind{fact.JobSucceeded, fact.JobFailed}).Draw(rt, "kind")
+		k := rapid.SampledFrom([]fact.Kind{fact.ChargeSucceeded, fact.ChargeFailed}).Draw(rt, "kind")
 		f := makeFact(k, id, fmt.Sprint(n)).Normalize()
 		got := b.submit(f, f) // at-least-once delivery
 		if got[0].Replayed || !got[1].Replayed {
@@ -230,7 +230,7 @@ func (w *naiveWallet) compare(rt *rapid.T, b *bench, seen map[string]int) {
 				rt.Fatalf("job %s is delivered and %s", id, j.state)
 			}
 		}
-		view, err := b.st.Jobs.OrderFacts(context.Background(), "t", id)
+		view, err := b.st.Due.OrderFacts(context.Background(), "t", id)
 		if err != nil {
 			rt.Fatalf("%v", err)
 		}

@@ -10,12 +10,12 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-type jobExtend struct {
-	jobArgs     `embed:""`
+type chargeExtend struct {
+	chargeArgs  `embed:""`
 	extendFlags `embed:""`
 }
 
-func (jobExtend) Help() string {
+func (chargeExtend) Help() string {
 	return `Use this for work that outlasts its hold. The time to live counts from now, within the wallet's
 maximum hold lifetime. A hold is never shortened.
 
@@ -26,14 +26,14 @@ Example:
   coffer charge extend j-2 --ttl 2h --operation e-1`
 }
 
-func (j *jobExtend) Run(c *cli.Context) error {
-	hold := benefitArgs{Order: j.Job, Benefit: ledger.JobBenefit, Attempt: j.Attempt}
+func (j *chargeExtend) Run(c *cli.Context) error {
+	hold := benefitArgs{Order: j.Job, Benefit: ledger.ChargeBenefit, Attempt: j.Attempt}
 
 	return j.extend(c, hold, func(ctx context.Context, s *cli.Server, res *cofferv1.Outcome, err error) error {
 		// A replay has the first response, whose time may have passed.
 		if err == nil && !c.JSON && !res.GetReplayed() {
 			c.Printf("the hold lasts until %s\n\n", terminal.Timestamp(res.GetExpireTime()))
 		}
-		return display.JobOutcome(ctx, c, s, res, err)
+		return display.ChargeOutcome(ctx, c, s, res, err)
 	})
 }
