@@ -56,7 +56,7 @@ func (v *visit) refundable() (*refundable, error) {
 		return nil, err
 	}
 
-	if summary.Payers, err = v.readPayers(summary.GetOrder(), res.GetReservations()); err != nil {
+	if summary.BenefitRows, err = v.readBenefitRows(summary.GetOrder(), res.GetReservations()); err != nil {
 		return nil, err
 	}
 
@@ -101,7 +101,7 @@ func (o *refundable) fields() (fields []field) {
 	for _, r := range o.unquoted {
 		if left := r.GetCommittedMinor() - r.GetReversedMinor(); left > 0 {
 			fields = append(fields, field{
-				Name: keyedField("amount", r.GetBenefitKey()), Label: "Amount of " + payerName(o.summary.Payers, r.GetBenefitKey()), Optional: true, Max: 30,
+				Name: keyedField("amount", r.GetBenefitKey()), Label: "Amount of " + benefitName(o.summary.BenefitRows, r.GetBenefitKey()), Optional: true, Max: 30,
 				Hint: "Up to " + inputAmount(left, r.GetCurrency()) + " " + r.GetCurrency() + "; this benefit has no lines",
 			})
 		}

@@ -40,7 +40,7 @@ func (s orderSummary) Shares(l *cofferv1.PricedLineShares) string {
 	var parts []string
 	for _, b := range s.GetOrder().GetBenefits() {
 		if share := l.GetSharesMinor()[b.GetBenefitKey()]; share > 0 {
-			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+payerName(s.Payers, b.GetBenefitKey()))
+			parts = append(parts, money.Text(share, b.GetCurrency())+" of "+benefitName(s.BenefitRows, b.GetBenefitKey()))
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -57,7 +57,7 @@ func showOrder(v *visit) (*page, error) {
 		d.Timeline = withHistory(d.Timeline, res.GetHistory())
 	}
 
-	d.Summary.Payers, err = v.readPayers(d.Summary.GetOrder(), res.GetReservations())
+	d.Summary.BenefitRows, err = v.readBenefitRows(d.Summary.GetOrder(), res.GetReservations())
 	return p, err
 }
 

@@ -100,7 +100,7 @@ func (s orderSummary) Returned(r *cofferv1.OrderRefund) (parts []string) {
 	}
 
 	for _, share := range r.GetShares() {
-		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+payerName(s.Payers, share.GetBenefitKey()))
+		parts = append(parts, money.Text(share.GetAmountMinor(), share.GetCurrency())+" of "+benefitName(s.BenefitRows, share.GetBenefitKey()))
 	}
 	return parts
 }

@@ -19,8 +19,8 @@ type orderSummary struct {
 	Overdue   bool
 
 	// Only the order's page sets these.
-	OpenCases []caseLink
-	Payers    []*payer
+	OpenCases   []caseLink
+	BenefitRows []*benefitRow
 }
 
 func (v *visit) orderSummary(id string) (orderSummary, error) {

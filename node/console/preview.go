@@ -157,12 +157,12 @@ func (v *visit) previewRefund(form *confirmation, o *cofferv1.Order) error {
 		form.Changes = append(form.Changes, change{"Refund of " + name, before, after})
 	}
 
-	payers, err := v.refundedPayers(o)
+	rows, err := v.refundedBenefits(o)
 	if err != nil {
 		return err
 	}
 	for _, s := range r.GetShares() {
-		add(payerName(payers, s.GetBenefitKey()), s.GetAmountMinor(), s.GetCurrency())
+		add(benefitName(rows, s.GetBenefitKey()), s.GetAmountMinor(), s.GetCurrency())
 	}
 	if r.GetPaymentAmountMinor() > 0 {
 		add("payment "+r.GetPaymentId(), r.GetPaymentAmountMinor(), o.GetCurrency())
@@ -170,8 +170,8 @@ func (v *visit) previewRefund(form *confirmation, o *cofferv1.Order) error {
 	return nil
 }
 
-// refundedPayers returns the payers of an order whose refund has shares, if the user may read the order.
-func (v *visit) refundedPayers(o *cofferv1.Order) ([]*payer, error) {
+// refundedBenefits returns the benefits of an order whose refund has shares, if the user may read the order.
+func (v *visit) refundedBenefits(o *cofferv1.Order) ([]*benefitRow, error) {
 	if len(o.GetRefund().GetShares()) == 0 {
 		return nil, nil
 	}
@@ -180,7 +180,7 @@ func (v *visit) refundedPayers(o *cofferv1.Order) ([]*payer, error) {
 	if err != nil {
 		return nil, ignoreFailedLookup(err)
 	}
-	return v.readPayers(o, res.GetReservations())
+	return v.readBenefitRows(o, res.GetReservations())
 }
 
 // limitChange returns a preview row with the amount left under a limit before and after a command.

@@ -18,9 +18,9 @@ import (
 // newWork lists the calls that are new work whatever their message says. Reserve is not among them, because its budget's
 // policy may turn a refusal into a success without the benefit. Nor is Charge, whose work may be delivered.
 var newWork = map[string]shedding.Kind{
-	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.Hold,
-	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.Hold,
-	cofferv1connect.CreditServiceHoldProcedure:           shedding.Hold,
+	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.NewWork,
+	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.NewWork,
+	cofferv1connect.CreditServiceHoldProcedure:           shedding.NewWork,
 	cofferv1connect.CouponServiceCheckCodeProcedure:      shedding.Check,
 }
 

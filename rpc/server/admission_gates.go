@@ -33,7 +33,7 @@ func newCartGates(cfg Config, deps *Deps) *cartGates {
 	}, []string{"kind"})
 
 	shed := map[shedding.Kind]prometheus.Counter{}
-	for _, kind := range []shedding.Kind{shedding.Hold, shedding.Check} {
+	for _, kind := range []shedding.Kind{shedding.NewWork, shedding.Check} {
 		shed[kind] = total.WithLabelValues(kind.String())
 	}
 
@@ -83,7 +83,7 @@ func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replie
 		return e.next.DoAll(ctx, cmds)
 	}
 
-	r := e.gates.do(ctx, shedding.Hold, len(cmds), func() { replies = e.next.DoAll(ctx, cmds) })
+	r := e.gates.do(ctx, shedding.NewWork, len(cmds), func() { replies = e.next.DoAll(ctx, cmds) })
 	if r == nil {
 		return replies
 	}

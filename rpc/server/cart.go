@@ -66,7 +66,7 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 	// The cart enters the gate once, for all of its reads and holds. So the gate never refuses it half way, although
 	// the limits of package shard still can.
 	serve := func() { res, err = s.serveCart(ctx, m, cart) }
-	if r := s.gates.do(ctx, shedding.Hold, 1, serve); r != nil {
+	if r := s.gates.do(ctx, shedding.NewWork, 1, serve); r != nil {
 		return nil, r
 	}
 	return res, err

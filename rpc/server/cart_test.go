@@ -96,7 +96,7 @@ func shoesOnSale() *cofferv1.HoldCartRequest {
 // fillGate lets a crowd arrive that takes all room in the gate until the test ends.
 func (s *sale) fillGate(t *testing.T) {
 	gate := s.server.carts.of(storetest.Budget("sale").Tenant)
-	go func() { _ = gate.Do(t.Context(), shedding.Hold, 1<<20, func() { <-t.Context().Done() }) }()
+	go func() { _ = gate.Do(t.Context(), shedding.NewWork, 1<<20, func() { <-t.Context().Done() }) }()
 }
 
 func TestCartEntersTheGateOnce(t *testing.T) {

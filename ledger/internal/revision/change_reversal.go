@@ -109,7 +109,7 @@ type reversalPlanner struct {
 // reverseOwnPurchases takes back what only this payment has paid for, while the paid revision keeps a payment of its own.
 func (p reversalPlanner) reverseOwnPurchases() {
 	s := p.after
-	p.Purchases = slices.DeleteFunc(s.history.Payments.PurchasesOf(p.reversed.ID), s.hasCapturedPayer)
+	p.Purchases = slices.DeleteFunc(s.history.Payments.PurchasesOf(p.reversed.ID), s.hasCapturedPayment)
 	if len(p.Purchases) == 0 {
 		return
 	}

@@ -198,7 +198,7 @@ func (st Settlement) buyerOf(id string, number uint64) *Payment {
 	}
 
 	edit := st.Payments.ensure("", number)
-	edit.Payer, edit.Claimed = id, true
+	edit.PaidBy, edit.Claimed = id, true
 	return edit
 }
 

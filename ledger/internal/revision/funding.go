@@ -71,7 +71,7 @@ func (f Funding) Shown() *Revision {
 func (f Funding) fallbacks() (revisions []*Revision) {
 	for _, purchase := range slices.Backward(f.history.Payments.purchases()) {
 		numbers := []uint64{purchase}
-		for _, p := range f.history.Payments.payers(purchase) {
+		for _, p := range f.history.Payments.ofPurchase(purchase) {
 			if p.Fault == SecondPayment && f.MoneyOf(p).HasFunds() {
 				numbers = append(numbers, p.Revision)
 			}
@@ -94,7 +94,7 @@ func (f Funding) ended(number uint64) bool {
 		}
 
 		chargeback := r.inEffect() && r.Request.KeepWallets && !r.Spare && len(r.Kept) == 0
-		return chargeback && slices.ContainsFunc(f.history.Payments.payers(number), r.givesBack)
+		return chargeback && slices.ContainsFunc(f.history.Payments.ofPurchase(number), r.givesBack)
 	}
 	return f.history.Refunds.has(ends) && !f.isFunded(number)
 }
@@ -102,15 +102,15 @@ func (f Funding) ended(number uint64) bool {
 // isFunded reports whether a payment that was made for the given revision stands.
 func (f Funding) isFunded(number uint64) bool {
 	purchase := f.history.Payments.purchaseOf(number)
-	return slices.ContainsFunc(f.history.Payments.payers(purchase), func(p *Payment) bool {
+	return slices.ContainsFunc(f.history.Payments.ofPurchase(purchase), func(p *Payment) bool {
 		madeForIt := p.Revision == number || p.Bought && number == purchase
 		return madeForIt && f.MoneyOf(p).HasFunds()
 	})
 }
 
-// hasCapturedPayer is like isFunded for any version of a purchase, and for a payment of any amount.
-func (f Funding) hasCapturedPayer(purchase uint64) bool {
-	return slices.ContainsFunc(f.history.Payments.payers(purchase), f.isCaptured)
+// hasCapturedPayment is like isFunded for any version of a purchase, and for a payment of any amount.
+func (f Funding) hasCapturedPayment(purchase uint64) bool {
+	return slices.ContainsFunc(f.history.Payments.ofPurchase(purchase), f.isCaptured)
 }
 
 // keepsPaymentAway reports whether the payment that r has completed the reversal of is still gone.

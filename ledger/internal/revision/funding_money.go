@@ -58,7 +58,7 @@ func (f Funding) amountOf(p *Payment) (amount int64, known bool) {
 
 	for binding := range each(f.history.Payments) {
 		ownUnstated := binding == p && !p.Amount.Stated
-		editUnstated := binding.Payer == p.ID && binding.Revision > p.Amount.Revision
+		editUnstated := binding.PaidBy == p.ID && binding.Revision > p.Amount.Revision
 		if !ownUnstated && !editUnstated {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 type portion struct {
 	purchase uint64
 	cost     *Cost
-	payers   []*Payment
+	payments []*Payment
 	// left is what is not refunded of it.
 	left int64
 }
@@ -23,9 +23,9 @@ func (part *portion) deduct(amount int64) int64 {
 	return taken
 }
 
-// refunded reports whether every payer is a registered payment that is refunded in full.
+// refunded reports whether every payment is registered, and refunded in full.
 func (part *portion) refunded() bool {
-	return len(part.payers) > 0 && !slices.ContainsFunc(part.payers, func(p *Payment) bool { return !p.Refunded })
+	return len(part.payments) > 0 && !slices.ContainsFunc(part.payments, func(p *Payment) bool { return !p.Refunded })
 }
 
 // portions divides what an attempt has spent over the purchases. registered gives the payments of registered refunds, by
@@ -39,7 +39,7 @@ func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[stri
 		}
 
 		after := max(before, min(cost.Amount, a.Leg.Committed))
-		parts = append(parts, portion{purchase: number, cost: cost, payers: f.history.Payments.payers(number), left: after - before})
+		parts = append(parts, portion{purchase: number, cost: cost, payments: f.history.Payments.ofPurchase(number), left: after - before})
 		before = after
 	}
 
@@ -49,7 +49,7 @@ func (f Funding) portions(benefit string, a *ledger.Attempt, registered map[stri
 		p := f.history.Payment(cmp.Or(registered[rc.ID], f.history.Refunds.paymentOf(rc.ID)))
 		amount := rc.Outcome.Amount
 		for i := range parts {
-			if slices.Contains(parts[i].payers, p) || f.history.Refund(rc.ID).ends(parts[i].purchase) {
+			if slices.Contains(parts[i].payments, p) || f.history.Refund(rc.ID).ends(parts[i].purchase) {
 				taken := parts[i].deduct(amount)
 				amount -= taken
 				rest -= taken

@@ -40,8 +40,8 @@ type Payment struct {
 	LastHeld uint64
 	// Original is the purchase that a SecondPayment has paid for again.
 	Original uint64
-	// Payer is set if this is no payment of its own, but the purchase of an edit by the payment with that ID.
-	Payer string
+	// PaidBy is set if this is no payment of its own, but the purchase of an edit by the payment with that ID.
+	PaidBy string
 
 	// The remaining fields require store format 7.
 

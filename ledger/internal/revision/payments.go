@@ -143,21 +143,21 @@ func (ps Payments) Unpaid(number uint64) bool {
 	return !ok || number > paid
 }
 
-// payers returns the payments that have paid for a purchase, oldest first. Each appears once, by name if it has one.
-func (ps Payments) payers(purchase uint64) (payers []*Payment) {
+// ofPurchase returns the payments that have paid for a purchase, oldest first. Each appears once, by name if it has one.
+func (ps Payments) ofPurchase(purchase uint64) (payments []*Payment) {
 	for p := range each(ps) {
 		if !p.Pays() || p.purchase() != purchase {
 			continue
 		}
 
 		switch {
-		case p.Payer != "":
-			payers = append(payers, cmp.Or(ps.get(p.Payer), p))
+		case p.PaidBy != "":
+			payments = append(payments, cmp.Or(ps.get(p.PaidBy), p))
 		case !p.Anonymous && !p.Claimed, p.unclaimed():
-			payers = append(payers, p)
+			payments = append(payments, p)
 		}
 	}
-	return payers
+	return payments
 }
 
 // purchaseOf returns the purchase of which a revision is a version, or the revision itself.
@@ -172,11 +172,11 @@ func (ps Payments) purchaseOf(number uint64) uint64 {
 // PurchasesOf returns the purchases that a payment has paid for.
 func (ps Payments) PurchasesOf(payment string) []uint64 {
 	p := ps.get(payment)
-	return slices.DeleteFunc(ps.purchases(), func(number uint64) bool { return !slices.Contains(ps.payers(number), p) })
+	return slices.DeleteFunc(ps.purchases(), func(number uint64) bool { return !slices.Contains(ps.ofPurchase(number), p) })
 }
 
 // hasSecondPayment reports whether the purchase of p has had a SecondPayment.
 func (ps Payments) hasSecondPayment(p *Payment) bool {
-	second := func(payer *Payment) bool { return payer.Fault == SecondPayment }
-	return p.Pays() && slices.ContainsFunc(ps.payers(p.purchase()), second)
+	second := func(payment *Payment) bool { return payment.Fault == SecondPayment }
+	return p.Pays() && slices.ContainsFunc(ps.ofPurchase(p.purchase()), second)
 }

@@ -93,8 +93,8 @@ func (pr Problems) ReportedByUndo(p *Payment) bool {
 
 // lastSpareUndoOf is like lastUndoOf for the duplicate payments of a purchase.
 func (pr Problems) lastSpareUndoOf(purchase uint64) *Refund {
-	payers := pr.history.Payments.payers(purchase)
-	return pr.history.Refunds.Last(func(r *Refund) bool { return r.Undone && r.Spare && slices.ContainsFunc(payers, r.givesBack) })
+	payments := pr.history.Payments.ofPurchase(purchase)
+	return pr.history.Refunds.Last(func(r *Refund) bool { return r.Undone && r.Spare && slices.ContainsFunc(payments, r.givesBack) })
 }
 
 // UnusablePart returns how much of a share the customer could not spend when it returned, unless r is undone.

@@ -185,7 +185,7 @@ func (r *Revision) adds(earlier *Revision) bool {
 	})
 }
 
-// beyond returns how much more a paid cost states than the revision of another of its payers.
+// beyond returns how much more a paid cost states than the revision of another of its payments.
 func (rs Revisions) beyond(other *Payment, paid *Cost) int64 {
 	r := rs.Find(other.Revision)
 	if other.Bought || r == nil {

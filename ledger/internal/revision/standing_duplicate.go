@@ -32,10 +32,10 @@ func (s Standing) paidAlready(number uint64) (purchase uint64, ok bool) {
 	}
 
 	purchase, ok = s.samePurchase(number)
-	return purchase, ok && slices.ContainsFunc(s.history.Payments.payers(purchase), s.counts)
+	return purchase, ok && slices.ContainsFunc(s.history.Payments.ofPurchase(purchase), s.counts)
 }
 
-// counts reports whether a payer's money still pays for its purchase. One whose refund has returned the benefits does
+// counts reports whether a payment still pays for its purchase. One whose refund has returned the benefits does
 // count, so that the other payment keeps its case: its customer has not been charged for those benefits.
 func (f Funding) counts(p *Payment) bool {
 	refundedAsSpare := func(r *Refund) bool { return r.Spare && !r.Undone && r.givesBack(p) }
@@ -44,18 +44,18 @@ func (f Funding) counts(p *Payment) bool {
 
 // duplicates returns the payments that count for a purchase beside p, other than the parts that share its price.
 func (f Funding) duplicates(p *Payment, purchase uint64) []*Payment {
-	return slices.DeleteFunc(f.history.Payments.payers(purchase), func(other *Payment) bool {
+	return slices.DeleteFunc(f.history.Payments.ofPurchase(purchase), func(other *Payment) bool {
 		duplicate := p.paysTwice() || other.paysTwice() && !p.sharesPrice(other)
 		return other == p || !duplicate || !f.counts(other)
 	})
 }
 
-// isOneTooMany reports whether a payer that counts precedes the second payment p. Of several, all but one get a case.
+// isOneTooMany reports whether a payment that counts precedes the second payment p. Of several, all but one get a case.
 func (f Funding) isOneTooMany(p *Payment) bool {
-	payers := f.history.Payments.payers(p.Original)
-	position := slices.Index(payers, p)
+	payments := f.history.Payments.ofPurchase(p.Original)
+	position := slices.Index(payments, p)
 
-	for i, other := range payers {
+	for i, other := range payments {
 		precedes := other.Bought || i < position && !p.sharesPrice(other)
 		if precedes && f.counts(other) {
 			return true
@@ -66,7 +66,7 @@ func (f Funding) isOneTooMany(p *Payment) bool {
 
 // paidByOther reports whether another payment that counts has bought p's revision.
 func (f Funding) paidByOther(p *Payment) bool {
-	return slices.ContainsFunc(f.history.Payments.payers(p.Revision), func(other *Payment) bool {
+	return slices.ContainsFunc(f.history.Payments.ofPurchase(p.Revision), func(other *Payment) bool {
 		return other != p && other.Bought && f.counts(other)
 	})
 }

@@ -18,11 +18,11 @@ func (t withoutTotal) compare(s Standing) account.Gap {
 	if reported.Amount != 0 && !s.history.refundedAsWhole(t.revision) {
 		return reported
 	}
-	return s.withDoubts(t.comparePayers(s))
+	return s.withDoubts(t.comparePayments(s))
 }
 
-// comparePayers judges the revision by which payments stand.
-func (t withoutTotal) comparePayers(s Standing) account.Gap {
+// comparePayments judges the revision by which payments stand.
+func (t withoutTotal) comparePayments(s Standing) account.Gap {
 	h, r := s.history, t.revision
 	untouched := len(h.Refunds)+len(h.Registered) == 0 && s.Benefits.AnySpent() && s.Money.AllCaptured()
 	if untouched {
@@ -30,11 +30,11 @@ func (t withoutTotal) comparePayers(s Standing) account.Gap {
 	}
 
 	purchase := h.Payments.purchaseOf(r.Number)
-	unpaid := !s.hasCapturedPayer(purchase)
+	unpaid := !s.hasCapturedPayment(purchase)
 	earlierUnpaid := h.Refunds.has(func(refund *Refund) bool {
 		p := h.Payment(refund.Request.Payment)
 		ofEarlier := refund.Scope == OnePayment && p != nil && p.purchase() < purchase && refund.Revision == purchase
-		return ofEarlier && refund.inEffect() && !s.hasCapturedPayer(p.purchase())
+		return ofEarlier && refund.inEffect() && !s.hasCapturedPayment(p.purchase())
 	})
 	allRefunded := len(r.Costs) > 0 && !slices.ContainsFunc(r.Costs, func(cost Cost) bool { return !s.Benefits.refundedInFull(&cost) })
 
@@ -92,8 +92,8 @@ func (withoutTotal) scopeOf(s Standing, request *ledger.RefundRequest) (scope Sc
 
 	var others []*Payment
 	for _, purchase := range h.Payments.purchases() {
-		if payers := h.Payments.payers(purchase); !slices.Contains(payers, p) {
-			others = append(others, payers...)
+		if payments := h.Payments.ofPurchase(purchase); !slices.Contains(payments, p) {
+			others = append(others, payments...)
 		}
 	}
 
@@ -124,7 +124,7 @@ func (t withoutTotal) spendsAgain(s Standing, r *Refund, reversed account.Paymen
 func (f Funding) BoughtBy(payment, benefit string, a *ledger.Attempt) (amount int64) {
 	p := f.history.Payment(payment)
 	for _, part := range f.portions(benefit, a, nil) {
-		if !slices.Contains(part.payers, p) {
+		if !slices.Contains(part.payments, p) {
 			continue
 		}
 

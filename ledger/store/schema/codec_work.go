@@ -72,7 +72,7 @@ func DecodeTask(k queue.Key, v []byte) (queue.Task, error) {
 	j.Payload = d.raw()
 	if version == taskWithCharge {
 		if j.Charge = (queue.Charge{ID: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.ID == "" {
-			d.fail(ErrValue) // EncodeJob uses version 1 for a task without a charge
+			d.fail(ErrValue) // EncodeTask uses version 1 for a task without a charge
 		}
 	}
 	return j, d.end()

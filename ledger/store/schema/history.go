@@ -173,13 +173,13 @@ func EncodeBindings(b *revision.Bindings) []byte {
 			e.flag(*flag)
 		}
 	}
-	related := func(p revision.Payment) bool { return p.LastHeld != 0 || p.Original != 0 || p.Payer != "" }
+	related := func(p revision.Payment) bool { return p.LastHeld != 0 || p.Original != 0 || p.PaidBy != "" }
 	e.tagged(bindingsPurchases, slices.ContainsFunc(b.Payments, related), func() {
 		for i := range b.Payments {
 			p := &b.Payments[i]
 			e.uvarint(p.LastHeld)
 			e.uvarint(p.Original)
-			e.str(p.Payer)
+			e.str(p.PaidBy)
 		}
 	})
 	e.bindingsTotal(b)
@@ -207,7 +207,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	d.tagged(bindingsPurchases, func() {
 		for i := range b.Payments {
 			p := &b.Payments[i]
-			p.LastHeld, p.Original, p.Payer = d.uvarint(), d.uvarint(), d.str()
+			p.LastHeld, p.Original, p.PaidBy = d.uvarint(), d.uvarint(), d.str()
 		}
 	})
 	d.bindingsTotal(&b)

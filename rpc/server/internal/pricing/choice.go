@@ -93,17 +93,27 @@ func compareTurns(a, b *Benefit) int {
 	return cmp.Or(cmp.Compare(turnOf(a.terms), turnOf(b.terms)), compareAutomatic(a, b), cmp.Compare(a.budget, b.budget))
 }
 
+// turn is the place of a kind of discount in the sequence in which a cart gets them.
+type turn int
+
+const (
+	bundleTurn turn = iota
+	percentTurn
+	amountTurn
+	shippingTurn
+)
+
 // turnOf puts percentages before amounts: 10 % and 5.00 off 100.00 leave 85.00, and not 85.50.
-func turnOf(terms *cofferv1.Discount) int {
+func turnOf(terms *cofferv1.Discount) turn {
 	switch {
 	case discount.IsBundle(terms):
-		return 1
+		return bundleTurn
 	case terms.GetPercent() > 0:
-		return 2
+		return percentTurn
 	case terms.GetAmountMinor() > 0:
-		return 3
+		return amountTurn
 	default:
-		return 4
+		return shippingTurn
 	}
 }
 

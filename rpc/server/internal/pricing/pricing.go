@@ -44,12 +44,12 @@ func (c *Cart) Price() *Priced {
 
 	own := c.ownDiscounts()
 
-	var fitting, payers []*Benefit
+	var fitting, tenders []*Benefit
 	for _, b := range c.benefits {
 		switch {
 		case b.refusal != 0:
-		case b.isPayer():
-			payers = append(payers, b)
+		case b.isTender():
+			tenders = append(tenders, b)
 		case b.terms != nil && c.misfit(b, own) == nil:
 			fitting = append(fitting, b)
 		}
@@ -59,7 +59,7 @@ func (c *Cart) Price() *Priced {
 		p.addDiscount(l)
 	}
 	p.addLines()
-	p.addPayers(payers)
+	p.addTenders(tenders)
 
 	p.addRefusals(own)
 	return p
@@ -155,13 +155,13 @@ func taxOn(price int64, l *cofferv1.CartLine) int64 {
 	return tax
 }
 
-func (b *Benefit) isPayer() bool {
+func (b *Benefit) isTender() bool {
 	return b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
 }
 
-// addPayers lets gift cards and store credit pay what the discounts leave. They cannot buy a gift card, which would turn
+// addTenders lets gift cards and store credit pay what the discounts leave. They cannot buy a gift card, which would turn
 // credit that expires, or that a refund may take back, into a new card.
-func (p *Priced) addPayers(payers []*Benefit) {
+func (p *Priced) addTenders(tenders []*Benefit) {
 	var open int64
 	var lineIDs []string
 	for i, l := range p.lines {
@@ -174,7 +174,7 @@ func (p *Priced) addPayers(payers []*Benefit) {
 		lineIDs = nil
 	}
 
-	for _, b := range payers {
+	for _, b := range tenders {
 		p.applied = append(p.applied, b)
 
 		if amount := min(b.amount, open); amount > 0 {

@@ -243,7 +243,7 @@ func TestLargestCartDoesNotOverflow(t *testing.T) {
 	expect(t, "the total", p.Hold.GetTotalMinor(), int64(mostLines*largestPrice*3/2))
 }
 
-// Each payer is offered all that is open. The order divides that among them, in the sequence of the hold.
+// Each tender is offered all that is open. The order divides that among them, in the sequence of the hold.
 func TestPayers(t *testing.T) {
 	shoes := lines{goods("a", 100)}
 	rich, ten := cardOf("A", 1000), couponOf("TEN", `{"percent":10}`)

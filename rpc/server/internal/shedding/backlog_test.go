@@ -31,7 +31,7 @@ func (c *crowd) hold(timeout time.Duration) (retryAfter time.Duration) {
 	defer cancel()
 
 	began := time.Now()
-	r := c.gate.Do(ctx, Hold, 1, c.work)
+	r := c.gate.Do(ctx, NewWork, 1, c.work)
 
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -45,7 +45,7 @@ type Kind int
 
 // Kinds of work.
 const (
-	Hold Kind = iota
+	NewWork Kind = iota
 	Check
 	kinds
 )
@@ -179,11 +179,11 @@ func (g *Gate) longestWait() time.Duration {
 
 func (g *Gate) isFlooded() bool { return time.Now().Before(g.floodEnds) }
 
-func (g *Gate) allWaiting() int { return g.waiting[Hold] + g.waiting[Check] }
+func (g *Gate) allWaiting() int { return g.waiting[NewWork] + g.waiting[Check] }
 
 // expectedWait estimates the wait of work that arrives now.
 func (g *Gate) expectedWait(kind Kind) time.Duration {
-	ahead := g.waiting[Hold]
+	ahead := g.waiting[NewWork]
 	if kind == Check {
 		ahead += 2 * g.waiting[Check] // the hold that follows each goes first too
 	}

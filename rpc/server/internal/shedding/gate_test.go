@@ -44,7 +44,7 @@ func (n *node) work() {
 }
 
 func (n *node) checkout() {
-	for _, kind := range []Kind{Check, Hold} {
+	for _, kind := range []Kind{Check, NewWork} {
 		began := time.Now()
 		if r := n.gate.Do(context.Background(), kind, 1, n.work); r != nil {
 			n.locked(func() {
@@ -87,7 +87,7 @@ func TestThreeTimesTheCapacity(t *testing.T) {
 
 		afterOnset := n.ahead[len(n.ahead)/4:]
 		within(t, "paid checkouts", paid, 9700, 10000)
-		within(t, "refused holds", n.refused[Hold], 0, 0)
+		within(t, "refused holds", n.refused[NewWork], 0, 0)
 		within(t, "refused checks", n.refused[Check], 19500, 20000) // the last half second of the queue is served too
 		within(t, "refusals without a wait", n.atOnce, n.refused[Check]/2, 20000)
 		within(t, "calls ahead of a commit", slices.Max(afterOnset), 0, 256)
@@ -124,15 +124,15 @@ func TestWaitsEnd(t *testing.T) {
 		impatient, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 
-		_ = g.Do(t.Context(), Hold, minSize, func() {
+		_ = g.Do(t.Context(), NewWork, minSize, func() {
 			for want, ctx := range map[ledger.Code]context.Context{ledger.Unavailable: impatient, ledger.Overloaded: t.Context()} {
-				r := g.Do(ctx, Hold, 1, func() { t.Error("the work ran") })
+				r := g.Do(ctx, NewWork, 1, func() { t.Error("the work ran") })
 				if r.Code != want {
 					t.Errorf("got %s, want %s", r.Code, want)
 				}
 			}
 		})
-		within(t, "waiting holds", g.waiting[Hold], 0, 0)
+		within(t, "waiting holds", g.waiting[NewWork], 0, 0)
 		within(t, "items left in the gate", g.window.running, 0, 0)
 	})
 }
@@ -216,7 +216,7 @@ func TestSlowNodeKeepsItsBatches(t *testing.T) {
 			callers.Go(func() {
 				for batch := range 100 {
 					arrived, admitted := time.Now(), false
-					_ = g.Do(t.Context(), Hold, 1, func() {
+					_ = g.Do(t.Context(), NewWork, 1, func() {
 						admitted = time.Since(arrived) == 0
 						time.Sleep(time.Duration(1+batch) * 5 * time.Millisecond)
 					})
@@ -244,8 +244,8 @@ func TestRefusalPrecedesTheDeadline(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 
-		_ = g.Do(t.Context(), Hold, minSize, func() {
-			r := g.Do(ctx, Hold, 1, func() { t.Error("the work ran") })
+		_ = g.Do(t.Context(), NewWork, minSize, func() {
+			r := g.Do(ctx, NewWork, 1, func() { t.Error("the work ran") })
 			if r.Code != ledger.Overloaded || ctx.Err() != nil {
 				t.Errorf("got %s, and the context's error %v; want OVERLOADED and none", r.Code, ctx.Err())
 			}

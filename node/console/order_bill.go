@@ -6,21 +6,21 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// receipt holds the sums of an order with a total. Goods, discounts and gift cards are net of returns:
+// bill holds the sums of an order with a total. Goods, discounts and gift cards are net of returns:
 //
 //	goods       80.00   shoes and one sock; the other sock has come back
 //	discount    -8.00
 //	gift card  -40.00
 //	to pay      32.00
 //	paid        40.00   so 8.00 are owed, until they are refunded
-type receipt struct {
+type bill struct {
 	// Returns lists the goods that have come back, which no sum includes.
 	Returns []*cofferv1.OrderReturn
 	// Goods lists the lines, and Subtotal is the total, both without Tax. Tax is 0 if the prices include an unknown one.
-	Goods         []receiptLine
+	Goods         []billLine
 	Subtotal, Tax int64
 	// Benefits has the discounts, which come before the tax, and then the gift cards and store credit.
-	Benefits [2][]*payer
+	Benefits [2][]*benefitRow
 	// Adjustment is what the total has beside its lines and fees, such as a write-off.
 	Adjustment int64
 	// ToPay is the total less the benefits.
@@ -33,30 +33,30 @@ type receipt struct {
 	PaidUnknown bool
 }
 
-// receiptLine is a line with its price before tax.
-type receiptLine struct {
+// billLine is a line with its price before tax.
+type billLine struct {
 	*cofferv1.PricedLine
 	BeforeTax int64
 }
 
-// Receipt adds up an order that has a total.
-func (s orderSummary) Receipt() receipt {
+// Bill adds up an order that has a total.
+func (s orderSummary) Bill() bill {
 	o := s.GetOrder()
-	r := receipt{ToPay: o.GetTotalMinor()}
+	r := bill{ToPay: o.GetTotalMinor()}
 
 	if s.HasLines() {
 		r.Adjustment = o.GetTotalMinor() - s.GetFeesMinor()
 	}
 	for _, shares := range s.GetLines() {
 		l := shares.GetLine()
-		r.Goods = append(r.Goods, receiptLine{l, l.GetPriceMinor() - l.GetTaxMinor()})
+		r.Goods = append(r.Goods, billLine{l, l.GetPriceMinor() - l.GetTaxMinor()})
 		r.Tax += l.GetTaxMinor()
 		r.Adjustment -= l.GetPriceMinor()
 	}
 	r.Subtotal = o.GetTotalMinor() - r.Tax
 
-	var discounts, wallets []*payer
-	for _, p := range s.Payers {
+	var discounts, wallets []*benefitRow
+	for _, p := range s.BenefitRows {
 		amount, back := p.GetAmountMinor(), p.GetReversedMinor()
 		if p.GetCurrency() != o.GetCurrency() { // points do not lower a total in money
 			amount, back = 0, 0
@@ -71,7 +71,7 @@ func (s orderSummary) Receipt() receipt {
 			discounts = append(discounts, p)
 		}
 	}
-	r.Benefits = [2][]*payer{discounts, wallets}
+	r.Benefits = [2][]*benefitRow{discounts, wallets}
 
 	for _, credit := range s.GetStoreCredits() {
 		r.ToWallets += credit.GetAmountMinor()
@@ -98,7 +98,7 @@ func (s orderSummary) Receipt() receipt {
 }
 
 // AllRefunded returns what the customer has got back in any form.
-func (r receipt) AllRefunded() int64 { return r.Refunded + r.ToWallets }
+func (r bill) AllRefunded() int64 { return r.Refunded + r.ToWallets }
 
 func isAppliedReturn(r *cofferv1.OrderRefund) bool {
 	return r.GetReturned() != nil && r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_APPLIED

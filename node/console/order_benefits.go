@@ -7,8 +7,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// payer is a discount, gift card or wallet that pays for an order.
-type payer struct {
+// benefitRow is a discount, gift card or wallet that pays for an order.
+type benefitRow struct {
 	*cofferv1.BenefitState
 	// Name is what staff call the benefit, such as "code TEN". CodeID is empty if it has no code.
 	Name, CodeID string
@@ -17,12 +17,12 @@ type payer struct {
 }
 
 // Net returns what the benefit pays after its refunds.
-func (p *payer) Net() int64 { return p.GetAmountMinor() - p.GetReversedMinor() }
+func (p *benefitRow) Net() int64 { return p.GetAmountMinor() - p.GetReversedMinor() }
 
-// readPayers returns the benefits of an order. The attempts of those benefits have their codes.
-func (v *visit) readPayers(o *cofferv1.Order, attempts []*cofferv1.Reservation) ([]*payer, error) {
-	return mapConcurrently(o.GetBenefits(), func(b *cofferv1.BenefitState) (*payer, error) {
-		p := &payer{BenefitState: b, Name: b.GetBenefitKey()}
+// readBenefitRows returns the benefits of an order. The attempts of those benefits have their codes.
+func (v *visit) readBenefitRows(o *cofferv1.Order, attempts []*cofferv1.Reservation) ([]*benefitRow, error) {
+	return mapConcurrently(o.GetBenefits(), func(b *cofferv1.BenefitState) (*benefitRow, error) {
+		p := &benefitRow{BenefitState: b, Name: b.GetBenefitKey()}
 		for _, r := range attempts {
 			if r.GetBenefitKey() == b.GetBenefitKey() && r.GetAttempt() == b.GetAttempt() {
 				p.CodeID = r.GetCodeId()
@@ -32,7 +32,7 @@ func (v *visit) readPayers(o *cofferv1.Order, attempts []*cofferv1.Reservation) 
 	})
 }
 
-func (p *payer) identify(v *visit) error {
+func (p *benefitRow) identify(v *visit) error {
 	if card := v.Card(p.GetBudget()); card != nil {
 		p.Name, p.CodeID, p.IsWallet = cardName(card), card.GetCodeId(), true
 		return nil
@@ -59,10 +59,10 @@ func (p *payer) identify(v *visit) error {
 	return err
 }
 
-// payerName returns the name of the benefit with a key.
-func payerName(payers []*payer, key string) string {
-	if i := slices.IndexFunc(payers, func(p *payer) bool { return p.GetBenefitKey() == key }); i >= 0 {
-		return payers[i].Name
+// benefitName returns the name of the benefit with a key.
+func benefitName(rows []*benefitRow, key string) string {
+	if i := slices.IndexFunc(rows, func(p *benefitRow) bool { return p.GetBenefitKey() == key }); i >= 0 {
+		return rows[i].Name
 	}
 	return key
 }
