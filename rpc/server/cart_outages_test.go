@@ -49,26 +49,24 @@ func TestCartIsHeldOnlyOnceItsPriceIsKnown(t *testing.T) {
 	homeAbroad := store.CodeCheck{Refusal: &ledger.Rejection{Code: ledger.WrongRegion, Field: "attributes." + ledger.HomeAttribute}}
 
 	for _, c := range []struct {
-		name    string
-		reads   cartReads
-		liveErr error
+		name  string
+		reads cartReads
 		// want is errHeld if the cart goes on without its code and wallet.
 		want *ledger.Rejection
 	}{
-		{"an unknown code", cartReads{check: unknownCode}, nil, errHeld},
-		{"a store that waits", cartReads{check: unknownCode}, outage, outage},
-		{"a check that fails", cartReads{checkErr: outage}, nil, outage},
-		{"a check that is refused for now", cartReads{check: store.CodeCheck{Refusal: outage}}, nil, outage},
-		{"a wallet that cannot be read", cartReads{check: unknownCode, walletErr: outage}, nil, outage},
+		{"an unknown code", cartReads{check: unknownCode}, errHeld},
+		{"a check that fails", cartReads{checkErr: outage}, outage},
+		{"a check that is refused for now", cartReads{check: store.CodeCheck{Refusal: outage}}, outage},
+		{"a wallet that cannot be read", cartReads{check: unknownCode, walletErr: outage}, outage},
 
-		{"a code abroad in a new order", cartReads{check: codeAbroad, orderErr: missing}, nil, codeAbroad.Refusal},
-		{"a code abroad in an order that has begun", cartReads{check: codeAbroad}, nil, errHeld},
-		{"a code abroad in an order that cannot be read", cartReads{check: codeAbroad, orderErr: outage}, nil, outage},
-		{"a home abroad", cartReads{check: homeAbroad}, nil, homeAbroad.Refusal},
+		{"a code abroad in a new order", cartReads{check: codeAbroad, orderErr: missing}, codeAbroad.Refusal},
+		{"a code abroad in an order that has begun", cartReads{check: codeAbroad}, errHeld},
+		{"a code abroad in an order that cannot be read", cartReads{check: codeAbroad, orderErr: outage}, outage},
+		{"a home abroad", cartReads{check: homeAbroad}, homeAbroad.Refusal},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			var executor holdCounter
-			deps := &Deps{Reader: c.reads, CodeChecker: c.reads, RequireLive: func(context.Context) error { return c.liveErr }}
+			deps := &Deps{Reader: c.reads, CodeChecker: c.reads}
 
 			m := shoesOnSale()
 			m.Customer, m.UseWallet = "ann", true
