@@ -21,9 +21,9 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
 	"github.com/coffer-ledger/coffer/node/members"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
@@ -58,7 +58,7 @@ type components struct {
 	notes          *scan.Notes // writes queued notes to budgets' ledgers
 	payments       *payments.Payments
 	paymentScanner *scan.Work
-	sagas          *sagas.Runner
+	sagas          *participants.Runner
 
 	// Background work on budgets and ledgers
 	callers          *scan.Callers // detects callers that send unusually many duplicates
@@ -221,7 +221,7 @@ func (n *Node) buildScanners(p *components) (err error) {
 		return err
 	}
 
-	p.sagas = sagas.New(p.ledger.Due, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
+	p.sagas = participants.New(p.ledger.Due, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
 	p.notes = scan.NewNotes(p.ledger.Due, p.internal, n.partLog("notes"))
 
 	// The work scanner has a lane for each kind of scheduled work.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
-	"github.com/coffer-ledger/coffer/node/regions"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/regions"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 )

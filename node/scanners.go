@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/node/asker"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/channels"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -21,7 +21,7 @@ import (
 
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
 func (n *Node) newScanners(p *components, exec server.Executor) (err error) {
-	p.payments = payments.New(p.ledger.Due, p.facts, exec, asker.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
+	p.payments = payments.New(p.ledger.Due, p.facts, exec, channels.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
 	p.expiry.BeforeExpire(p.payments.ExtendHolds)
 	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
 	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Due, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {

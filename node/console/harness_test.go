@@ -27,11 +27,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/console"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/channels"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/sagas"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server"
@@ -104,8 +104,8 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	deps := server.Deps{
 		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
 		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Due, Facts: facts, FactLists: w.Due,
-		Sagas: sagas.New(w.Due, exec, outbound.NewCaller(outbound.Deps{}), zerolog.Nop()), SagaLists: w.Due, Approvals: w.Approvals,
-		Payments: payments.New(w.Due, facts, exec, asker.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Due, Reports: w.Reports(),
+		Sagas: participants.New(w.Due, exec, outbound.NewCaller(outbound.Deps{}), zerolog.Nop()), SagaLists: w.Due, Approvals: w.Approvals,
+		Payments: payments.New(w.Due, facts, exec, channels.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Due, Reports: w.Reports(),
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(outbound.Deps{Private: true}),
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) server.Status { return server.Status{Version: "v0", NodeID: "n1"} },
 	}

@@ -1,5 +1,5 @@
 // Package sagas runs saga steps: it makes the calls that ledger/saga requests and stores the replies. It imports the
-// domain packages, the store and shard/admission. HTTP calls are delegated to package node/sagas. This package is not
+// domain packages, the store and shard/admission. HTTP calls are delegated to package node/internal/outbound/participants. This package is not
 // public API.
 //
 // Start, Change and Due each run a transaction that advances the saga and marks its next calls as sent. The Runner then

@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
-	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
@@ -55,12 +55,12 @@ func (s *services) Call(_ context.Context, _ string, _ receiver.Key, _ string, r
 
 // node is the saga-related part of a node. stop simulates a crash: in-flight work is not written.
 type node struct {
-	*sagas.Runner
+	*participants.Runner
 	work *scan.Work
 	stop func()
 }
 
-func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(sagas.Executor) sagas.Executor) *node {
+func newNode(t testing.TB, st *storetest.Store, to participants.Caller, before ...func(participants.Executor) participants.Executor) *node {
 	t.Helper()
 	exec, err := shard.New(shard.DefaultConfig(), st.Store)
 	if err != nil {
@@ -70,11 +70,11 @@ func newNode(t testing.TB, st *storetest.Store, to sagas.Caller, before ...func(
 	if err != nil {
 		t.Fatal(err)
 	}
-	var does sagas.Executor = exec
+	var does participants.Executor = exec
 	for _, wrap := range before {
 		does = wrap(does)
 	}
-	n := &node{Runner: sagas.New(st.Due, does, to, zerolog.Nop())}
+	n := &node{Runner: participants.New(st.Due, does, to, zerolog.Nop())}
 	if n.work, err = scan.NewWork(scan.DefaultWorkConfig(), st.Due, facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}

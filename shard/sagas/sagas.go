@@ -38,7 +38,7 @@ type effectReader interface {
 
 var _ effectReader = (*due.Store)(nil)
 
-// Participants calls the HTTP services that take part in sagas. node/sagas implements it.
+// Participants calls the HTTP services that take part in sagas. node/internal/outbound/participants implements it.
 type Participants interface {
 	// CheckSigner returns an error if s cannot sign calls.
 	CheckSigner(s saga.Signer) error

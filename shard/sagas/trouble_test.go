@@ -15,7 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/sagas"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
 )
 
 // A message is sent only after it is recorded as sent. If storing the first step's reply has an unknown outcome, the
@@ -74,7 +74,7 @@ func TestOthersAreFaster(t *testing.T) {
 				}
 				return 0
 			}
-			n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor { return &lossy{next, tc.lost} })
+			n := newNode(t, st, to, func(next participants.Executor) participants.Executor { return &lossy{next, tc.lost} })
 			if _, _, err := n.Start(t.Context(), request(t, "o", `{"name":"x","steps":[`+tc.step+`,{"name":"shipment","url":"https://ship.example"}]}`)); err != nil {
 				t.Fatal(err)
 			}
@@ -89,7 +89,7 @@ func TestOthersAreFaster(t *testing.T) {
 
 // lossy drops the first replies.
 type lossy struct {
-	sagas.Executor
+	participants.Executor
 	left int
 }
 
@@ -102,7 +102,7 @@ func (l *lossy) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 
 // skips marks the first reserve as skipped, like a budget that lets orders proceed without the benefit.
 type skips struct {
-	sagas.Executor
+	participants.Executor
 	done bool
 }
 
@@ -118,7 +118,7 @@ func (s *skips) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 func TestSkippedBenefitIsAskedForAgain(t *testing.T) {
 	st := storetest.New(t)
 	budget(st)
-	n := newNode(t, st, &services{}, func(next sagas.Executor) sagas.Executor { return &skips{next, false} })
+	n := newNode(t, st, &services{}, func(next participants.Executor) participants.Executor { return &skips{next, false} })
 	if _, _, err := n.Start(t.Context(), request(t, "o", checkout)); err != nil {
 		t.Fatal(err)
 	}

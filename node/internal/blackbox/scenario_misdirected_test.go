@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
-	"github.com/coffer-ledger/coffer/node/regions"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/regions"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server"

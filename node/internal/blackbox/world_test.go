@@ -15,12 +15,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/asker"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
-	"github.com/coffer-ledger/coffer/node/regions"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/channels"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
+	"github.com/coffer-ledger/coffer/node/internal/outbound/regions"
 	"github.com/coffer-ledger/coffer/node/relay"
-	"github.com/coffer-ledger/coffer/node/sagas"
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -41,7 +41,7 @@ type world struct {
 	facts  *facts.Intake
 	work   *scan.Work
 	pays   *scan.Work // the payment scanner
-	sagas  *sagas.Runner
+	sagas  *participants.Runner
 	client *client.Client
 	url    string
 	// signals wakes event subscribers, and drivers opens sinks for the relay method.
@@ -75,7 +75,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 	if w.work, err = scan.NewWork(scan.DefaultWorkConfig(), w.store.Due, w.facts, zerolog.Nop()); err != nil {
 		t.Fatal(err)
 	}
-	pays := payments.New(w.store.Due, w.facts, chain.Orders, asker.New(outbound.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
+	pays := payments.New(w.store.Due, w.facts, chain.Orders, channels.New(outbound.Deps{Private: true, Now: w.store.Now}), zerolog.Nop())
 	w.expiry.BeforeExpire(pays.ExtendHolds)
 	if w.pays, err = scan.NewPayments(scan.DefaultWorkConfig(), w.store.Due, pays.PollDue, zerolog.Nop()); err != nil {
 		t.Fatal(err)

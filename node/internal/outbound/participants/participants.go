@@ -1,6 +1,6 @@
-// Package sagas calls the participants of sagas over HTTP, signing requests like webhooks. Package shard/sagas runs
+// Package participants calls the participants of sagas over HTTP, signing requests like webhooks. Package shard/sagas runs
 // the saga steps and uses this package as its transport.
-package sagas
+package participants
 
 import (
 	"context"

@@ -1,5 +1,5 @@
-// Package asker queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to the
-// channel's configured endpoint. Package rpc/receiver implements the channel's side. Besides that package, asker
+// Package channels queries payment channels for the outcome of payments. It posts a request, signed like a webhook, to the
+// channel's configured endpoint. Package rpc/receiver implements the channel's side. Besides that package, it
 // imports ledger, ledger/payment and node/internal/outbound.
 //
 //	request:  {"payment_id": "p-1", "amount_minor": "9990", "currency": "BRL", "order_id": "o-1", …}
@@ -8,7 +8,7 @@
 // The result is accepted, succeeded, declined, failed or not_found. Any other response, or none, leaves the outcome
 // unknown.
 // Repeated failures trigger exponential backoff per channel.
-package asker
+package channels
 
 import (
 	"context"
