@@ -351,5 +351,5 @@ func TestUnreadDownloadsEnd(t *testing.T) {
 			t.Error("the download was not aborted")
 		}()
 	}
-	w.must(w.client(at, "operator").GetReport(t.Context(), nil))
+	w.must(w.client(at, "operator").GetReport(t.Context(), &cofferv1.GetReportRequest{}))
 }

@@ -81,7 +81,7 @@ func TestOrderWithoutABenefitIsFound(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
 	s.sellSofa()
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "sofa", RefundId: "re_sofa", GoodwillMinor: 100}))
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "sofa", RefundId: "re_sofa", GoodwillMinor: 100}))
 
 	for _, query := range []string{"sofa", "pi_sofa", "re_sofa", anasMail} {
 		b.send("search", "q", query).isAt(t, sofaPage)
@@ -122,7 +122,7 @@ func TestHistorySaysWhoGaveGoodwill(t *testing.T) {
 	explained, err := s.api.ExplainOrder(t.Context(), "sofa", "")
 	s.must(nil, err)
 	s.Clock.Advance(time.Hour)
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: "sofa", RefundId: explained.GetHistory()[1].GetRefundId(), Undo: true, Reason: "wrong order",
 	}))
 
@@ -273,7 +273,7 @@ func TestListsOfOrdersNameGuests(t *testing.T) {
 		}))
 	}
 	s.pay("owes", "pi_1")
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "owes", RefundId: "r", GoodwillMinor: 100}))
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "owes", RefundId: "r", GoodwillMinor: 100}))
 	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{
 		OrderId: "unpaid", Revision: 1, AmountMinor: new(int64), CollectByTime: timestamppb.New(s.Now().Add(time.Hour)),
 	}))

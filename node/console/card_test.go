@@ -157,7 +157,7 @@ func TestCreditNeverLandsOnAnotherPersonsCard(t *testing.T) {
 	}
 
 	d.must(d.api.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o", Revision: 1, PaymentId: "pi_1", Paid: true, AmountMinor: new(int64(2000))}))
-	d.must(d.api.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Everything: true}))
+	d.must(d.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Everything: true}))
 	d.b.fill(d.b.open("store-credit?order=o"), "reason", "asked").has(t, "The store credit was given.")
 
 	if got := d.wallet("17").GetBalanceMinor(); got != 5000 {

@@ -66,14 +66,14 @@ func TestRefundedDuplicateSaysSo(t *testing.T) {
 			}
 			expectStates("succeeded")
 
-			s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
+			s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
 				OrderId: "twice", RefundId: "re_1", PaymentId: c.refunded, Everything: true,
 			}))
 			p := expectStates("returned")
 			p.has(t, "Ship the revision of the payment that you kept.")
 			p.omits(t, "Do not ship", "Ship only")
 
-			s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", Undo: true}))
+			s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", Undo: true}))
 			expectStates("succeeded").omits(t, "that you kept")
 		})
 	}
@@ -83,7 +83,7 @@ func TestPaidEditEndsTheBannerOfADuplicate(t *testing.T) {
 	t.Parallel()
 	s, b := openTill(t)
 	s.payTwice("pi_1", "pi_2", 1000)
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_2", Everything: true}))
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_2", Everything: true}))
 
 	s.must(s.hold("twice", 3, "bo@example.com", discount("coupon", 1200)))
 	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{OrderId: "twice", Revision: 3, PaymentId: "pi_3", Paid: true}))

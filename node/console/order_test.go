@@ -167,7 +167,7 @@ func TestBannerGoesWithItsCause(t *testing.T) {
 	b.open("order?id=short").omits(t, "Do not ship")
 
 	s, b = openTill(t)
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: "short", RefundId: "re_1", PaymentId: "pi_short", Everything: true,
 	}))
 	b.open("order?id=short").omits(t, "Do not ship", ">paid<")

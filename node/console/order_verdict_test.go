@@ -190,6 +190,6 @@ func TestOrderHasAdviceBeforeFormat6(t *testing.T) {
 	b.open("order?id=basket").has(t, ">paid<", "<td>pi_basket<td>")
 
 	s.payTwice("pi_1", "pi_2", 1000)
-	s.must(s.api.RefundWholeOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_1", Everything: true}))
+	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "twice", RefundId: "re_1", PaymentId: "pi_1", Everything: true}))
 	b.open("order?id=twice").has(t, "that you kept", ">returned<")
 }

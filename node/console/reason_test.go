@@ -77,9 +77,9 @@ func (d desk) giveGoodwill(customer, reason string, more ...string) *cofferv1.Wa
 
 func (d desk) wallet(name string) *cofferv1.Wallet {
 	d.Helper()
-	wallet, err := d.api.GetWallet(context.Background(), name)
+	wallet, err := d.api.GetWallet(context.Background(), &cofferv1.GetWalletRequest{Wallet: name})
 	d.must(nil, err)
-	return wallet
+	return wallet.GetWallet()
 }
 
 // events returns all events as a sink receives them.

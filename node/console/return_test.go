@@ -32,7 +32,7 @@ func (s *till) sellLined() {
 
 // returnSock makes that order owe 8.00.
 func (s *till) returnSock() {
-	s.must(s.api.RefundWholeOrder(context.Background(), &cofferv1.RefundOrderRequest{
+	s.must(s.api.RefundOrder(context.Background(), &cofferv1.RefundOrderRequest{
 		OrderId: "lined", RefundId: "sock", Lines: []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}},
 	}))
 }

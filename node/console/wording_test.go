@@ -187,7 +187,7 @@ func TestWalletsAreNotCalledBudgets(t *testing.T) {
 	w.must(hold("o-1", 1, card, credit))
 	w.must(hold("o-1", 2, card))
 	w.must(shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"}))
-	w.must(shop.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r", Everything: true}))
+	w.must(shop.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r", Everything: true}))
 
 	p := b.open("order?id=o-1")
 	p.has(t, "returned to the wallet", "to the gift card", `<td class="optional dim">card`)

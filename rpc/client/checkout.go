@@ -41,7 +41,7 @@ func (o Orders) ReleaseOrder(ctx context.Context, req *cofferv1.ReleaseOrderRequ
 
 // RefundOrder reports that goods have come back or that money was paid out, or undoes such a report.
 func (o Orders) RefundOrder(ctx context.Context, req *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
-	return withDefaultDeadline(ctx, o.client.RefundWholeOrder, req)
+	return withDefaultDeadline(ctx, o.client.RefundOrder, req)
 }
 
 // ReversePayment reports that a payment has gone back though no goods did, as in a chargeback, or undoes such a report.

@@ -51,16 +51,7 @@ func (c *Client) UpdateWallet(ctx context.Context, req *cofferv1.UpdateWalletReq
 }
 
 // GetWallet returns a wallet.
-func (c *Client) GetWallet(ctx context.Context, wallet string) (*cofferv1.Wallet, error) {
-	res, err := call(ctx, c, kindRead, c.credits.GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet})
-	if err != nil {
-		return nil, err
-	}
-	return res.GetWallet(), nil
-}
-
-// GetWalletWith is like GetWallet, with all options of the request.
-func (c *Client) GetWalletWith(ctx context.Context, req *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
+func (c *Client) GetWallet(ctx context.Context, req *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
 	return call(ctx, c, kindRead, c.credits.GetWallet, req)
 }
 

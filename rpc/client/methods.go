@@ -37,12 +37,6 @@ func (c *Client) Reverse(ctx context.Context, req *cofferv1.ReverseRequest) (*co
 	return command(ctx, c, c.reservations.Reverse, req)
 }
 
-// RefundOrder is an alias for [Client.Reverse], which refunds one benefit. The API's RefundOrder is
-// [Client.RefundWholeOrder]. To refund a wallet charge, use [Client.Refund].
-func (c *Client) RefundOrder(ctx context.Context, req *cofferv1.ReverseRequest) (*cofferv1.Outcome, error) {
-	return c.Reverse(ctx, req)
-}
-
 // Reinstate undoes a Reverse, for example because the customer's refund was cancelled.
 func (c *Client) Reinstate(ctx context.Context, req *cofferv1.ReinstateRequest) (*cofferv1.Outcome, error) {
 	return command(ctx, c, c.reservations.Reinstate, req)
@@ -131,32 +125,6 @@ func (c *Client) GetBuckets(ctx context.Context, budget string) (*cofferv1.GetBu
 // GetSpending returns the historical balances of a budget or wallet.
 func (c *Client) GetSpending(ctx context.Context, req *cofferv1.GetSpendingRequest) (*cofferv1.GetSpendingResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetSpending, req)
-}
-
-// GetShares returns each region's share of a multi-region budget.
-func (c *Client) GetShares(ctx context.Context, budget string) (*cofferv1.GetSharesResponse, error) {
-	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget})
-}
-
-// SyncShares is like GetShares, but the server first fetches and applies the changes of the given region. The nodes of
-// that region call it.
-func (c *Client) SyncShares(ctx context.Context, budget, region string) (*cofferv1.GetSharesResponse, error) {
-	return call(ctx, c, kindRead, c.budgets.GetShares, &cofferv1.GetSharesRequest{Budget: budget, SyncRegion: region})
-}
-
-// SendShare transfers money of a shared budget to another region.
-func (c *Client) SendShare(ctx context.Context, req *cofferv1.SendShareRequest) (*cofferv1.SendShareResponse, error) {
-	return call(ctx, c, kindCommand, c.budgets.SendShare, req)
-}
-
-// ReceiveShare delivers a transfer that another region has sent.
-func (c *Client) ReceiveShare(ctx context.Context, req *cofferv1.ReceiveShareRequest) (*cofferv1.ReceiveShareResponse, error) {
-	return call(ctx, c, kindCommand, c.budgets.ReceiveShare, req)
-}
-
-// RecoverShare takes over a lost region's remaining share of a budget.
-func (c *Client) RecoverShare(ctx context.Context, budget, from string) (*cofferv1.RecoverShareResponse, error) {
-	return call(ctx, c, kindCommand, c.budgets.RecoverShare, &cofferv1.RecoverShareRequest{Budget: budget, FromRegion: from})
 }
 
 // ListEntries returns one page of a budget's ledger entries.

@@ -42,10 +42,9 @@ func (c *Client) ReleaseOrder(ctx context.Context, req *cofferv1.ReleaseOrderReq
 	return wholeOrder(ctx, c, c.reservations.ReleaseOrder, req)
 }
 
-// RefundWholeOrder calls the API's RefundOrder. It refunds lines, amounts or everything over all benefits of a paid
-// order, or undoes a refund. The order's Refund has each benefit's share. In a webhook, set PaymentId, so that a refund
-// that overtakes its payment waits for it.
-func (c *Client) RefundWholeOrder(ctx context.Context, req *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
+// RefundOrder refunds lines, amounts or everything over all benefits of a paid order, or undoes a refund. The order's
+// Refund has each benefit's share. In a webhook, set PaymentId, so that a refund that overtakes its payment waits for it.
+func (c *Client) RefundOrder(ctx context.Context, req *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
 	return wholeOrder(ctx, c, c.reservations.RefundOrder, req)
 }
 

@@ -9,9 +9,11 @@ import (
 )
 
 // GetReport returns the monthly roll-forward (opening balance, movements and closing balance) of the selected budgets,
-// and the liability of wallets and gift cards. A tenant with many wallets may need a longer [WithAttemptTimeout].
-func (c *Client) GetReport(ctx context.Context, scope *cofferv1.ReportScope) (*cofferv1.GetReportResponse, error) {
-	return call(ctx, c, kindRead, c.reports.GetReport, &cofferv1.GetReportRequest{Scope: scope})
+// and the liability of wallets and gift cards. Funders' shares and the origins of credits can make the server read every
+// order, so only ctx limits the time of an attempt.
+func (c *Client) GetReport(ctx context.Context, req *cofferv1.GetReportRequest) (*cofferv1.GetReportResponse, error) {
+	res, _, err := callWithAttempts(ctx, c, kindRead, c.reports.GetReport, req, new(int))
+	return res, err
 }
 
 // Export writes a CSV or Parquet file to w and returns the last response, which has the cutoff and the number of
@@ -38,13 +40,6 @@ func (c *Client) Export(ctx context.Context, req *cofferv1.ExportRequest, w io.W
 		}
 		last = part
 	}
-}
-
-// GetReportWith is like [Client.GetReport], and can also ask for funders' shares and the origins of credits. If the server has
-// to replay the ledger, those read every order, so only ctx limits the time of an attempt.
-func (c *Client) GetReportWith(ctx context.Context, req *cofferv1.GetReportRequest) (*cofferv1.GetReportResponse, error) {
-	res, _, err := callWithAttempts(ctx, c, kindRead, c.reports.GetReport, req, new(int))
-	return res, err
 }
 
 // GetSales returns what campaigns have sold and cost, by day.

@@ -6,12 +6,22 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// GetSharesWith is like [Client.GetShares], with all options of the request.
-func (c *Client) GetSharesWith(ctx context.Context, req *cofferv1.GetSharesRequest) (*cofferv1.GetSharesResponse, error) {
+// GetShares returns each region's share of a multi-region budget.
+func (c *Client) GetShares(ctx context.Context, req *cofferv1.GetSharesRequest) (*cofferv1.GetSharesResponse, error) {
 	return call(ctx, c, kindRead, c.budgets.GetShares, req)
 }
 
-// RecoverShareWith is like [Client.RecoverShare], with all options of the request.
-func (c *Client) RecoverShareWith(ctx context.Context, req *cofferv1.RecoverShareRequest) (*cofferv1.RecoverShareResponse, error) {
+// SendShare transfers money of a shared budget to another region.
+func (c *Client) SendShare(ctx context.Context, req *cofferv1.SendShareRequest) (*cofferv1.SendShareResponse, error) {
+	return call(ctx, c, kindCommand, c.budgets.SendShare, req)
+}
+
+// ReceiveShare delivers a transfer that another region has sent.
+func (c *Client) ReceiveShare(ctx context.Context, req *cofferv1.ReceiveShareRequest) (*cofferv1.ReceiveShareResponse, error) {
+	return call(ctx, c, kindCommand, c.budgets.ReceiveShare, req)
+}
+
+// RecoverShare takes over a lost region's remaining share of a budget.
+func (c *Client) RecoverShare(ctx context.Context, req *cofferv1.RecoverShareRequest) (*cofferv1.RecoverShareResponse, error) {
 	return call(ctx, c, kindCommand, c.budgets.RecoverShare, req)
 }

@@ -33,7 +33,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		gap := open.GetFacts()[0].GetFact()
 		o.must(o.client.ResolveFact(ctx, gap.GetSource(), gap.GetEventId(), text))
 
-		_, err = o.client.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "r", GoodwillMinor: 5, Reason: text})
+		_, err = o.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "r", GoodwillMinor: 5, Reason: text})
 		request := staff.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
 		if values := fmt.Sprint(request.GetValues()); !strings.Contains(values, text+" (ops,") {
 			t.Errorf("the approver sees %s, without the reason", values)

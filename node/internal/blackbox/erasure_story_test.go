@@ -132,7 +132,7 @@ func (w shopOfAna) plantOrders() {
 	}))
 
 	// A refund cannot be undone, because another order has used up the limit.
-	w.must(w.client.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{
+	w.must(w.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{
 		OrderId: "cart", RefundId: "r-0", AmountsMinor: map[string]int64{"coupon": 100},
 	}))
 	w.spend(anasReserve("rest", 4600))
@@ -250,7 +250,7 @@ func (w shopOfAna) books() string {
 	w.Helper()
 	ctx := w.Context()
 	w.audit()
-	month, err := w.client.GetReport(ctx, &cofferv1.ReportScope{})
+	month, err := w.client.GetReport(ctx, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{}})
 	w.must(nil, err)
 	all := []any{month.GetBudgets(), month.GetLiabilities(), w.left("all", nil), w.left("device", anasAttributes())}
 	for _, budget := range []string{"SPRING", "card", "acme"} {

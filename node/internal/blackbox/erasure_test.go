@@ -219,7 +219,7 @@ func (w shopOfAna) retryAndRefund() {
 
 	w.ok(w.client.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "cart", BenefitKey: "card", RefundId: "r-1", AmountMinor: 500}))
 	w.ok(w.client.Reinstate(ctx, &cofferv1.ReinstateRequest{OrderId: "cart", BenefitKey: "card", RefundId: "r-1"}))
-	w.must(w.client.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "cart", RefundId: "r-2", Everything: true}))
+	w.must(w.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "cart", RefundId: "r-2", Everything: true}))
 	w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "job"}))
 	if card, credits := w.balances("card"), w.balances("acme"); card.GetAvailableMinor() != 500 || credits.GetAvailableMinor() != 30 {
 		w.Errorf("after the refunds, the wallets are %v and %v", card, credits)

@@ -59,7 +59,7 @@ func (d orderDesk) pay(o *cofferv1.Order) {
 
 func (d orderDesk) refund(req *cofferv1.RefundOrderRequest) *cofferv1.Order {
 	d.t.Helper()
-	o, err := d.api.RefundWholeOrder(d.t.Context(), req)
+	o, err := d.api.RefundOrder(d.t.Context(), req)
 	d.check(err)
 	d.Clock.Advance(time.Second)
 	return o
@@ -238,7 +238,7 @@ func TestHistoryKeepsEachRefundAndItsUndo(t *testing.T) {
 	paid := d.Now()
 	d.Clock.Advance(time.Second)
 
-	_, err := d.api.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", GoodwillMinor: 900, Reason: "a typo"})
+	_, err := d.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", GoodwillMinor: 900, Reason: "a typo"})
 	d.expect("too much goodwill", rpcDetail(err).GetField(), "goodwill_minor")
 	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", GoodwillMinor: 9, Reason: "late\nparcel"})
 	d.refund(&cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "sorry", GoodwillMinor: 9, Reason: "a repeat"})
@@ -300,7 +300,7 @@ func TestErasureReachesOrdersWithoutABenefit(t *testing.T) {
 				o, err := w.client.HoldOrder(ctx, shoeCart(id, attributes))
 				w.must(nil, err)
 				w.must(w.client.CommitOrder(ctx, paymentOf(o)))
-				w.must(w.client.RefundWholeOrder(ctx, goodwill(id)))
+				w.must(w.client.RefundOrder(ctx, goodwill(id)))
 			}
 
 			buy("plain", map[string]string{"customer": ana, "phone": "phone-" + marker, "till": "t-7"})
@@ -323,7 +323,7 @@ func TestErasureReachesOrdersWithoutABenefit(t *testing.T) {
 			e, _ := w.runErasure()
 			w.expectAll("what remains", e.GetNotReached(), "other orders with the same device or till")
 
-			w.must(w.client.RefundWholeOrder(ctx, goodwill("plain")))
+			w.must(w.client.RefundOrder(ctx, goodwill("plain")))
 			if places := w.placesWith(marker); len(places) > 0 {
 				t.Errorf("the marker is still in %q", places)
 			}

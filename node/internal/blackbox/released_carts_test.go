@@ -51,7 +51,7 @@ func (w release) storyOfPlans() {
 
 func (w release) finishPlans() {
 	w.goTo("2026-03-05T01:00:00Z")
-	if wallet, err := w.client.GetWallet(w.Context(), "subscriber"); err != nil || wallet.GetBalanceMinor() != 150 {
+	if wallet, err := w.client.GetWallet(w.Context(), &cofferv1.GetWalletRequest{Wallet: "subscriber"}); err != nil || wallet.GetWallet().GetBalanceMinor() != 150 {
 		w.Errorf("the wallet is %v, %v; want 100 renewed and 50 rolled over", wallet, err)
 	}
 }

@@ -238,7 +238,7 @@ func (w release) wantPackRevenue() {
 func (w release) euroRevenue(end string) *cofferv1.RevenueRow {
 	w.Helper()
 	scope := &cofferv1.ReportScope{PeriodStart: "2026-03", PeriodEnd: end}
-	res, err := w.client.GetReportWith(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
+	res, err := w.client.GetReport(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
 	w.must(nil, err)
 
 	i := slices.IndexFunc(res.GetRevenue(), func(r *cofferv1.RevenueRow) bool { return r.GetCurrency() == "EUR" })

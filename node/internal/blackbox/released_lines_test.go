@@ -144,7 +144,7 @@ func (o itemizedOrder) buy() {
 func (o itemizedOrder) refund(req *cofferv1.RefundOrderRequest) *cofferv1.Order {
 	o.Helper()
 	req.OrderId = o.id
-	res, err := o.client.RefundWholeOrder(o.Context(), req)
+	res, err := o.client.RefundOrder(o.Context(), req)
 	o.must(nil, err)
 	return res
 }
@@ -192,7 +192,7 @@ func (w release) finishPrices() {
 	w.store.Clock.Advance(5 * time.Second)
 
 	scope := &cofferv1.ReportScope{PeriodStart: "2026-03", PeriodEnd: w.store.Now().Add(-2 * time.Second).Format(time.RFC3339)}
-	res, err := w.client.GetReportWith(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
+	res, err := w.client.GetReport(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
 	w.must(nil, err)
 
 	i := slices.IndexFunc(res.GetRevenue(), func(r *cofferv1.RevenueRow) bool { return r.GetCurrency() == "USD" })

@@ -164,7 +164,7 @@ func (w release) finishOrders() {
 	}
 
 	w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "charged"}))
-	if wallet, err := w.client.GetWallet(ctx, "acme"); err != nil || wallet.GetBalanceMinor() != 100 {
+	if wallet, err := w.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "acme"}); err != nil || wallet.GetWallet().GetBalanceMinor() != 100 {
 		w.Errorf("the wallet is %v, %v; want a balance of 100", wallet, err)
 	}
 }

@@ -34,7 +34,7 @@ func TestReleasedWalletsReportTheSameDuringTheBuild(t *testing.T) {
 func (w release) raiseAndBuildSums() {
 	scope := &cofferv1.ReportScope{PeriodStart: "2026-01", PeriodEnd: w.store.Now().Add(-2 * time.Second).Format(time.RFC3339)}
 	read := func() *cofferv1.GetReportResponse {
-		res, err := w.client.GetReportWith(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Shares: true, Origins: true})
+		res, err := w.client.GetReport(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Shares: true, Origins: true})
 		w.must(nil, err)
 		return res
 	}

@@ -63,7 +63,7 @@ var pricedHistories = []struct {
 		saved: "SHIP, total 60, due 0",
 		after: func(o pricedOrder) {
 			o.wantReplay(o.refundPart())
-			o.must(o.client.RefundWholeOrder(o.Context(), &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r-1", Undo: true}))
+			o.must(o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r-1", Undo: true}))
 		},
 		final: "SHIP, total 100, due 0",
 	},
@@ -190,7 +190,7 @@ func (o pricedOrder) commit(payment string, amount int64) *cofferv1.Order {
 // refundPart returns 40 % of each benefit and of the first payment.
 func (o pricedOrder) refundPart() *cofferv1.Order {
 	o.Helper()
-	res, err := o.client.RefundWholeOrder(o.Context(), &cofferv1.RefundOrderRequest{
+	res, err := o.client.RefundOrder(o.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: o.id, RefundId: "r-1", AmountsMinor: map[string]int64{"coupon": 4, "gift": 20},
 		PaymentId: o.paymentID("p-1"), PaymentAmountMinor: new(int64(16)),
 	})

@@ -94,9 +94,9 @@ func (w storyWallet) accepted(_ any, err error) {
 // shows checks the wallet's description by describeCredits.
 func (w storyWallet) shows(want string) {
 	w.Helper()
-	v, err := w.client.GetWallet(w.Context(), w.name)
+	v, err := w.client.GetWallet(w.Context(), &cofferv1.GetWalletRequest{Wallet: w.name})
 	w.must(nil, err)
-	if got := describeCredits(v); got != want {
+	if got := describeCredits(v.GetWallet()); got != want {
 		w.Errorf("wallet %s has %q, want %q", w.name, got, want)
 	}
 }
@@ -226,12 +226,12 @@ func (w storyWallet) buy(order string, revision uint64, amount int64) {
 
 func (w storyWallet) refundOrder(order, refund string, amount int64) {
 	w.Helper()
-	w.accepted(w.client.RefundWholeOrder(w.Context(), &cofferv1.RefundOrderRequest{
+	w.accepted(w.client.RefundOrder(w.Context(), &cofferv1.RefundOrderRequest{
 		OrderId: w.id(order), RefundId: refund, AmountsMinor: map[string]int64{"card": amount},
 	}))
 }
 
 func (w storyWallet) undo(order, refund string) {
 	w.Helper()
-	w.accepted(w.client.RefundWholeOrder(w.Context(), &cofferv1.RefundOrderRequest{OrderId: w.id(order), RefundId: refund, Undo: true}))
+	w.accepted(w.client.RefundOrder(w.Context(), &cofferv1.RefundOrderRequest{OrderId: w.id(order), RefundId: refund, Undo: true}))
 }

@@ -163,7 +163,7 @@ func (w release) reportLines(month string) (lines []string) {
 
 	for _, v := range w.allWallets() {
 		scope.Budget = v.GetWallet()
-		report, err := w.client.GetReportWith(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Origins: true})
+		report, err := w.client.GetReport(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Origins: true})
 		w.must(nil, err)
 
 		for _, r := range report.GetLiabilities() {

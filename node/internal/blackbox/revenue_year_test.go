@@ -189,7 +189,7 @@ func (y *tradingYear) compareDetails(c *client.Client, scope *cofferv1.ReportSco
 		}
 	}
 
-	res, err := c.GetReportWith(y.t.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
+	res, err := c.GetReport(y.t.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
 	y.check(err)
 
 	var ended int64
@@ -253,7 +253,7 @@ func (y *tradingYear) sumColumns(c *client.Client, req *cofferv1.ExportRequest) 
 // reportedChanges returns the debit of each month, currency and account, by the report.
 func reportedChanges(t *testing.T, c *client.Client, scope *cofferv1.ReportScope) map[string]int64 {
 	t.Helper()
-	res, err := c.GetReportWith(t.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
+	res, err := c.GetReport(t.Context(), &cofferv1.GetReportRequest{Scope: scope, Revenue: true})
 	if err != nil || len(res.GetRevenue()) < 24 {
 		t.Fatalf("the report has %d rows: %v", len(res.GetRevenue()), err)
 	}

@@ -119,7 +119,7 @@ func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 			t.Errorf("a reserve in a batch: %v, %v", res, err)
 		}
 		o.expect("spring", 100000, 99300, 700, 500, 500)
-		if w, err := o.client.GetWallet(ctx, "acme"); err != nil || w.GetBalanceMinor() != 100 {
+		if w, err := o.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "acme"}); err != nil || w.GetWallet().GetBalanceMinor() != 100 {
 			t.Errorf("%v, %v", w, err)
 		}
 		o.ok(o.client.Reserve(ctx, reserve("spring", "later", 100))) // nobody has cancelled it

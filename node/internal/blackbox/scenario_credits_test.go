@@ -132,8 +132,8 @@ func TestUnitWithDecimals(t *testing.T) {
 		w.succeeds(w.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "top-up", AmountMinor: granted, Currency: unit}))
 		w.ok(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "acme", AmountMinor: cost, Currency: unit}))
 		w.refused(lastError(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "k", Wallet: "acme", AmountMinor: 1, Currency: "USD"})), ledger.CurrencyMismatch)
-		got, err := w.client.GetWallet(ctx, "acme")
-		if left := money.Major(got.GetBalanceMinor(), got.GetCurrency()); err != nil || left != "4.999232" {
+		got, err := w.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "acme"})
+		if left := money.Major(got.GetWallet().GetBalanceMinor(), got.GetWallet().GetCurrency()); err != nil || left != "4.999232" {
 			t.Errorf("%s is left, %v", left, err)
 		}
 	})
@@ -258,8 +258,8 @@ func TestCreditChangesNeedApproval(t *testing.T) {
 		approved(ana.UpdateGrant(ctx, &cofferv1.UpdateGrantRequest{Wallet: "acme", IdempotencyKey: "extend", Grant: "bought", NeverExpires: true}))
 		approved(ana.VoidGrant(ctx, voiding("bought", true)))
 		approved(ana.UpdateWallet(ctx, &cofferv1.UpdateWalletRequest{Wallet: "acme", IdempotencyKey: "trust", OverdraftMinor: proto.Int64(9)}))
-		got, err := ana.GetWallet(ctx, "acme")
-		if err != nil || got.GetSpendableMinor() != 109 || got.GetPlans()[0].GetTimeZone() != "Asia/Seoul" || got.GetPlans()[0].GetRolloverCapMinor() != 5 {
+		got, err := ana.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "acme"})
+		if err != nil || got.GetWallet().GetSpendableMinor() != 109 || got.GetWallet().GetPlans()[0].GetTimeZone() != "Asia/Seoul" || got.GetWallet().GetPlans()[0].GetRolloverCapMinor() != 5 {
 			t.Errorf("%v, %v", got, err)
 		}
 	})

@@ -247,7 +247,7 @@ func TestGiftCardsInReportsAndExports(t *testing.T) {
 	}
 	o.check(o.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "card", Code: "GIFT-7K2M-9QXD-4TWA", Kind: cofferv1.CodeKind_CODE_KIND_GIFT_CARD}))
 	o.check(o.as("shop").Charge(ctx, &cofferv1.ChargeRequest{Wallet: "customer", JobId: "=1+1", AmountMinor: 30, Currency: "BRL"}))
-	res, err := o.as("carla").GetReport(ctx, nil)
+	res, err := o.as("carla").GetReport(ctx, &cofferv1.GetReportRequest{})
 	o.check(res, err)
 	var liabilities []string
 	for _, r := range res.GetLiabilities() {
@@ -263,6 +263,6 @@ func TestGiftCardsInReportsAndExports(t *testing.T) {
 	}
 	_, err = o.as("shop").Export(ctx, &cofferv1.ExportRequest{}, io.Discard)
 	o.refused(err, ledger.PermissionDenied)
-	_, err = o.client.GetReport(ctx, &cofferv1.ReportScope{Budget: "card", Funder: "visa"})
+	_, err = o.client.GetReport(ctx, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{Budget: "card", Funder: "visa"}})
 	o.refused(err, ledger.InvalidArgument)
 }

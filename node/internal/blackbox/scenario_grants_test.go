@@ -40,16 +40,16 @@ func charge(job string, amount int64) *cofferv1.ChargeRequest {
 // has checks wallet acme's balance and the remainders of its grants.
 func (w *world) has(balance int64, grants string) {
 	w.Helper()
-	got, err := w.client.GetWallet(context.Background(), "acme")
+	got, err := w.client.GetWallet(context.Background(), &cofferv1.GetWalletRequest{Wallet: "acme"})
 	if err != nil {
 		w.Fatal(err)
 	}
 	var left []string
-	for _, g := range got.GetGrants() {
+	for _, g := range got.GetWallet().GetGrants() {
 		left = append(left, fmt.Sprint(g.GetGrant(), " ", g.GetLeftMinor()))
 	}
-	if s := strings.Join(left, ", "); got.GetBalanceMinor() != balance || s != grants {
-		w.Errorf("the wallet has %d, grants %q; want %d, %q", got.GetBalanceMinor(), s, balance, grants)
+	if s := strings.Join(left, ", "); got.GetWallet().GetBalanceMinor() != balance || s != grants {
+		w.Errorf("the wallet has %d, grants %q; want %d, %q", got.GetWallet().GetBalanceMinor(), s, balance, grants)
 	}
 }
 

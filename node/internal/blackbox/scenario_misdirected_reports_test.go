@@ -36,7 +36,7 @@ func TestMisdirectedReportOpensACase(t *testing.T) {
 			eu.succeeds(eu.client.HoldOrder(eu.Context(), pricedCart(2)))
 		}, pay(2, nil)},
 		"refund": {paid, func(r *askingRegion) error {
-			_, err := r.client.RefundWholeOrder(r.Context(), &cofferv1.RefundOrderRequest{
+			_, err := r.client.RefundOrder(r.Context(), &cofferv1.RefundOrderRequest{
 				OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", Everything: true,
 			})
 			return err

@@ -186,7 +186,7 @@ func TestFollowedPaymentOpensNoCase(t *testing.T) {
 	}
 
 	refund := &cofferv1.RefundOrderRequest{OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", Everything: true}
-	order, err = shop.RefundWholeOrder(t.Context(), refund)
+	order, err = shop.RefundOrder(t.Context(), refund)
 	if err != nil || order.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED {
 		t.Fatalf("the refund returns %v, %v", order, err)
 	}
@@ -304,9 +304,9 @@ func TestWalletOfAnotherRegion(t *testing.T) {
 		}
 	}
 
-	_, err := us.client.GetWallet(ctx, "card")
+	_, err := us.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "card"})
 	us.wantRejection(err, ledger.WrongRegion, "eu")
-	_, err = us.client.GetWallet(ctx, "nobody")
+	_, err = us.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "nobody"})
 	us.wantRejection(err, ledger.BudgetNotFound, "")
 
 	hold := &cofferv1.HoldRequest{JobId: "j-1", Wallet: "card", AmountMinor: 10, Currency: "BRL", Ttl: durationpb.New(time.Hour)}

@@ -18,9 +18,9 @@ func (l *testRegion) lose(lost *testRegion, amount int64) {
 	if _, err := l.client.DrainRegion(context.Background(), lost.name, false); err != nil {
 		l.Fatal(err)
 	}
-	l.refused(lastError(l.client.RecoverShare(context.Background(), "SPRING", lost.name)), ledger.WrongRegion) // the region is still responding
+	l.refused(lastError(l.client.RecoverShare(context.Background(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: lost.name})), ledger.WrongRegion) // the region is still responding
 	l.poll()
-	if res, err := l.client.RecoverShare(context.Background(), "SPRING", lost.name); err != nil || res.GetAmountMinor() != amount {
+	if res, err := l.client.RecoverShare(context.Background(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: lost.name}); err != nil || res.GetAmountMinor() != amount {
 		l.Fatalf("took over %v, %v, want %d", res, err, amount)
 	}
 }
@@ -41,15 +41,15 @@ func TestLostRegionIsTakenOver(t *testing.T) {
 	if _, err := eu.client.DrainRegion(ctx, "us", true); err != nil {
 		t.Fatal(err)
 	}
-	eu.refused(lastError(eu.client.RecoverShare(ctx, "SPRING", "us")), ledger.WrongRegion)
+	eu.refused(lastError(eu.client.RecoverShare(ctx, &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"})), ledger.WrongRegion)
 	if _, err := eu.client.DrainRegion(ctx, "us", false); err != nil {
 		t.Fatal(err)
 	}
 	eu.poll()
-	if res, err := eu.client.RecoverShare(ctx, "SPRING", "us"); err != nil || res.GetAmountMinor() != 300 {
+	if res, err := eu.client.RecoverShare(ctx, &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"}); err != nil || res.GetAmountMinor() != 300 {
 		t.Fatalf("recovered %v, %v", res, err)
 	}
-	eu.refused(lastError(eu.client.RecoverShare(ctx, "SPRING", "us")), ledger.InsufficientBudget)
+	eu.refused(lastError(eu.client.RecoverShare(ctx, &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"})), ledger.InsufficientBudget)
 	if funded, shares, _ := eu.all(); funded != 1000 || shares["eu"].GetBalances().GetAvailableMinor() != 900 || shares["us"].GetBalances().GetAvailableMinor() != 0 {
 		t.Errorf("%d, %v", funded, shares)
 	}
@@ -79,7 +79,7 @@ func TestRegionThatWasNotLostIsFrozen(t *testing.T) {
 		t.Fatal(err)
 	}
 	eu.poll()
-	if _, err := eu.client.RecoverShare(ctx, "SPRING", "us"); err != nil {
+	if _, err := eu.client.RecoverShare(ctx, &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"}); err != nil {
 		t.Fatal(err)
 	}
 	us.ok(us.client.Reserve(ctx, reserveFor("SPRING", "o1", 400, "home", "us")))
@@ -119,14 +119,14 @@ func TestTakingOverNeedsApproval(t *testing.T) {
 	}
 	eu.cut.Store(true)
 	eu.poll()
-	d := eu.refused(lastError(eu.client.RecoverShare(t.Context(), "SPRING", "us")), ledger.ApprovalRequired)
+	d := eu.refused(lastError(eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"})), ledger.ApprovalRequired)
 	for _, person := range []string{"ben", "carla"} {
 		v := &approval.Vote{Person: person, Roles: []string{"approver"}, Version: 1}
 		if _, err := eu.store.Approvals.Vote(t.Context(), "default", d.GetApprovalId(), v); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if res, err := eu.client.RecoverShare(t.Context(), "SPRING", "us"); err != nil || res.GetAmountMinor() != 500 {
+	if res, err := eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"}); err != nil || res.GetAmountMinor() != 500 {
 		t.Errorf("%v, %v", res, err)
 	}
 	eu.audit()
@@ -151,7 +151,7 @@ func TestSeveralBudgetsAreShared(t *testing.T) {
 		t.Errorf("the other region has %d and %d, want 500 and 300", spring, summer)
 	}
 	eu.lose(us, 500)
-	if res, err := eu.client.RecoverShare(t.Context(), "SUMMER", "us"); err != nil || res.GetAmountMinor() != 300 {
+	if res, err := eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SUMMER", FromRegion: "us"}); err != nil || res.GetAmountMinor() != 300 {
 		t.Errorf("took over %v, %v", res, err)
 	}
 	us.cut.Store(false)
@@ -250,7 +250,7 @@ func TestOneRegionTakesOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	eu.poll()
-	d := eu.refused(lastError(eu.client.RecoverShare(t.Context(), "SPRING", "us")), ledger.WrongRegion)
+	d := eu.refused(lastError(eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"})), ledger.WrongRegion)
 	if d.GetLimit() != "ap" || d.GetAddress() != ap.url {
 		t.Errorf("refused with %v", d)
 	}
@@ -260,7 +260,7 @@ func TestOneRegionTakesOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	eu.poll()
-	if res, err := eu.client.RecoverShare(t.Context(), "SPRING", "us"); err != nil || res.GetAmountMinor() != 300 {
+	if res, err := eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"}); err != nil || res.GetAmountMinor() != 300 {
 		t.Errorf("took over %v, %v", res, err)
 	}
 }

@@ -178,7 +178,7 @@ func undivided(t *testing.T) (eu, us *testRegion) {
 // all returns l's view of the shared budget: the total, the shares and the funds in transit.
 func (l *testRegion) all() (funded int64, shares map[string]*cofferv1.Share, ways []*cofferv1.MoneyInTransit) {
 	l.Helper()
-	res, err := l.client.GetShares(context.Background(), "SPRING")
+	res, err := l.client.GetShares(context.Background(), &cofferv1.GetSharesRequest{Budget: "SPRING"})
 	if err != nil {
 		l.Fatal(err)
 	}

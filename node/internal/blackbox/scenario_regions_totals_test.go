@@ -41,7 +41,7 @@ func (l *testRegion) wholeReport() *cofferv1.GetReportResponse { return l.wholeR
 func (l *testRegion) wholeReportAt(cutoff time.Time) *cofferv1.GetReportResponse {
 	l.Helper()
 	scope := &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)}
-	return answered(l.client.GetReportWith(l.Context(), &cofferv1.GetReportRequest{Scope: scope, AllRegions: true}))(l.world)
+	return answered(l.client.GetReport(l.Context(), &cofferv1.GetReportRequest{Scope: scope, AllRegions: true}))(l.world)
 }
 
 // describeWhole returns the closing balances of the regions, their totals, and the missing regions.
@@ -149,7 +149,7 @@ func TestAlertSaysWhatItCovers(t *testing.T) {
 			}
 		}
 
-		res := answered(us.client.GetShares(t.Context(), "SPRING"))(us.world)
+		res := answered(us.client.GetShares(t.Context(), &cofferv1.GetSharesRequest{Budget: "SPRING"}))(us.world)
 		if res.GetTotal().GetReservedMinor() != 450+spentInEurope || !slices.Equal(res.GetMissingRegions(), []string{"eu"}) {
 			t.Errorf("the total is %v, without %v", res.GetTotal(), res.GetMissingRegions())
 		}
@@ -180,7 +180,7 @@ func lostWithRemainders(t *testing.T) (eu, us *testRegion) {
 
 func (l *testRegion) expectTakeover(all bool, want string) {
 	l.Helper()
-	res := answered(l.client.RecoverShareWith(l.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us", All: all}))(l.world)
+	res := answered(l.client.RecoverShare(l.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us", All: all}))(l.world)
 
 	got := fmt.Sprintf("took %d, held %d", res.GetAmountMinor(), res.GetHeldMinor())
 	for _, rest := range res.GetLimits() {
@@ -196,7 +196,7 @@ func TestTakeoverNamesAndTakesTheRest(t *testing.T) {
 	eu, us := lostWithRemainders(t)
 	eu.expectTakeover(true, "took 100, held 0, code,SAVE20 4 true, first 4 true")
 	again := &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us", All: true}
-	eu.refused(lastError(eu.client.RecoverShareWith(t.Context(), again)), ledger.InsufficientBudget)
+	eu.refused(lastError(eu.client.RecoverShare(t.Context(), again)), ledger.InsufficientBudget)
 
 	passes(eu)
 	if cases := eu.casesOf(casefile.RegionOverspent); len(cases) != 0 || eu.available() != 1000 {

@@ -80,13 +80,13 @@ func TestRefundAfterAVoidedRenewal(t *testing.T) {
 // showsUsage checks what a usage page shows of wallet acme.
 func (w *world) showsUsage(left, total int64) {
 	w.Helper()
-	got, err := w.client.GetWallet(w.Context(), "acme")
+	got, err := w.client.GetWallet(w.Context(), &cofferv1.GetWalletRequest{Wallet: "acme"})
 	if err != nil {
 		w.Fatal(err)
 	}
 
-	if got.GetExpiringMinor() != left || got.GetExpiringTotalMinor() != total {
-		w.Errorf("the wallet has %d of %d, want %d of %d", got.GetExpiringMinor(), got.GetExpiringTotalMinor(), left, total)
+	if got.GetWallet().GetExpiringMinor() != left || got.GetWallet().GetExpiringTotalMinor() != total {
+		w.Errorf("the wallet has %d of %d, want %d of %d", got.GetWallet().GetExpiringMinor(), got.GetWallet().GetExpiringTotalMinor(), left, total)
 	}
 }
 

@@ -152,7 +152,7 @@ func TestOpenWorkIsNotArchived(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if got, err := w.client.GetWallet(ctx, "acme"); err != nil || got.GetBalanceMinor() != 90 {
+	if got, err := w.client.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "acme"}); err != nil || got.GetWallet().GetBalanceMinor() != 90 {
 		t.Errorf("after its work failed the wallet is %v, %v", got, err)
 	}
 	w.audit()

@@ -48,8 +48,8 @@ func (w *world) playCredits(steps ...string) {
 // walletIs checks the balances of wallet acme.
 func (w *world) walletIs(balance, spent, debt int64) {
 	w.Helper()
-	got, err := w.client.GetWallet(w.Context(), "acme")
-	if err != nil || got.GetBalanceMinor() != balance || got.GetSpentMinor() != spent || got.GetDebtMinor() != debt {
+	got, err := w.client.GetWallet(w.Context(), &cofferv1.GetWalletRequest{Wallet: "acme"})
+	if err != nil || got.GetWallet().GetBalanceMinor() != balance || got.GetWallet().GetSpentMinor() != spent || got.GetWallet().GetDebtMinor() != debt {
 		w.Errorf("wallet %v, %v; want balance %d, spent %d, debt %d", got, err, balance, spent, debt)
 	}
 }

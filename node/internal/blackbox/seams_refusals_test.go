@@ -75,7 +75,7 @@ func TestRefusalsCarryApprovalAddressAndLimits(t *testing.T) {
 		if e.Address() != address || got.Address != address {
 			t.Errorf("the client names address %q, JSON has %+v", e.Address(), got)
 		}
-		o.refused(lastError(o.as("shop").SyncShares(t.Context(), "shared", "us")), ledger.PermissionDenied)
+		o.refused(lastError(o.as("shop").GetShares(t.Context(), &cofferv1.GetSharesRequest{Budget: "shared", SyncRegion: "us"})), ledger.PermissionDenied)
 
 		o.limited("limited", 1, &cofferv1.Limit{Limit: "none"})
 		e = clientError(t, lastError(o.client.Reserve(t.Context(), reserveFor("limited", "o3", 1))))

@@ -340,7 +340,7 @@ func TestTransferToALostRegionEnds(t *testing.T) {
 	if passes(eu); !eu.late() {
 		t.Fatal("draining alone ended the transfer")
 	}
-	if res, err := eu.client.RecoverShare(t.Context(), "SPRING", "us"); err != nil || res.GetAmountMinor() != 600 {
+	if res, err := eu.client.RecoverShare(t.Context(), &cofferv1.RecoverShareRequest{Budget: "SPRING", FromRegion: "us"}); err != nil || res.GetAmountMinor() != 600 {
 		t.Fatalf("took over %v, %v, want 600", res, err)
 	}
 	passes(eu)

@@ -129,7 +129,7 @@ var wrongClocks = map[string]func(*clockwork){
 			Wallet: "w", IdempotencyKey: "g", Currency: currency, AmountMinor: 100, ExpireTime: timestamppb.New(c.now().Add(clockHold)),
 		})
 		c.sleep(2 * scanInterval)
-		if got := read(a, (*api).GetWallet, "w").GetBalanceMinor(); got != 100 {
+		if got := read(a, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: "w"}).GetWallet().GetBalanceMinor(); got != 100 {
 			c.abort("the wallet has %d, want 100", got)
 		}
 

@@ -195,7 +195,7 @@ func (d *debtor) addGoods() {
 func (d *debtor) returnGoods() {
 	i := d.rng.IntN(len(d.goods))
 	p := d.goods[i]
-	sendKept(d, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	sendKept(d, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: d.id, RefundId: d.nextID("r"), Lines: []*cofferv1.RefundLine{{LineId: p.id, Quantity: 1}},
 	})
 
@@ -205,7 +205,7 @@ func (d *debtor) returnGoods() {
 
 func (d *debtor) refuseParcel() {
 	d.note("refused parcels")
-	sendKept(d, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: d.id, RefundId: d.nextID("r"), Everything: true})
+	sendKept(d, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: d.id, RefundId: d.nextID("r"), Everything: true})
 	d.goods, d.awaited = nil, 0
 }
 
@@ -217,7 +217,7 @@ func (d *debtor) payOut() {
 			continue
 		}
 
-		sendKept(d, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+		sendKept(d, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 			OrderId: d.id, RefundId: d.nextID("r"), PaymentId: c.id, PaymentAmountMinor: &amount,
 		})
 		c.amount -= amount

@@ -112,7 +112,7 @@ func (a *agent) checkReport(cutoff time.Time, entries map[string]sums) {
 			a.fail("exports", "at %s the report has %+v for %s, but the entries have %+v", cutoff, got, part, want)
 		}
 	}
-	report := read(a, (*api).GetReport, &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)})
+	report := read(a, (*api).GetReport, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)}})
 	wallets := maps.Clone(entries)
 	for _, row := range report.GetBudgets() {
 		compare(row.GetBudget(), entries[row.GetBudget()], row)

@@ -59,7 +59,7 @@ func (a *agent) checkFinance(cutoff time.Time, export func(cofferv1.ExportDatase
 			want["free credits"] += debit
 		}
 	}
-	report := read(a, (*api).GetReportWith, &cofferv1.GetReportRequest{
+	report := read(a, (*api).GetReport, &cofferv1.GetReportRequest{
 		Scope: &cofferv1.ReportScope{PeriodEnd: cutoff.Format(time.RFC3339Nano)}, Shares: true, Origins: true,
 	})
 	for _, r := range report.GetShares() {

@@ -290,7 +290,7 @@ func (a *agent) judgeTravellers(shoppers []*traveller) {
 	for _, s := range a.sites {
 		var spent int64
 		a.until("the regions to agree", func() bool {
-			totals := read(a.at(s), (*api).GetShares, globalBudget)
+			totals := read(a.at(s), (*api).GetShares, &cofferv1.GetSharesRequest{Budget: globalBudget})
 			spent = 0
 			for _, share := range totals.GetShares() {
 				spent += share.GetBalances().GetCommittedMinor()

@@ -176,7 +176,7 @@ func (p *payer) returnGoods() {
 	}
 
 	p.note("refunds with a payment's amount")
-	must(p.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	must(p.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: p.id, RefundId: p.nextID("r"), PaymentId: first.id, PaymentAmountMinor: new(int64(share)),
 		AmountsMinor: map[string]int64{"gift": share},
 	})

@@ -42,13 +42,13 @@ func startCampaign(a *agent) {
 func checkTotals(a *agent) {
 	for _, s := range a.sites {
 		a := a.at(s)
-		if total := read(a, (*api).GetShares, sharedBudget).GetTotal(); total.GetFundedMinor() != sharedFunds {
+		if total := read(a, (*api).GetShares, &cofferv1.GetSharesRequest{Budget: sharedBudget}).GetTotal(); total.GetFundedMinor() != sharedFunds {
 			a.fail(sharedBudget, "the status of region %s has the total %v, want %d funded", s.name, total, sharedFunds)
 		}
 
 		var report *cofferv1.GetReportResponse
 		a.until("all regions to report", func() bool {
-			report = read(a, (*api).GetReportWith, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{Budget: sharedBudget}, AllRegions: true})
+			report = read(a, (*api).GetReport, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{Budget: sharedBudget}, AllRegions: true})
 			return len(report.GetMissingRegions()) == 0
 		})
 

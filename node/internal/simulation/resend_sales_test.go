@@ -97,7 +97,7 @@ var routes = map[string]func(*solo, source) []keptCall{
 	},
 	"returned": func(s *solo, f source) []keptCall {
 		hat := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "r", Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}}}
-		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(1), keep((*api).RefundWholeOrder, hat)}
+		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(1), keep((*api).RefundOrder, hat)}
 	},
 	"fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptFact()} },
 	"registered": func(s *solo, f source) []keptCall {

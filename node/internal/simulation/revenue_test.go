@@ -80,7 +80,7 @@ func startPrepayer(a *agent) {
 }
 
 func checkPrepayer(a *agent) {
-	res := read(a, (*api).GetReportWith, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{Budget: "w-prepayer"}, Revenue: true})
+	res := read(a, (*api).GetReport, &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{Budget: "w-prepayer"}, Revenue: true})
 
 	var got [3]int64
 	for _, r := range res.GetRevenue() {

@@ -44,7 +44,7 @@ func holdOverRenewal(w *wallet) {
 
 // voidRenewal voids the current period of the wallet's plan, none of whose own credits are spent.
 func (w *wallet) voidRenewal(allowance int64) {
-	renewal := read(w.agent, (*api).GetWallet, w.name).GetPlans()[0].GetGrant()
+	renewal := read(w.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet().GetPlans()[0].GetGrant()
 	must(w.agent, (*api).VoidGrant, &cofferv1.VoidGrantRequest{
 		Wallet: w.name, IdempotencyKey: w.name + " void", Grant: renewal, KeepSpent: w.chance(50),
 	})

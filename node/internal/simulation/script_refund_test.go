@@ -23,7 +23,7 @@ func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
 		a.holdCoupon(longHold)
 		refund := &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", PaymentId: "p", AmountsMinor: map[string]int64{"coupon": 300}}
-		must(a, (*api).RefundWholeOrder, refund)
+		must(a, (*api).RefundOrder, refund)
 		a.quiesce(2 * factDeadline)
 		a.expect(0, 1)
 		restart(a)
@@ -44,7 +44,7 @@ func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 		if o.GetStatus() != cofferv1.OrderStatus_ORDER_STATUS_PARTLY_REFUNDED || o.GetOrder().GetBenefits()[0].GetReversedMinor() != 300 {
 			a.abort("the archived order is %v", o)
 		}
-		mustFail(a, (*api).RefundWholeOrder, refund, ledger.Gone)
+		mustFail(a, (*api).RefundOrder, refund, ledger.Gone)
 	})
 }
 
@@ -59,9 +59,9 @@ func TestOrderRefundClosesThePaymentsCase(t *testing.T) {
 		must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", PaymentId: "p", Paid: true})
 		a.expect(0, 1)
 		restart(a)
-		must(a, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Everything: true})
+		must(a, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Everything: true})
 		a.expect(0, 0)
-		must(a, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Undo: true})
+		must(a, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: "o", RefundId: "r", Undo: true})
 		a.expect(0, 1)
 	})
 }

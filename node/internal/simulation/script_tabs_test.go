@@ -90,7 +90,7 @@ func TestCartIsOvertakenAtEveryStep(t *testing.T) {
 
 			// The next order needs the code and the funds.
 			send(a, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: id}, ledger.IllegalState)
-			must(a, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "all", Everything: true})
+			must(a, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "all", Everything: true})
 		}
 	})
 }

@@ -39,7 +39,7 @@ func loseWebhooks(s *solo) {
 	s.expectFunds(budget, 900, 0)
 	s.expectFunds(wallet, 0, 0)
 
-	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: s.id, RefundId: "re_1", PaymentId: payment, PaymentAmountMinor: new(int64(160)),
 		Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}},
 	})
@@ -47,11 +47,11 @@ func loseWebhooks(s *solo) {
 
 	line.RefundedMinor, line.FullyRefunded = line.PaidMinor, true
 	s.repairUntilAgreed(line)
-	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", PaymentId: payment, Everything: true})
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", PaymentId: payment, Everything: true})
 	s.expectFunds(budget, 1000, 0)
 	s.expectFunds(wallet, 500, 0)
 
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", Undo: true})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "re_2", Undo: true})
 	s.expectFunds(budget, 940, 0)
 	s.expectFunds(wallet, 200, 0)
 	s.awaitCriticalCases(0)

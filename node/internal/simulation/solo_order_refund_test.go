@@ -39,21 +39,21 @@ func (s *solo) undoRequest(refund string) *cofferv1.RefundOrderRequest {
 func refundWholeOrder(s *solo) {
 	budget, card := s.holdShirts()
 	s.payShirts()
-	approved(s.agent, (*api).RefundWholeOrder, s.returnShirts("one", 1))
-	mustFail(s.agent, (*api).RefundWholeOrder, s.returnShirts("too many", 4), ledger.RefundExceedsCommit)
+	approved(s.agent, (*api).RefundOrder, s.returnShirts("one", 1))
+	mustFail(s.agent, (*api).RefundOrder, s.returnShirts("too many", 4), ledger.RefundExceedsCommit)
 	s.expectFunds(budget, 800, 0)
 
 	next := s.another("next")
 	must(s.agent, (*api).HoldOrder, next.cartRequest(1, longHold, &cofferv1.CartBenefit{BenefitKey: "gift", Wallet: card, AmountMinor: 200}))
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("one"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("one"))
 	s.expectFunds(budget, 700, 0)
 	s.awaitDebt(200)
 	must(s.agent, (*api).ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: next.id, Revision: 1})
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("one"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("one"))
 	s.expectFunds(card, 0, 0)
 	s.awaitDebt(0)
 
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "all", Everything: true})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "all", Everything: true})
 	s.expectFunds(card, 600, 0)
 	o := read(s.agent, (*api).GetOrder, &cofferv1.GetOrderRequest{OrderId: s.id})
 	if o.GetStatus() != cofferv1.OrderStatus_ORDER_STATUS_REFUNDED || len(o.GetRefunds()) != 2 {
@@ -71,7 +71,7 @@ func failReturnAtChannel(s *solo) {
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
 	s.awaitFunds(budget, 700, 0)
 	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: 3000})
-	approved(s.agent, (*api).RefundWholeOrder, s.returnShirts("r", 1))
+	approved(s.agent, (*api).RefundOrder, s.returnShirts("r", 1))
 	s.expectFunds(card, 200, 0)
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: failed})
 	s.received[budget], s.received[card] = 300, 600
@@ -104,7 +104,7 @@ func reportRefundsInAnyOrder(s *solo) {
 			s.payShirts()
 		} else {
 			request.PaymentId = s.id + "-p"
-			must(s.agent, (*api).RefundWholeOrder, request)
+			must(s.agent, (*api).RefundOrder, request)
 		}
 		s.pause(0, time.Second)
 	}

@@ -133,10 +133,10 @@ func (sale *promotionSale) checkOut(s *solo, page *cofferv1.HoldCartResponse) {
 	}
 
 	socks := []*cofferv1.RefundLine{{LineId: "socks", Quantity: 1}}
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "socks", Lines: socks})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "socks", Lines: socks})
 	s.expectOwed(owed)
 
 	payout := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "payout", PaymentId: s.id, PaymentAmountMinor: &owed}
-	approved(s.agent, (*api).RefundWholeOrder, payout)
+	approved(s.agent, (*api).RefundOrder, payout)
 	s.expectOwed(0)
 }

@@ -17,13 +17,13 @@ func (s *solo) payRevision(revision uint64) string {
 
 // returnPayment reports that all of a revision's payment has gone back.
 func (s *solo) returnPayment(refund string, revision uint64, chargeback bool) {
-	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: s.id, RefundId: refund, PaymentId: s.paymentOf(revision), Everything: true, KeepWallets: chargeback,
 	})
 }
 
 func (s *solo) returnLine(refund, line string) {
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: s.id, RefundId: refund, Lines: []*cofferv1.RefundLine{{LineId: line, Quantity: 1}},
 	})
 }
@@ -64,7 +64,7 @@ func payCartTwice(s *solo) {
 
 	s.returnPayment("failed", pick[uint64](s.agent, 1, 2), false)
 	s.awaitCriticalCases(0)
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("failed"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("failed"))
 	s.awaitCriticalCases(1)
 
 	s.returnPayment("again", pick[uint64](s.agent, 1, 2), false)
@@ -85,7 +85,7 @@ func chargeBackEdit(s *solo) {
 	s.returnPayment("order", 1, true)
 	s.awaitFunds(budget, 1000, 0)
 
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("edit"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("edit"))
 	s.received[budget] = 20
 	s.expectFunds(budget, 980, 0)
 }
@@ -100,7 +100,7 @@ func editAfterReturn(s *solo) {
 	s.returnLine("failed", "coat")
 
 	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit("coupon", budget, 90)))
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("failed"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("failed"))
 	s.payRevision(2)
 	s.expectFunds(budget, 850, 0)
 
@@ -146,7 +146,7 @@ func failRefundOfReplacedCard(s *solo) {
 	must(s.agent, (*api).HoldOrder, s.cartRequest(2, longHold, benefit("first", budget, 5), card))
 	s.payRevision(2)
 
-	must(s.agent, (*api).RefundWholeOrder, s.undoRequest("failed"))
+	must(s.agent, (*api).RefundOrder, s.undoRequest("failed"))
 	s.received[budget], s.received[wallet] = 35, 107
 	s.expectFunds(budget, 965, 0)
 	s.expectFunds(wallet, 393, 0)

@@ -28,7 +28,7 @@ func keepPlainOrder(s *solo) {
 	hold(plain, 1, benefit(s.benefit, budget, 100))
 	hold(plain, 2)
 	pay(plain, 2)
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: plain, RefundId: "sorry", GoodwillMinor: 40, Reason: "late"})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: plain, RefundId: "sorry", GoodwillMinor: 40, Reason: "late"})
 
 	listed := func() []*cofferv1.PaidOrder {
 		return read(s.operator, (*api).ListOrders, &cofferv1.ListOrdersRequest{Customer: plain}).GetOrders()
@@ -39,7 +39,7 @@ func keepPlainOrder(s *solo) {
 	s.expectReason(plain, "late")
 
 	payout := &cofferv1.RefundOrderRequest{OrderId: plain, RefundId: "re_1", PaymentId: plain + "-p", PaymentAmountMinor: new(int64(40))}
-	approved(s.agent, (*api).RefundWholeOrder, payout)
+	approved(s.agent, (*api).RefundOrder, payout)
 
 	must(s.operator, (*api).EraseCustomer, &cofferv1.EraseCustomerRequest{ErasureId: "ticket-2", Customer: plain})
 	s.until("the erasure", func() bool { return read(s.operator, (*api).GetErasure, "ticket-2").GetEndTime() != nil })

@@ -26,11 +26,11 @@ func refundRedemption(s *solo) {
 	must(s.agent, (*api).Charge, s.chargeRequest(wallet, "cpu", 50))
 	s.received[wallet] = 50
 
-	approved(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: order, RefundId: "all", Everything: true})
+	approved(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: order, RefundId: "all", Everything: true})
 	s.expectFunds(campaign, 1000, 0)
 	s.expectCredits(wallet, -50, nil)
 
-	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{OrderId: order, RefundId: "all", Undo: true})
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{OrderId: order, RefundId: "all", Undo: true})
 	s.expectCredits(wallet, 150, map[string]int64{"code": 150})
 
 	approved(s.agent, (*api).Reverse, &cofferv1.ReverseRequest{OrderId: order, BenefitKey: "credits", RefundId: "part", AmountMinor: 30})
@@ -62,12 +62,12 @@ func withdrawRedemption(s *solo) {
 			}
 		}
 
-		granted := read(s.agent, (*api).GetWallet, wallet).GetBalanceMinor()
+		granted := read(s.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet().GetBalanceMinor()
 		return s.balances(campaign).GetAvailableMinor() == amount-granted
 	})
 
 	hash := sha256.Sum256([]byte(request.GetIdempotencyKey()))
-	s.openAccount(fmt.Sprintf("redemption-%x", hash[:12])).received[campaign] = read(s.agent, (*api).GetWallet, wallet).GetBalanceMinor()
+	s.openAccount(fmt.Sprintf("redemption-%x", hash[:12])).received[campaign] = read(s.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet().GetBalanceMinor()
 }
 
 func withdraw(c *api, ctx context.Context, r *cofferv1.Approval) (*cofferv1.Approval, error) { //nolint:revive // the shape of a method expression

@@ -231,7 +231,7 @@ func returnRegisteredPayments(s *solo) {
 	s.awaitCriticalCases(0)
 	s.expectFunds(budget, 900, 0)
 
-	must(s.agent, (*api).RefundWholeOrder, &cofferv1.RefundOrderRequest{
+	must(s.agent, (*api).RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: s.id, RefundId: "goods", PaymentId: payments[1-duplicate], Everything: true,
 	})
 	s.awaitFunds(budget, 1000, 0)

@@ -19,7 +19,7 @@ func payOutReturn(s *solo) {
 
 	refund := func(request *cofferv1.RefundOrderRequest, owed int64) {
 		request.OrderId = s.id
-		approved(s.agent, (*api).RefundWholeOrder, request)
+		approved(s.agent, (*api).RefundOrder, request)
 		s.expectOwed(owed)
 	}
 	refund(&cofferv1.RefundOrderRequest{RefundId: "stain", GoodwillMinor: 40, GoodwillLineId: "hat"}, 40)

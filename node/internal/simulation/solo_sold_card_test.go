@@ -33,12 +33,12 @@ func unpaySoldCards(s *solo) {
 		OrderId: s.id, RefundId: "return", Lines: []*cofferv1.RefundLine{{LineId: "gift", Quantity: 1}},
 		PaymentId: payment.GetPaymentId(), PaymentAmountMinor: new(int64(card)),
 	}
-	approved(s.agent, (*api).RefundWholeOrder, refund)
+	approved(s.agent, (*api).RefundOrder, refund)
 	s.expectCardWarnings(map[string]int64{"return": card})
 
 	// A repeated webhook does not reopen what a person has closed.
 	must(s.operator, closeCase, s.cardWarning("return"))
-	approved(s.agent, (*api).RefundWholeOrder, refund)
+	approved(s.agent, (*api).RefundOrder, refund)
 	s.expectCardWarnings(nil)
 
 	// Only the card that the customer has kept is at stake.

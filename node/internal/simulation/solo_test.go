@@ -204,7 +204,7 @@ func (s *solo) tellFact(kind cofferv1.FactKind, reference string, lines ...*coff
 // expectCredits requires a wallet's balance, and what is left of each grant that has credits, by the name given to
 // [solo.give].
 func (s *solo) expectCredits(wallet string, balance int64, grants map[string]int64) {
-	w, left := read(s.agent, (*api).GetWallet, wallet), map[string]int64{}
+	w, left := read(s.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet(), map[string]int64{}
 	for _, g := range w.GetGrants() {
 		left[strings.TrimPrefix(g.GetGrant(), s.key(""))] += g.GetLeftMinor()
 	}

@@ -72,7 +72,7 @@ func (s *solo) voidGrants(wallet string) {
 	void(s.key("gift"), -20)
 
 	must(s.operator, (*api).CloseBudget, &cofferv1.CloseBudgetRequest{Budget: wallet, IdempotencyKey: s.key("close")})
-	if w := read(s.agent, (*api).GetWallet, wallet); len(w.GetScheduledGrants()) > 0 || w.GetPlans()[0].GetNextGrantTime() != nil {
+	if w := read(s.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet(); len(w.GetScheduledGrants()) > 0 || w.GetPlans()[0].GetNextGrantTime() != nil {
 		s.abort("the closed wallet still expects credits: %v", w)
 	}
 }
@@ -130,7 +130,7 @@ func leavePlansUnused(s *solo) {
 	}
 	must(s.agent, (*api).EndPlan, &cofferv1.EndPlanRequest{Wallet: wallet, IdempotencyKey: s.key("end"), Plan: "ended"})
 	// After a long pause the boundary has passed already, and these grants last until the next.
-	grants := read(s.agent, (*api).GetWallet, wallet).GetGrants()
+	grants := read(s.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet().GetGrants()
 	s.checks = append(s.checks, func(a *agent) {
 		want := int64(0)
 		for _, g := range grants {
@@ -141,7 +141,7 @@ func leavePlansUnused(s *solo) {
 				want += amount + rollover
 			}
 		}
-		if got := read(a, (*api).GetWallet, wallet).GetBalanceMinor(); got != want || got < amount {
+		if got := read(a, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: wallet}).GetWallet().GetBalanceMinor(); got != want || got < amount {
 			a.fail(s.topic, "the balance is %d, but the customer expects %d", got, want)
 		}
 	})

@@ -106,7 +106,7 @@ func (w *wallet) refundPart(j *job) int64 {
 
 // checkStatement requires the expected balance, and one line with the right cost for each job on the statement.
 func (w *wallet) checkStatement(a *agent) {
-	if got := read(a, (*api).GetWallet, w.name); got.GetBalanceMinor() != w.own || got.GetDebtMinor() != max(0, -w.own) {
+	if got := read(a, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet(); got.GetBalanceMinor() != w.own || got.GetDebtMinor() != max(0, -w.own) {
 		a.fail(w.name, "the balance is %d with a debt of %d, but the customer should have %d", got.GetBalanceMinor(), got.GetDebtMinor(), w.own)
 	}
 	statement := read(a, (*api).Statement, &cofferv1.StatementRequest{Wallet: w.name, ByJob: true})

@@ -84,7 +84,7 @@ func (w *wallet) check(a *agent) {
 			want -= max(0, j.received[w.name]-j.fromGrant)
 		}
 	}
-	if got := read(a, (*api).GetWallet, w.name).GetBalanceMinor(); got != want {
+	if got := read(a, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet().GetBalanceMinor(); got != want {
 		a.fail(w.name, "the balance is %d, but the customer should have %d left", got-plenty, want-plenty)
 	}
 }
@@ -123,7 +123,7 @@ func useExpiringGrants(w *wallet) {
 func runIntoDebt(w *wallet) {
 	first, _ := w.charge(w.own - 100)
 	w.signal(first, false)
-	w.until("the refund", func() bool { return read(w.agent, (*api).GetWallet, w.name).GetBalanceMinor() == w.own })
+	w.until("the refund", func() bool { return read(w.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet().GetBalanceMinor() == w.own })
 	second := w.holdAndSettle(w.between(2, 5) * 100)
 	if first.price+second.received[w.name] > w.own+w.debtCap {
 		first.suffer(unpaidWork)

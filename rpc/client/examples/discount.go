@@ -77,7 +77,7 @@ func (d *Discount) GiveBack(ctx context.Context, o Order) error {
 	if client.ReasonOf(err) != ledger.IllegalState { // which means that the order is paid
 		return err
 	}
-	_, err = d.Coffer.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: o.ID, RefundId: o.ID, Everything: true})
+	_, err = d.Coffer.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: o.ID, RefundId: o.ID, Everything: true})
 	return err
 }
 

@@ -184,7 +184,7 @@ func (n *siteNode) recoverFromLoss() *siteNode {
 func (n *siteNode) inherit(sales []cardSale) {
 	n.Helper()
 	for _, sale := range sales {
-		if _, err := n.client.GetWallet(n.Context(), sale.card); err != nil {
+		if _, err := n.client.GetWallet(n.Context(), &cofferv1.GetWalletRequest{Wallet: sale.card}); err != nil {
 			n.Fatalf("%s, acknowledged at %s: %v", sale.card, sale.acknowledged, err)
 		}
 	}

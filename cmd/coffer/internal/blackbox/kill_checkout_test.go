@@ -126,7 +126,7 @@ func (o *checkoutOrder) release(ctx context.Context, c *client.Client) (bool, er
 }
 
 func (o *checkoutOrder) refund(ctx context.Context, c *client.Client) (bool, error) {
-	res, err := c.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r", Everything: true})
+	res, err := c.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r", Everything: true})
 	return res.GetReplayed(), err
 }
 

@@ -118,7 +118,7 @@ func TestRegions(t *testing.T) {
 	known(us)
 	for _, a := range all {
 		until(t, "region "+a.name+" to find all of the money", func() bool {
-			res, err := a.client.GetShares(t.Context(), "SPRING")
+			res, err := a.client.GetShares(t.Context(), &cofferv1.GetSharesRequest{Budget: "SPRING"})
 			return err == nil && len(res.GetShares()) == 3 && len(res.GetInTransit()) == 0 && res.GetFundedMinor() == funds
 		})
 		a.cli("audit")

@@ -117,7 +117,7 @@ func (w *largeTenant) listCampaigns() {
 
 func (w *largeTenant) report(month string, shares bool) *cofferv1.GetReportResponse {
 	scope := &cofferv1.ReportScope{PeriodStart: month, PeriodEnd: time.Now().Add(-reportAge).UTC().Format(time.RFC3339Nano)}
-	res, err := w.client(0).GetReportWith(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Shares: shares})
+	res, err := w.client(0).GetReport(w.Context(), &cofferv1.GetReportRequest{Scope: scope, Shares: shares})
 	w.check(err)
 	return res
 }

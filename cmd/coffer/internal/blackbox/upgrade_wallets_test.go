@@ -121,8 +121,8 @@ func (d *drill) finishWallets(wallets ...*drillWallet) {
 
 		var got drillCredits
 		d.callWallet(w, func(ctx context.Context, c *client.Client) error {
-			v, err := c.GetWallet(ctx, w.id)
-			got = drillCredits{v.GetPermanentMinor(), v.GetExpiringMinor(), v.GetDebtMinor(), v.GetHeldMinor()}
+			v, err := c.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.id})
+			got = drillCredits{v.GetWallet().GetPermanentMinor(), v.GetWallet().GetExpiringMinor(), v.GetWallet().GetDebtMinor(), v.GetWallet().GetHeldMinor()}
 			return err
 		})
 		if got != w.want {

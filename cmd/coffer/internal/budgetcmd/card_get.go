@@ -41,7 +41,7 @@ func (k *cardGet) Run(c *cli.Context) error {
 			return fmt.Errorf("wallet %s has no code, so it is not a gift card (coffer wallet get %[1]s)", w.GetWallet())
 		}
 
-		whole, err := s.GetWalletWith(ctx, &cofferv1.GetWalletRequest{Wallet: w.GetWallet(), IncludeLifetime: true})
+		whole, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.GetWallet(), IncludeLifetime: true})
 		if err != nil {
 			showWarning(c, "the card's totals cannot be read: "+err.Error())
 		}
@@ -57,9 +57,9 @@ func (k *cardGet) Run(c *cli.Context) error {
 
 // find returns the card's wallet, and the code if the argument is one.
 func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *cofferv1.Coupon, error) {
-	w, err := s.GetWallet(ctx, k.Card)
+	w, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: k.Card})
 	if !namesNothing(err) {
-		return w, nil, s.ExplainError(err)
+		return w.GetWallet(), nil, s.ExplainError(err)
 	}
 
 	res, err := s.GetCode(ctx, &cofferv1.GetCodeRequest{Code: k.Card})
@@ -69,8 +69,8 @@ func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *c
 	if namesNothing(err) {
 		sold, _ := s.FindGiftCards(ctx, &cofferv1.FindGiftCardsRequest{SaleKey: k.Card}) // not every role may search
 		if codes := sold.GetCoupons(); len(codes) > 0 {
-			w, err = s.GetWallet(ctx, codes[0].GetBudget())
-			return w, nil, s.ExplainError(err)
+			w, err = s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: codes[0].GetBudget()})
+			return w.GetWallet(), nil, s.ExplainError(err)
 		}
 	}
 
@@ -84,8 +84,8 @@ func (k *cardGet) find(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, *c
 		return nil, nil, errors.New("this is a coupon code, not a gift card (coffer code get)")
 	}
 
-	w, err = s.GetWallet(ctx, code.GetBudget())
-	return w, code, s.ExplainError(err)
+	w, err = s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: code.GetBudget()})
+	return w.GetWallet(), code, s.ExplainError(err)
 }
 
 // namesNothing reports whether a lookup has failed because its argument is something else.

@@ -115,7 +115,7 @@ func (r *regionStatus) Run(c *cli.Context) error {
 			c.Hintf("%s shares no budget with other regions; share one with: coffer campaign update NAME --region REGION\n", c.TenantName())
 		}
 		for i, name := range names {
-			res, err := s.GetShares(ctx, name)
+			res, err := s.GetShares(ctx, &cofferv1.GetSharesRequest{Budget: name})
 			if err != nil {
 				return s.ExplainError(err)
 			}

@@ -38,7 +38,7 @@ func (r *regionRecover) Run(c *cli.Context) error {
 		return cli.Usage(errors.New("a region that still accepts orders would spend the money again; if it is permanently lost, confirm with --yes"))
 	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		res, err := s.RecoverShareWith(ctx, &cofferv1.RecoverShareRequest{Budget: r.Budget, FromRegion: r.Region, All: r.All})
+		res, err := s.RecoverShare(ctx, &cofferv1.RecoverShareRequest{Budget: r.Budget, FromRegion: r.Region, All: r.All})
 		if err != nil {
 			return s.ExplainError(err)
 		}
@@ -58,7 +58,7 @@ func (r *regionRecover) printRest(ctx context.Context, c *cli.Context, s *cli.Se
 		c.Printf("left behind: %s in open holds\n", terminal.Money(res.GetHeldMinor(), res.GetBudget().GetCurrency()))
 	}
 
-	shares, _ := s.GetShares(ctx, r.Budget) // without them, amounts appear in minor units
+	shares, _ := s.GetShares(ctx, &cofferv1.GetSharesRequest{Budget: r.Budget}) // without them, amounts appear in minor units
 	for _, l := range res.GetLimits() {
 		outcome := "took over"
 		if !l.GetTaken() {
@@ -86,7 +86,7 @@ func (r *regionRecover) printOtherBudgets(ctx context.Context, c *cli.Context, s
 		}
 
 		var res *cofferv1.GetSharesResponse
-		res, err = s.GetShares(ctx, names[i])
+		res, err = s.GetShares(ctx, &cofferv1.GetSharesRequest{Budget: names[i]})
 		for _, share := range res.GetShares() {
 			b := share.GetBalances()
 			if left := b.GetAvailableMinor() + b.GetReservedMinor(); share.GetRegion() == r.Region && left > 0 {

@@ -139,11 +139,11 @@ func (w *walletGrant) Check(given map[string]bool) error {
 func (w *walletGrant) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if w.Currency == "" {
-			got, err := s.GetWallet(ctx, w.Wallet)
+			got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.Wallet})
 			if err != nil {
 				return s.ExplainUnsent("the currency of wallet "+w.Wallet, err)
 			}
-			w.Currency = got.GetCurrency()
+			w.Currency = got.GetWallet().GetCurrency()
 		}
 		s.KnownCurrency = w.Currency
 		amount, err := w.MinorUnits(w.Currency)
@@ -212,7 +212,8 @@ func (walletGet) Help() string { return "Example:\n  coffer wallet get acme" }
 
 func (w *walletGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
-		return s.GetWallet(ctx, w.Wallet)
+		got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.Wallet})
+		return got.GetWallet(), err
 	})
 	if err != nil {
 		return err

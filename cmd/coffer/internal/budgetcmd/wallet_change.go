@@ -47,12 +47,12 @@ func sendChange[Req proto.Message, Res walletResponse](ctx context.Context, c *c
 
 // currentWallet fetches a wallet, so that amounts can be parsed in its currency.
 func currentWallet(ctx context.Context, s *cli.Server, name string) (*cofferv1.Wallet, error) {
-	w, err := s.GetWallet(ctx, name)
+	res, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: name})
 	if err != nil {
 		return nil, s.ExplainUnsent("wallet "+name, err)
 	}
-	s.KnownCurrency = w.GetCurrency()
-	return w, nil
+	s.KnownCurrency = res.GetWallet().GetCurrency()
+	return res.GetWallet(), nil
 }
 
 // optionalAmount parses a flag in major units. It returns nil if the flag is not set.

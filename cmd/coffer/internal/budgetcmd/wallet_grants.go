@@ -50,7 +50,8 @@ Example:
 
 func (w *walletGrants) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
-		return s.GetWallet(ctx, w.Wallet)
+		got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.Wallet})
+		return got.GetWallet(), err
 	})
 	if err != nil {
 		return err

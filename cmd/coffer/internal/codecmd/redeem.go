@@ -40,11 +40,11 @@ Example:
 
 func (r *codeRedeem) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		wallet, err := s.GetWallet(ctx, r.Wallet)
+		wallet, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: r.Wallet})
 		if err != nil {
 			return s.ExplainUnsent("the currency of wallet "+r.Wallet, err)
 		}
-		currency := wallet.GetCurrency()
+		currency := wallet.GetWallet().GetCurrency()
 		s.KnownCurrency = currency
 		amount, err := r.MinorUnits(currency)
 		if err != nil {

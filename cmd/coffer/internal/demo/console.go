@@ -73,7 +73,7 @@ func (d *runner) sendSampleOrder(ctx context.Context, i int) error {
 	if _, err := d.client.CommitOrder(ctx, o.payment()); err != nil || i%13 != 0 {
 		return err
 	}
-	_, err := d.client.RefundWholeOrder(ctx, o.refund("return-1", 1))
+	_, err := d.client.RefundOrder(ctx, o.refund("return-1", 1))
 	return err
 }
 
@@ -138,7 +138,7 @@ func (d *runner) sellAndTakeBack(ctx context.Context) error {
 	if _, err := d.client.CommitOrder(ctx, o.payment()); err != nil {
 		return err
 	}
-	_, err := d.client.RefundWholeOrder(ctx, o.refund("return-1", 1))
+	_, err := d.client.RefundOrder(ctx, o.refund("return-1", 1))
 	return err
 }
 

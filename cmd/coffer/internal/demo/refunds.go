@@ -113,7 +113,7 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	}
 	part := o.amount / unitsPerCart
 	for i := range 2 {
-		out, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", 1))
+		out, err := d.client.RefundOrder(ctx, o.refund("r-1", 1))
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (d *runner) refund(ctx context.Context, o *order) error {
 	var wg sync.WaitGroup
 	errs := make([]error, 2)
 	for i, id := range []string{"r-2", "r-3"} {
-		wg.Go(func() { _, errs[i] = d.unbatched.RefundWholeOrder(ctx, o.refund(id, 2)) })
+		wg.Go(func() { _, errs[i] = d.unbatched.RefundOrder(ctx, o.refund(id, 2)) })
 	}
 	wg.Wait()
 	accepted := 0
@@ -156,17 +156,17 @@ func (d *runner) reinstatedRefund(ctx context.Context, o *order) error {
 		return err
 	}
 	part := o.amount / unitsPerCart
-	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-1", 1)); err != nil {
+	if _, err := d.client.RefundOrder(ctx, o.refund("r-1", 1)); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, part)
-	if _, err := d.client.RefundWholeOrder(ctx, o.refund("r-2", unitsPerCart-1)); err != nil {
+	if _, err := d.client.RefundOrder(ctx, o.refund("r-2", unitsPerCart-1)); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, o.amount-part)
 	d.tally.add("refunds", 2)
 	undo := &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: "r-2", Undo: true}
-	if _, err := d.client.RefundWholeOrder(ctx, undo); err != nil {
+	if _, err := d.client.RefundOrder(ctx, undo); err != nil {
 		return err
 	}
 	d.tally.move(o.budget, 0, 0, -(o.amount - part))

@@ -52,10 +52,10 @@ func (c countingClient) Release(ctx context.Context, m *cofferv1.ReleaseRequest)
 	return c.Client.Release(ctx, m)
 }
 
-// RefundWholeOrder counts the command and sends it.
-func (c countingClient) RefundWholeOrder(ctx context.Context, m *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
+// RefundOrder counts the command and sends it.
+func (c countingClient) RefundOrder(ctx context.Context, m *cofferv1.RefundOrderRequest) (*cofferv1.Order, error) {
 	c.commands.Add(1)
-	return c.Client.RefundWholeOrder(ctx, m)
+	return c.Client.RefundOrder(ctx, m)
 }
 
 // Resolve counts the command and sends it.

@@ -58,8 +58,8 @@ func ChargeOutcome(ctx context.Context, c *cli.Context, s *cli.Server, o *coffer
 // walletCurrency returns a wallet's currency, or "" if the lookup fails. It caches the result in s.KnownCurrency.
 func walletCurrency(ctx context.Context, s *cli.Server, wallet string) string {
 	if s.KnownCurrency == "" {
-		if w, err := s.GetWallet(ctx, wallet); err == nil {
-			s.KnownCurrency = w.GetCurrency()
+		if w, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: wallet}); err == nil {
+			s.KnownCurrency = w.GetWallet().GetCurrency()
 		}
 	}
 	return s.KnownCurrency

@@ -182,7 +182,7 @@ func shopFigures(t *testing.T, shop *client.Client, now time.Time) (f figures) {
 // soldIn returns what the tenant has sold in the first month of its history.
 func soldIn(t *testing.T, api *client.Client, month string) int64 {
 	t.Helper()
-	rows := must(api.GetReportWith(t.Context(), &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{PeriodStart: month, PeriodEnd: month}, Revenue: true}))(t).Revenue
+	rows := must(api.GetReport(t.Context(), &cofferv1.GetReportRequest{Scope: &cofferv1.ReportScope{PeriodStart: month, PeriodEnd: month}, Revenue: true}))(t).Revenue
 	if len(rows) != 1 || rows[0].OpeningMinor != 0 || rows[0].RevenueMinor+rows[0].RedeemedMinor == 0 {
 		t.Fatalf("revenue of %s: %v", month, rows)
 	}

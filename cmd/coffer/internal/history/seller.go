@@ -90,8 +90,8 @@ func (s *seller) runTask(ctx context.Context) error {
 
 // topUp sells the team a pack if it cannot pay the cost.
 func (s *seller) topUp(ctx context.Context, team string, cost int64) error {
-	wallet, err := s.api.GetWallet(ctx, team)
-	if err != nil || wallet.SpendableMinor >= cost {
+	wallet, err := s.api.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: team})
+	if err != nil || wallet.GetWallet().SpendableMinor >= cost {
 		return err
 	}
 

@@ -145,7 +145,7 @@ func (s *shop) pay(ctx context.Context, offer *cofferv1.HoldCartResponse) error 
 func (s *shop) takeBack(ctx context.Context, cart *cofferv1.HoldCartRequest) error {
 	id := cart.OrderId
 	reasons := []string{"Did not fit", "Arrived damaged", "No longer needed"}
-	order, err := s.api.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{
+	order, err := s.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{
 		OrderId: id, RefundId: "return-" + id, Reason: reasons[s.rnd.IntN(len(reasons))],
 		Lines: []*cofferv1.RefundLine{{LineId: cart.Lines[0].LineId, Quantity: 1}},
 	})
@@ -154,7 +154,7 @@ func (s *shop) takeBack(ctx context.Context, cart *cofferv1.HoldCartRequest) err
 	}
 
 	s.after(3*day, func(ctx context.Context) error {
-		_, err := s.api.RefundWholeOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "refund-" + id, PaymentId: "pay-" + id, PaymentAmountMinor: &order.OwedMinor})
+		_, err := s.api.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "refund-" + id, PaymentId: "pay-" + id, PaymentAmountMinor: &order.OwedMinor})
 		return err
 	})
 	return nil

@@ -63,11 +63,11 @@ type chargeFlags struct {
 // amountMinor returns the amount in minor units, fetching the wallet's currency if --currency is not set.
 func (p *chargeFlags) amountMinor(ctx context.Context, s *cli.Server, f cli.AmountFlags) (int64, error) {
 	if p.Currency == "" {
-		w, err := s.GetWallet(ctx, p.Wallet)
+		w, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: p.Wallet})
 		if err != nil {
 			return 0, s.ExplainUnsent("the currency of wallet "+p.Wallet, err)
 		}
-		p.Currency = w.GetCurrency()
+		p.Currency = w.GetWallet().GetCurrency()
 	}
 	s.KnownCurrency = p.Currency
 	return f.MinorUnits(p.Currency)

@@ -120,11 +120,11 @@ func (o *orderReserve) Check(given map[string]bool) error {
 // payerCurrency returns the currency of the wallet, or else of the budget.
 func payerCurrency(ctx context.Context, s *cli.Server, budget, wallet string) (string, error) {
 	if wallet != "" {
-		got, err := s.GetWallet(ctx, wallet)
+		got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: wallet})
 		if err != nil {
 			return "", s.ExplainUnsent("the currency of wallet "+wallet, err)
 		}
-		return got.GetCurrency(), nil
+		return got.GetWallet().GetCurrency(), nil
 	}
 	got, err := s.GetBudget(ctx, budget)
 	if err != nil {

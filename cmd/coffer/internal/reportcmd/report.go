@@ -72,7 +72,7 @@ func (r *Report) Run(c *cli.Context) error {
 	ctx, cancel := c.LongCallContext()
 	defer cancel()
 	stopStatus := c.ShowStatus(func(context.Context) string { return "reading the report" })
-	res, err := s.GetReportWith(ctx, &cofferv1.GetReportRequest{
+	res, err := s.GetReport(ctx, &cofferv1.GetReportRequest{
 		Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin", AllRegions: r.AllRegions, Revenue: r.Revenue,
 	})
 	stopStatus()

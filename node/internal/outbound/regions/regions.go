@@ -116,7 +116,7 @@ func (r *Regions) History(ctx context.Context, target region.Region, id ledger.B
 	for _, at := range times {
 		req.CutoffTimes = append(req.CutoffTimes, timestamppb.New(at))
 	}
-	res, err := c.ForTenant(id.Tenant).GetSharesWith(ctx, req)
+	res, err := c.ForTenant(id.Tenant).GetShares(ctx, req)
 	if err != nil {
 		return nil, redact.Error(err)
 	}
@@ -140,7 +140,7 @@ func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.Budg
 	if err != nil {
 		return region.Share{}, err
 	}
-	res, err := c.ForTenant(id.Tenant).SyncShares(ctx, id.String(), sourceRegion)
+	res, err := c.ForTenant(id.Tenant).GetShares(ctx, &cofferv1.GetSharesRequest{Budget: id.String(), SyncRegion: sourceRegion})
 	if err != nil {
 		return region.Share{}, redact.Error(err)
 	}
