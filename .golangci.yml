@@ -102,7 +102,7 @@ linters:
               desc: a service that imports the client gets no server
         connect:
           files:
-            - "!**/rpc/server.go" # for the health handler
+            - "!**/rpc/server/server.go" # for the health handler
             - "!$test"
           deny:
             - pkg: connectrpc.com/connect$

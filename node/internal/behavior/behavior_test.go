@@ -19,13 +19,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/breaks"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 const (
 	replayEnv       = "COFFER_TEST_BEHAVIOR"
 	recordingSuffix = ".jsonl.gz"
-	correctionsFile = "testdata/corrections.txt"
 )
 
 // session is one line of a recording.
@@ -62,9 +62,7 @@ func TestReleasedBehavior(t *testing.T) {
 	if os.Getenv(replayEnv) == "" {
 		t.Skip(".ci/compat runs it, with " + replayEnv + "=1")
 	}
-	text, err := os.ReadFile(correctionsFile)
-	check(t, err)
-	corrected, err := parseCorrections(string(text))
+	listed, err := breaks.Load("../../..", "call")
 	check(t, err)
 
 	sessions := readRecordings(t)
@@ -73,9 +71,9 @@ func TestReleasedBehavior(t *testing.T) {
 		t.Run(s.Name, func(t *testing.T) {
 			// A claim picks its code at random, and so rarely from another batch. A change differs in every replay.
 			const tries = 3
-			changes := changesOf(t, corrected, s)
+			changes := changesOf(t, listed, s)
 			for try := 1; try < tries && len(changes) > 0 && slices.ContainsFunc(s.Calls, isClaim); try++ {
-				changes = changesOf(t, corrected, s)
+				changes = changesOf(t, listed, s)
 			}
 
 			for _, change := range changes {
@@ -86,16 +84,14 @@ func TestReleasedBehavior(t *testing.T) {
 	}
 
 	if replayed == len(sessions) {
-		for _, line := range corrected.unused() {
-			t.Errorf("%s: no result differs like this: %s", correctionsFile, line)
-		}
+		check(t, listed.CheckUsed())
 	}
 }
 
 func isClaim(c call) bool { return strings.Contains(c.Method, "/ClaimCode") }
 
-// changesOf replays a session, and describes each call whose result differs without a correction.
-func changesOf(t *testing.T, corrected corrections, s session) (changes []string) {
+// changesOf replays a session, and describes each call whose result differs in a way that is not listed.
+func changesOf(t *testing.T, listed *breaks.List, s session) (changes []string) {
 	t.Helper()
 	for i, got := range replay(t, s.Calls) {
 		c := s.Calls[i]
@@ -103,8 +99,8 @@ func changesOf(t *testing.T, corrected corrections, s session) (changes []string
 		var lines []string
 		for _, d := range differences(c.result, got) {
 			line := fmt.Sprintf("%s #%d %s %s", s.Name, i, filepath.Base(c.Method), d)
-			if !corrected.allow(line) {
-				lines = append(lines, line)
+			if !listed.Allow(line) {
+				lines = append(lines, "call: "+line)
 			}
 		}
 		if len(lines) > 0 {

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // postJSON makes a plain JSON call, as curl would.

@@ -22,29 +22,18 @@ var (
 func TestManualRecipesInEachLanguage(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	for path, payers := range map[string][]string{
-		"docs/recipes/checkout.md": {"SUMMER"},
-		"docs/recipes/outages.md":  {"card-1"},
-		"docs/recipes/refunds.md":  {"SUMMER", "card-1"},
-	} {
-		t.Run(path, func(t *testing.T) {
+	for _, p := range manualPrograms {
+		if p.payers == nil {
+			continue // see TestManualPrograms
+		}
+		t.Run(p.path+"/"+p.fence, func(t *testing.T) {
 			t.Parallel()
-			page := readPage(t, path)
-			commands := codeBlocks(page[:strings.LastIndex(page, "```python")], "console")
-			want := balancesOf(t, serverAfter(t, commands...), payers)
-			for fence, run := range map[string]func(*testing.T, string) string{"ts": runTypeScript, "python": runPython} {
-				t.Run(fence, func(t *testing.T) {
-					s := serverAfter(t, commands[0])
-					source := strings.Join(codeBlocks(page, fence), "")
-					documented := documentedOutput(source)
-					printed := run(t, sampleFor(s.url, source))
-					if printed != documented {
-						t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
-					}
-					if got := balancesOf(t, s, payers); got != want {
-						t.Errorf("the code leaves\n%sbut the commands leave\n%s", got, want)
-					}
-				})
+			page := readPage(t, p.path)
+			commands := consoleSteps(page[:strings.LastIndex(page, "```python")])
+
+			want := balancesOf(t, serverAfterSteps(t, commands), p.payers)
+			if got := balancesOf(t, p.check(t, page, commands), p.payers); got != want {
+				t.Errorf("the code leaves\n%sbut the commands leave\n%s", got, want)
 			}
 		})
 	}
@@ -53,8 +42,13 @@ func TestManualRecipesInEachLanguage(t *testing.T) {
 // serverAfter returns a new server on which the console blocks have run.
 func serverAfter(t *testing.T, blocks ...string) *served {
 	t.Helper()
+	return serverAfterSteps(t, transcript(consoleCommand, strings.Join(blocks, "")))
+}
+
+func serverAfterSteps(t *testing.T, steps []transcriptStep) *served {
+	t.Helper()
 	session := newShellSession(t)
-	for _, step := range transcript(consoleCommand, strings.Join(blocks, "")) {
+	for _, step := range steps {
 		if output, ok := session.follow(t, step); !ok {
 			t.Fatalf("%s\nprints\n%s", step.command, output)
 		}

@@ -40,32 +40,59 @@ func documentedOutput(source string) (output string) {
 	return output
 }
 
+// manualProgram is all blocks of a page in one language.
+type manualProgram struct {
+	path, fence string
+	run         func(*testing.T, string) string
+	// payers is set if the program replaces the console blocks before it but the first. It names the budgets and wallets
+	// that must then end with the same balances.
+	payers []string
+}
+
+var manualPrograms = []manualProgram{
+	{"README.md", "python", runPython, nil},
+	{"docs/integrate.md", "python", runPython, nil},
+	{"docs/integrate.md", "ts", runTypeScript, nil},
+	{"docs/recipes/checkout-go.md", "go", runGo, nil},
+	{"docs/recipes/model-calls.md", "python", runAsyncPython, nil},
+	{"docs/recipes/selling-credits.md", "python", runPython, nil},
+
+	{"docs/recipes/checkout.md", "python", runPython, []string{"SUMMER"}},
+	{"docs/recipes/checkout.md", "ts", runTypeScript, []string{"SUMMER"}},
+	{"docs/recipes/outages.md", "python", runPython, []string{"card-1"}},
+	{"docs/recipes/outages.md", "ts", runTypeScript, []string{"card-1"}},
+	{"docs/recipes/refunds.md", "python", runPython, []string{"SUMMER", "card-1"}},
+	{"docs/recipes/refunds.md", "ts", runTypeScript, []string{"SUMMER", "card-1"}},
+}
+
+// check runs the program after the first console block of its page, which has the given steps. It must print what its
+// comments say. check returns the server.
+func (p manualProgram) check(t *testing.T, page string, steps []transcriptStep) *served {
+	t.Helper()
+	setup := transcript(consoleCommand, codeBlocks(page, "console")[0])
+	s := serverAfterSteps(t, steps[:len(setup)])
+	source := strings.Join(codeBlocks(page, p.fence), "")
+
+	printed := p.run(t, sampleFor(s.url, source))
+	documented := documentedOutput(source)
+	if printed == "" || printed != documented {
+		t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
+	}
+	return s
+}
+
 // After a page's first console block, its program prints what its comments say.
 func TestManualPrograms(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	for _, c := range []struct {
-		path, fence string
-		run         func(*testing.T, string) string
-	}{
-		{"README.md", "python", runPython},
-		{"docs/integrate.md", "python", runPython},
-		{"docs/integrate.md", "ts", runTypeScript},
-		{"docs/recipes/checkout-go.md", "go", runGo},
-		{"docs/recipes/model-calls.md", "python", runAsyncPython},
-		{"docs/recipes/selling-credits.md", "python", runPython},
-	} {
-		t.Run(c.path+"/"+c.fence, func(t *testing.T) {
+	for _, p := range manualPrograms {
+		if p.payers != nil {
+			continue // see TestManualRecipesInEachLanguage
+		}
+		t.Run(p.path+"/"+p.fence, func(t *testing.T) {
 			t.Parallel()
-			page := readPage(t, c.path)
-			s := serverAfter(t, codeBlocks(page, "console")[0])
-			source := strings.Join(codeBlocks(page, c.fence), "")
-
-			printed := c.run(t, sampleFor(s.url, source))
-			documented := documentedOutput(source)
-			if printed == "" || printed != documented {
-				t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
-			}
+			page := readPage(t, p.path)
+			p.check(t, page, consoleSteps(page))
 		})
 	}
 }

@@ -58,6 +58,11 @@ func transcript(command *regexp.Regexp, text string) (steps []transcriptStep) {
 	return steps
 }
 
+// consoleSteps returns the steps of a page's console blocks.
+func consoleSteps(page string) []transcriptStep {
+	return transcript(consoleCommand, strings.Join(codeBlocks(page, "console"), ""))
+}
+
 // shellSession runs documented commands in its own directory, against its own server.
 type shellSession struct {
 	dir     string
@@ -160,7 +165,7 @@ func TestManualCommands(t *testing.T) {
 	t.Parallel()
 	commands := 0
 	for path, page := range markdownPages(t) {
-		steps := transcript(consoleCommand, strings.Join(codeBlocks(page, "console"), ""))
+		steps := consoleSteps(page)
 		if len(steps) == 0 {
 			if strings.HasPrefix(path, "docs/recipes/") {
 				t.Errorf("%s has no console block", path)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/reference"
+	"github.com/coffer-ledger/coffer/internal/breaks"
 )
 
 var histogramSeries = regexp.MustCompile(`_(bucket|count|sum)$`)
@@ -29,9 +30,17 @@ func TestReference(t *testing.T) {
 			t.Errorf("docs/reference/%s is stale; run: %s", name, reference.Command)
 		}
 	}
+	listed, err := breaks.Load(repoRoot, "surface")
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	// The released surface was recorded independently of the generator.
-	released := regexp.MustCompile(`(?m)^(error|metric) (\w+):`).FindAllStringSubmatch(readFile(t, "testdata/released/surface-0.9.0.txt"), -1)
+	released := regexp.MustCompile(`(?m)^(error|metric) (\w+):`).FindAllStringSubmatch(readFile(t, releasedSurface), -1)
 	for _, m := range released {
+		if listed.Allow(m[1] + " " + m[2] + " is gone") {
+			continue
+		}
 		page, family := pages[m[1]+"s.md"], histogramSeries.ReplaceAllString(m[2], "")
 		if !strings.Contains(page, "| `"+m[2]+"` |") && !strings.Contains(page, "| `"+family+"` | histogram |") {
 			t.Errorf("the reference lacks the %s %s", m[1], m[2])

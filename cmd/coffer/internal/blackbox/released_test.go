@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/coffer-ledger/coffer/internal/breaks"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/node"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -23,11 +23,14 @@ import (
 // their wire codes, and metrics with their labels. A line of a snapshot is "KIND NAME: PART…".
 type surface map[string][]string
 
+// releasedSurface is the snapshot of the last release.
+const releasedSurface = "testdata/released/surface.txt"
+
 // mustGive marks a flag or an argument that a command requires.
 const mustGive = "requires:"
 
-// Everything that a release offered still exists, and no command has new required flags or arguments. With
-// COFFER_TEST_SNAPSHOT=VERSION the test also writes that version's snapshot.
+// Everything that the last release offered still exists, and no command has new required flags or arguments. With
+// COFFER_TEST_SNAPSHOT, the test then saves today's surface.
 func TestReleasedSurface(t *testing.T) {
 	t.Parallel()
 	now := surface{}
@@ -38,19 +41,24 @@ func TestReleasedSurface(t *testing.T) {
 	}
 	now.addMetrics(t)
 
-	snapshots, _ := filepath.Glob("testdata/released/surface-*.txt")
-	for _, file := range snapshots {
-		for line := range strings.Lines(readFile(t, file)) {
-			name, parts, _ := strings.Cut(line, ":")
-			for _, problem := range now.breaks(name, strings.Fields(parts)) {
-				t.Errorf("%s: %s %s", file, name, problem)
+	listed, err := breaks.Load(repoRoot, "surface")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(readFile(t, releasedSurface)) {
+		name, parts, _ := strings.Cut(line, ":")
+		for _, problem := range now.breaks(name, strings.Fields(parts)) {
+			if difference := name + " " + problem; !listed.Allow(difference) {
+				t.Errorf("surface: %s", difference)
 			}
 		}
 	}
-	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version == "" && len(snapshots) == 0 {
-		t.Error("there is no snapshot")
-	} else if version != "" && !t.Failed() {
-		now.write(t, "testdata/released/surface-"+version+".txt")
+	if err := listed.CheckUsed(); err != nil {
+		t.Error(err)
+	}
+
+	if os.Getenv("COFFER_TEST_SNAPSHOT") != "" && !t.Failed() {
+		now.write(t, releasedSurface)
 	}
 }
 
