@@ -60,7 +60,7 @@ func commandLine(c ledger.Command) line {
 }
 
 var verbs = map[ledger.Op]string{
-	ledger.OpCharge: "charge", ledger.OpHold: "hold", ledger.OpSettle: "settle", ledger.OpRelease: "release",
+	ledger.OpCharge: "create", ledger.OpHold: "hold", ledger.OpSettle: "settle", ledger.OpRelease: "release",
 	ledger.OpRefund: "refund", ledger.OpReclaimCharge: "reclaim", ledger.OpReserve: "reserve", ledger.OpCommit: "commit",
 	ledger.OpReverse: "refund", ledger.OpReclaim: "reclaim", ledger.OpReinstate: "reinstate",
 }
@@ -70,7 +70,7 @@ func chargeLine(c ledger.Command) line {
 	case c.Op == ledger.OpExpire:
 		return words("expire", c.Key.Order, c.Key.Benefit)
 	case c.Key.IsCharge():
-		return words("job", verbs[c.Op], c.Key.Order)
+		return words("charge", verbs[c.Op], c.Key.Order)
 	}
 	return words("order", verbs[c.Op], c.Key.Order, c.Key.Benefit)
 }
@@ -91,7 +91,7 @@ func walletLine(c ledger.Command) line {
 	case ledger.OpEndPlan:
 		return words("wallet plan end", wallet, terms.Name)
 	case ledger.OpDefund:
-		return words("budget defund", wallet).flag("forfeit", terms.Forfeit)
+		return words("campaign defund", wallet).flag("forfeit", terms.Forfeit)
 	case ledger.OpTransferCredits:
 		return words("wallet transfer", wallet, terms.Into)
 	case ledger.OpClose:

@@ -12,12 +12,12 @@ import (
 
 // setup creates the model's world. The verbs take the first budget's funds and the grant's expiry.
 const setup = `limit create once --by customer --uses 1
-budget create RECLAIM --currency BRL --max-lifetime 90d --late-commit reclaim
-budget create REJECT --currency BRL --max-lifetime 90d --limit once
-budget create SHIPPING --currency BRL --max-lifetime 90d --late-commit reclaim --limit once
+campaign create RECLAIM --currency BRL --max-lifetime 90d --late-commit reclaim
+campaign create REJECT --currency BRL --max-lifetime 90d --limit once
+campaign create SHIPPING --currency BRL --max-lifetime 90d --late-commit reclaim --limit once
 wallet create wallet --currency BRL --max-lifetime 90d
-budget fund RECLAIM --minor %d --key a
-budget fund REJECT --minor 2 --key b
+campaign fund RECLAIM --minor %d --key a
+campaign fund REJECT --minor 2 --key b
 wallet grant wallet --minor 2 --key c%s
 code create RECLAIM SINGLE-USE-0001 --unique
 code create SHIPPING FREESHIP
@@ -84,7 +84,7 @@ func commandLines(to *position) string {
 	case model.RefundPayment:
 		line := fmt.Sprintf("payment refund %s --refund %s", id, m.name("r"))
 		for _, l := range refundLines(m) {
-			line += fmt.Sprintf(" --line %s=%d", l.Benefit, l.Amount)
+			line += fmt.Sprintf(" --benefit %s=%d", l.Benefit, l.Amount)
 		}
 		if to.refused {
 			return line

@@ -123,7 +123,9 @@ func useExpiringGrants(w *wallet) {
 func runIntoDebt(w *wallet) {
 	first, _ := w.charge(w.own - 100)
 	w.signal(first, false)
-	w.until("the refund", func() bool { return read(w.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet().GetBalanceMinor() == w.own })
+	w.until("the refund", func() bool {
+		return read(w.agent, (*api).GetWallet, &cofferv1.GetWalletRequest{Wallet: w.name}).GetWallet().GetBalanceMinor() == w.own
+	})
 	second := w.holdAndSettle(w.between(2, 5) * 100)
 	if first.price+second.received[w.name] > w.own+w.debtCap {
 		first.suffer(unpaidWork)

@@ -16,8 +16,8 @@ func TestApprovals(t *testing.T) {
 	phone := newToken(t, file, "ana-phone", "shop", "approver", "--person", "ana")
 	ben := newToken(t, file, "ben", "shop", "approver")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + file})
-	s.may(t, ana, "budget", "create", "SPRING", "--currency", "BRL")
-	s.may(t, ana, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
+	s.may(t, ana, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.may(t, ana, "campaign", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
 	contains(t, s.may(t, ana, "approval", "policy", "get"), "no rules: only requests from proposers require approval")
 	contains(t, s.may(t, ana, "approval", "policy", "set", "refund", "--above", "100.00", "--currency", "BRL"), "refund above 100.00 BRL: 1 approval (approver or operator), within 72h0m0s")
 	s.mayNot(t, ana, "APPROVAL_REQUIRED: request policy is pending", "approval", "policy", "remove", "refund")
@@ -59,8 +59,8 @@ func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
 	run := func(args string, more ...string) string {
 		return s.may(t, ana, append(strings.Fields(args), more...)...)
 	}
-	run("budget create SPRING --currency BRL")
-	run("budget fund SPRING --amount 1000.00 --key k")
+	run("campaign create SPRING --currency BRL")
+	run("campaign fund SPRING --amount 1000.00 --key k")
 	run("approval policy set refund --above 100.00 --currency BRL")
 	run("order reserve o-1 coupon --budget SPRING --amount 250.00")
 	run("order commit o-1 coupon")
@@ -68,12 +68,12 @@ func TestTypedAndImportedRefundsNeedApproval(t *testing.T) {
 
 	run("payment start p-1 --order o-1 --amount 500.00 --currency BRL --channel bank")
 	run("payment report p-1 --result succeeded")
-	run("payment refund p-1 --refund r-2 --amount 400.00 --line coupon=20000")
+	run("payment refund p-1 --refund r-2 --amount 400.00 --benefit coupon=20000")
 	if err := os.WriteFile(statement, []byte(recent("P,R,A,C,D\np-1,r-2,-400.00,BRL,2026-03-02\n")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	run("statement import --channel bank --column payment=P --column refund=R --column amount=A --column currency=C --column date=D", statement)
 	contains(t, run("fact list --state pending --json"), "APPROVAL_REQUIRED")
 	contains(t, run("approval list"), "100.01 BRL", "200.00 BRL")
-	contains(t, run("budget get SPRING --json"), `"available_minor":"75000"`, `"committed_minor":"25000"`)
+	contains(t, run("campaign get SPRING --json"), `"available_minor":"75000"`, `"committed_minor":"25000"`)
 }

@@ -81,7 +81,7 @@ func TestFirstStartCreatesTheBackupLocation(t *testing.T) {
 	t.Parallel()
 	location := filepath.Join(t.TempDir(), "backup", "coffer")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_BACKUP_FILES=" + location})
-	contains(t, s.cli(t, "budget", "create", "FIRST", "--currency", "BRL"), "FIRST")
+	contains(t, s.cli(t, "campaign", "create", "FIRST", "--currency", "BRL"), "FIRST")
 }
 
 // A store that took the missing location for an empty one would forget that it has replaced the original.

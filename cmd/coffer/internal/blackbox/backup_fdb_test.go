@@ -47,13 +47,13 @@ func TestBackupOfACluster(t *testing.T) {
 func fundLedger(t *testing.T, place string) (check func()) {
 	t.Helper()
 	s := serve(t, place)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "123.45", "--key", "k")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "123.45", "--key", "k")
 	s.end(t)
 	return func() {
 		t.Helper()
 		s := serve(t, place)
-		contains(t, s.cli(t, "budget", "get", "B"), "123.45")
+		contains(t, s.cli(t, "campaign", "get", "B"), "123.45")
 		checkAudit(t, s.cli(t, "audit"))
 		s.end(t)
 	}

@@ -80,7 +80,7 @@ func TestNodeWithoutItsStoreRefusesToServe(t *testing.T) {
 func TestStoreServesWithoutItsBackupLocation(t *testing.T) {
 	t.Parallel()
 	s := serveEnv(t, newLedger(t), []string{"COFFER_BACKUP_FILES=" + os.DevNull})
-	contains(t, s.cli(t, "budget", "get", "B"), "99.00")
+	contains(t, s.cli(t, "campaign", "get", "B"), "99.00")
 }
 
 var ownerStories = map[string]func(original *siteNode){

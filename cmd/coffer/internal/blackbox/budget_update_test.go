@@ -10,19 +10,19 @@ import (
 func TestBudgetUpdate(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--name", "Spring sale", "--alert-spent", "80")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
-	contains(t, s.cli(t, "budget", "update", "SPRING", "--late-commit", "reclaim", "--over-amount", "5", "--alert-dry", "2h", "--key", "u1"), "budget SPRING updated", "100.00")
-	s.cli(t, "budget", "update", "SPRING", "--over-percent", "10", "--version", "1", "--ends", "2026-01-01T00:00:00Z", "--key", "u2")
-	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM", "over-commit 10 % or 5.00 BRL",
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--name", "Spring sale", "--alert-spent", "80")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100")
+	contains(t, s.cli(t, "campaign", "update", "SPRING", "--late-commit", "reclaim", "--over-amount", "5", "--alert-dry", "2h", "--key", "u1"), "campaign SPRING updated", "100.00")
+	s.cli(t, "campaign", "update", "SPRING", "--over-percent", "10", "--version", "1", "--ends", "2026-01-01T00:00:00Z", "--key", "u2")
+	contains(t, s.cli(t, "campaign", "get", "SPRING"), "late commit RECLAIM", "over-commit 10 % or 5.00 BRL",
 		"Spring sale, ends 2026-01-01T00:00:00.000Z, alert when 80 % is spent, alert when it will be exhausted within 2h, version 2")
 	fails(t, exitFailed, "BUDGET_ENDED: budget SPRING has ended (allowed: before 2026-01-01T00:00:00.000Z)",
 		"order", "reserve", "o", "b", "--budget", "SPRING", "--amount", "1", "--server", s.url)
-	fails(t, exitFailed, "BUDGET_CHANGED: version 1 is not the current version of budget SPRING (allowed: 2)", "budget", "update", "SPRING", "--version", "1", "--ends", "1970-01-01T00:00:00Z", "--server", s.url)
-	fails(t, exitUsage, `--over-amount is "5,00" (allowed: 0 or more, as a decimal number, such as 12.34)`, "budget", "update", "SPRING", "--over-amount", "5,00")
-	fails(t, exitUsage, "--starts is \"soon\"", "budget", "update", "SPRING", "--starts", "soon", "--server", s.url)
-	s.cli(t, "budget", "update", "SPRING", "--ends", "1970-01-01T00:00:00Z")
-	out := s.cli(t, "budget", "history", "SPRING")
+	fails(t, exitFailed, "BUDGET_CHANGED: version 1 is not the current version of budget SPRING (allowed: 2)", "campaign", "update", "SPRING", "--version", "1", "--ends", "1970-01-01T00:00:00Z", "--server", s.url)
+	fails(t, exitUsage, `--over-amount is "5,00" (allowed: 0 or more, as a decimal number, such as 12.34)`, "campaign", "update", "SPRING", "--over-amount", "5,00")
+	fails(t, exitUsage, "--starts is \"soon\"", "campaign", "update", "SPRING", "--starts", "soon", "--server", s.url)
+	s.cli(t, "campaign", "update", "SPRING", "--ends", "1970-01-01T00:00:00Z")
+	out := s.cli(t, "campaign", "history", "SPRING")
 	contains(t, out, "late_commit", "REJECT", "RECLAIM", "u1", "over_commit.amount", "5.00 BRL", "alert_dry_within", "2h", "end_time")
 	if strings.Index(out, "u2") > strings.Index(out, "u1") {
 		t.Errorf("the newest change is not the first:\n%s", out)
@@ -33,8 +33,8 @@ func TestBudgetUpdate(t *testing.T) {
 func TestDryRunDoesNothing(t *testing.T) {
 	long.Test(t)
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100")
 	s.cli(t, "wallet", "create", "acme", "--currency", "CREDIT")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "100")
 	for _, o := range []string{"held", "paid", "refunded", "gone"} {
@@ -46,8 +46,8 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "order", "release", "gone", "b")
 	s.cli(t, "order", "hold", "whole", "--total", "10", "--currency", "BRL", "--empty")
 	s.cli(t, "order", "commit", "whole", "--paid", "--payment", "p")
-	s.cli(t, "job", "charge", "charged", "--wallet", "acme", "--amount", "30")
-	s.cli(t, "job", "hold", "held", "--wallet", "acme", "--amount", "30")
+	s.cli(t, "charge", "create", "charged", "--wallet", "acme", "--amount", "30")
+	s.cli(t, "charge", "hold", "held", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "40", "--key", "welcome", "--expires-in", "720h")
 	s.cli(t, "wallet", "plan", "set", "acme", "pro", "--amount", "10", "--every", "month")
 	s.cli(t, "wallet", "create", "firm", "--currency", "CREDIT")
@@ -57,7 +57,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "wallet", "void", "firm", "disputed")
 	s.cli(t, "code", "create", "SPRING", "HELLO")
 	state := func() string {
-		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "budget", "get", "SPRING", "--json") +
+		return s.cli(t, "ledger", "entries", "SPRING", "--json") + s.cli(t, "ledger", "entries", "acme", "--json") + s.cli(t, "campaign", "get", "SPRING", "--json") +
 			s.cli(t, "order", "get", "whole", "--json")
 	}
 	s.cli(t, "card", "sell", "--wallet", "gift", "--amount", "9", "--currency", "CREDIT", "--expires-in", "1h", "--key", "sale")
@@ -105,7 +105,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 		tried[strings.Join(strings.Fields(strings.Replace(args, "wallet plan", "plan", 1))[:2], " ")] = true
 		contains(t, s.cli(t, append(strings.Fields(args), "--dry-run")...), "dry run: nothing was done", words)
 	}
-	fails(t, exitFailed, "BUDGET_ILLEGAL_STATE", "budget", "unfreeze", "SPRING", "--dry-run", "--server", s.url)
+	fails(t, exitFailed, "BUDGET_ILLEGAL_STATE", "campaign", "unfreeze", "SPRING", "--dry-run", "--server", s.url)
 	fails(t, exitFailed, "INSUFFICIENT_BUDGET", "order", "reserve", "big", "b", "--budget", "SPRING", "--amount", "1000", "--dry-run", "--json", "--server", s.url)
 	tried["campaign unfreeze"] = true
 	for _, elsewhere := range []string{"statement import", "approval approve", "case repair"} { // covered by TestStatementImport and the guide tests

@@ -33,7 +33,7 @@ func TestProposalsNameTheProgram(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, tc := range []struct{ args, want []string }{
-		{[]string{"budget", "list", "--server", s.url}, []string{"create one with: ./coffer campaign create NAME"}},
+		{[]string{"campaign", "list", "--server", s.url}, []string{"create one with: ./coffer campaign create NAME"}},
 		{[]string{"order", "relase", "o", "b"}, []string{"coffer: relase is not a command of ./coffer order; did you mean ./coffer order release?\ntry: ./coffer order release o b\n"}},
 		{[]string{"fact", "list", "--server", s.url}, []string{"pending facts: ./coffer fact list --state pending"}},
 		{[]string{"events", "sinks", "rewind", "--help"}, []string{"Usage: ./coffer events sinks rewind <sink>", "\n    ./coffer events sinks rewind shop --since 2h\n"}},

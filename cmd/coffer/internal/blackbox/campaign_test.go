@@ -50,7 +50,7 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.cli(t, words(launchSpring)...)
-	s.cli(t, words("budget fund SPRING --amount 1 --key more")...)
+	s.cli(t, words("campaign fund SPRING --amount 1 --key more")...)
 	s.cli(t, words("code revoke SPRING10 --reason leaked")...)
 
 	s.wantOutput(t, launchSpring, "…already done…")
@@ -73,7 +73,7 @@ func TestCampaignCompletesInterruptedLaunch(t *testing.T) {
 	t.Parallel()
 	steps := []string{
 		"limit create SPRING-total --uses 5",
-		"budget create SPRING --currency BRL --late-commit reclaim --limit SPRING-total",
+		"campaign create SPRING --currency BRL --late-commit reclaim --limit SPRING-total",
 		`code create SPRING SPRING10 --payload '{"percent":10}'`,
 	}
 
@@ -94,8 +94,8 @@ func TestCampaignCompletesInterruptedLaunch(t *testing.T) {
 func TestCampaignKeepsEarlierFunds(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, words("budget create SPRING --currency BRL --late-commit reclaim")...)
-	s.cli(t, words("budget fund SPRING --amount 500 --key first")...)
+	s.cli(t, words("campaign create SPRING --currency BRL --late-commit reclaim")...)
+	s.cli(t, words("campaign fund SPRING --amount 500 --key first")...)
 
 	fails(t, exitFailed, "other funds", words(launchSpring+" --server "+s.url)...)
 	s.wantOutput(t, "campaign list", "…SPRING OPEN 1 500.00…")

@@ -14,19 +14,19 @@ func TestUsage(t *testing.T) {
 	for _, tc := range []struct{ args, words string }{
 		{"nonsense", `nonsense is not a command of coffer`},
 		{"budget", "coffer campaign requires a subcommand (allowed: create, fund, "},
-		{"--server http://x budget list", "unknown flag --server; put flags after the command"},
+		{"--server http://x campaign list", "unknown flag --server; put flags after the command"},
 		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
-		{"budget get", "missing arguments: <budget>"},
-		{"budget create X", "missing flags: --currency"},
-		{"budget create X --currency BRL --late-commit maybe", `--late-commit is "maybe" (allowed: reject, reclaim, case)`},
-		{"budget create X --currency BRL --buckets 0", "--buckets is 0 (allowed: 1 to 256)"},
-		{"budget create X --currency BRL --buckets 257", "--buckets is 257 (allowed: 1 to 256)"},
-		{"budget fund X", "a positive amount is required; pass --amount 12.34 or --minor 1234"},
-		{"budget fund X --amount 1 --minor 2", "can't be used together"},
-		{"budget fund X --minor=-5", "--minor is -5 (allowed: 1 to"},
-		{"budget fund X --minor 99999999999999999999", "--minor"},
-		{"budget fund X --amount 1.234 --currency BRL", `--amount "1.234" has 3 decimals (allowed: BRL with up to 2 decimals`},
-		{"budget fund X --amount 0.00 --currency BRL", "--amount is 0.00 (allowed: more than 0)"},
+		{"campaign get", "missing arguments: <budget>"},
+		{"campaign create X", "missing flags: --currency"},
+		{"campaign create X --currency BRL --late-commit maybe", `--late-commit is "maybe" (allowed: reject, reclaim, case)`},
+		{"campaign create X --currency BRL --buckets 0", "--buckets is 0 (allowed: 1 to 256)"},
+		{"campaign create X --currency BRL --buckets 257", "--buckets is 257 (allowed: 1 to 256)"},
+		{"campaign fund X", "a positive amount is required; pass --amount 12.34 or --minor 1234"},
+		{"campaign fund X --amount 1 --minor 2", "can't be used together"},
+		{"campaign fund X --minor=-5", "--minor is -5 (allowed: 1 to"},
+		{"campaign fund X --minor 99999999999999999999", "--minor"},
+		{"campaign fund X --amount 1.234 --currency BRL", `--amount "1.234" has 3 decimals (allowed: BRL with up to 2 decimals`},
+		{"campaign fund X --amount 0.00 --currency BRL", "--amount is 0.00 (allowed: more than 0)"},
 		{"order reserve o b --budget X --amount 1e3 --currency BRL", `--amount is "1e3" (allowed: more than 0, as a decimal number, such as 12.34)`},
 		{"order reserve o b --amount 1", "missing flags: --budget"},
 		{"order commit o b --partial", "a positive amount is required"},
@@ -47,13 +47,13 @@ func TestUsage(t *testing.T) {
 		{"dev --temp --store x", "can't be used together"},
 		{"audit --store embedded:", `store "embedded:" has no path`},
 		{"audit --server localhost:7420", `--server is "localhost:7420" (allowed: a URL such as http://127.0.0.1:7420)`},
-		{"budget list --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
+		{"campaign list --timeout 0s", "--timeout is 0s (allowed: more than 0s)"},
 		{"dev --listen 0.0.0.0:7420 --temp", `--listen is "0.0.0.0:7420" (allowed: a loopback address, because dev is local only; use coffer serve for other addresses`},
 		{"dev --listen nowhere --temp", `listen is "nowhere" (allowed: host:port`},
-		{"budget fund X --amount -5", "--amount is -5 (allowed: more than 0)"},
-		{"budget fund X --amount -.5", "--amount is -.5 (allowed: more than 0)"},
-		{"budget fund X --amount=-5 --currency BRL", "--amount is -5 (allowed: more than 0)"},
-		{"budget fund X --minor -5", "--minor is -5 (allowed: 1 to 9223372036854775807)"},
+		{"campaign fund X --amount -5", "--amount is -5 (allowed: more than 0)"},
+		{"campaign fund X --amount -.5", "--amount is -.5 (allowed: more than 0)"},
+		{"campaign fund X --amount=-5 --currency BRL", "--amount is -5 (allowed: more than 0)"},
+		{"campaign fund X --minor -5", "--minor is -5 (allowed: 1 to 9223372036854775807)"},
 		{"order reserve o b --budget X --amount 1 --ttl -5m", "--ttl is -5m0s (allowed: 1ms to 9600h)"},
 		{"order reserve o b --budget X --amount --json", "--amount has no value (allowed: more than 0)"},
 		{"help nonsense", "nonsense is not a command of coffer"},
@@ -86,12 +86,12 @@ func TestVersion(t *testing.T) {
 
 func TestNoServer(t *testing.T) {
 	t.Parallel()
-	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=http://" + nowhere()}, "budget", "list", "--timeout", "1m")
+	code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=http://" + nowhere()}, "campaign", "list", "--timeout", "1m")
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)
 	}
 	contains(t, errs, "no server responds at http://"+nowhere(), `start one with "coffer dev"`, "--server")
-	fails(t, exitFailed, "coffer: no server responds at", strings.Fields("budget fund B --amount 1 --timeout 1m --server http://"+nowhere())...)
+	fails(t, exitFailed, "coffer: no server responds at", strings.Fields("campaign fund B --amount 1 --timeout 1m --server http://"+nowhere())...)
 }
 
 // If the server dies with a command in flight, the error must report an unknown outcome, not just a failed
@@ -130,7 +130,7 @@ func TestServerThatDiesWithACommand(t *testing.T) {
 func TestNoTLS(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	fails(t, exitFailed, "use http://", "budget", "list", "--server", strings.Replace(s.url, "http:", "https:", 1))
+	fails(t, exitFailed, "use http://", "campaign", "list", "--server", strings.Replace(s.url, "http:", "https:", 1))
 }
 
 // If a preliminary lookup times out, the error says that the command was not sent. If the command itself times out,
@@ -145,15 +145,15 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 	at := " --timeout 100ms --server http://" + ln.Addr().String()
 	for _, tc := range []struct{ args, read string }{
 		{"order reserve o b --budget B --amount 1", "the currency of budget B"},
-		{"budget fund B --amount 1", "the currency of budget B"},
-		{"budget defund B --minor 1", "the currency of budget B"},
+		{"campaign fund B --amount 1", "the currency of campaign B"},
+		{"campaign defund B --minor 1", "the currency of campaign B"},
 		{"wallet grant W --amount 1", "the currency of wallet W"},
-		{"job charge j --wallet W --amount 1", "the currency of wallet W"},
-		{"job hold j --wallet W --amount 1", "the currency of wallet W"},
-		{"job settle j --amount 1", "job j"},
+		{"charge create j --wallet W --amount 1", "the currency of wallet W"},
+		{"charge hold j --wallet W --amount 1", "the currency of wallet W"},
+		{"charge settle j --amount 1", "job j"},
 		{"order commit o b --amount 1", "the reservation of benefit b of order o"},
-		{"order reverse o b --refund r --amount 1", "the reservation of benefit b of order o"},
-		{"order reverse o b --refund r --all", "the reservation of benefit b of order o"},
+		{"order refund o b --refund r --amount 1", "the reservation of benefit b of order o"},
+		{"order refund o b --refund r --all", "the reservation of benefit b of order o"},
 	} {
 		code, _, errs := coffer(t, strings.Fields(tc.args+at)...)
 		if code != exitFailed || strings.Contains(errs, "unknown") {
@@ -162,7 +162,7 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 		contains(t, errs, "coffer: the command was not sent because "+tc.read+" could not be read: http://", "no response in 100ms; try a longer --timeout: ", "context deadline exceeded")
 	}
 	for _, args := range []string{
-		"order reserve o b --budget B --amount 1 --currency BRL", "budget fund B --amount 1 --currency BRL", "wallet grant W --amount 1 --currency BRL",
+		"order reserve o b --budget B --amount 1 --currency BRL", "campaign fund B --amount 1 --currency BRL", "wallet grant W --amount 1 --currency BRL",
 		"order commit o b --minor 1",
 	} {
 		code, _, errs := coffer(t, strings.Fields(args+at)...)
@@ -177,18 +177,18 @@ func TestServerThatDoesNotAnswer(t *testing.T) {
 func TestOrderLife(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	contains(t, s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "budget SPRING created")
-	contains(t, s.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "already done")
-	fails(t, exitFailed, `currency "XQZ" is not a known currency (allowed: an ISO 4217 code in use, such as BRL, or a custom unit`, "budget", "create", "X", "--currency", "XQZ", "--server", s.url)
-	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "funded with 1,000.00 BRL")
-	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "already done", "1,000.00")
-	contains(t, s.cli(t, "budget", "defund", "SPRING", "--minor", "10000"), "defunded by 100.00 BRL", "900.00")
+	contains(t, s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "campaign SPRING created")
+	contains(t, s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--buckets", "4", "--late-commit", "reclaim"), "already done")
+	fails(t, exitFailed, `currency "XQZ" is not a known currency (allowed: an ISO 4217 code in use, such as BRL, or a custom unit`, "campaign", "create", "X", "--currency", "XQZ", "--server", s.url)
+	contains(t, s.cli(t, "campaign", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "funded with 1,000.00 BRL")
+	contains(t, s.cli(t, "campaign", "fund", "SPRING", "--amount", "1000.00", "--key", "k1"), "already done", "1,000.00")
+	contains(t, s.cli(t, "campaign", "defund", "SPRING", "--minor", "10000"), "defunded by 100.00 BRL", "900.00")
 	contains(t, s.cli(t, "order", "reserve", "o-1", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50"), "RESERVED", "12.50")
 	contains(t, s.cli(t, "order", "reserve", "o-1", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50"), "already done")
 	contains(t, s.cli(t, "order", "extend", "o-1", "coupon:SPRING", "--ttl", "1h"), "RESERVED")
 	contains(t, s.cli(t, "order", "commit", "o-1", "coupon:SPRING", "--amount", "4.00", "--partial", "--payment", "p1"), "4.00", "8.50")
 	contains(t, s.cli(t, "order", "commit", "o-1", "coupon:SPRING", "--payment", "p2"), "COMMITTED", "12.50")
-	contains(t, s.cli(t, "order", "reverse", "o-1", "coupon:SPRING", "--refund", "r1", "--amount", "5.00"), "PARTLY_REVERSED", "5.00")
+	contains(t, s.cli(t, "order", "refund", "o-1", "coupon:SPRING", "--refund", "r1", "--amount", "5.00"), "PARTLY_REVERSED", "5.00")
 	contains(t, s.cli(t, "order", "reinstate", "o-1", "coupon:SPRING", "--refund", "r1"), "COMMITTED")
 	contains(t, s.cli(t, "order", "resolve", "o-1", "coupon:SPRING", "--op", "reserve"), "applied: the reserve took effect")
 	contains(t, s.cli(t, "order", "resolve", "o-1", "coupon:SPRING", "--op", "refund", "--id", "r1"), "applied: the refund took effect")
@@ -202,15 +202,15 @@ func TestOrderLife(t *testing.T) {
 	contains(t, s.cli(t, "ledger", "replay", "SPRING"), "replay: ok", "900.00", "13.50")
 	contains(t, s.cli(t, "ledger", "verify", "SPRING"), "chain: ok")
 	contains(t, s.cli(t, "case", "list"), "no cases")
-	contains(t, s.cli(t, "budget", "freeze", "SPRING"), "FROZEN")
+	contains(t, s.cli(t, "campaign", "freeze", "SPRING"), "FROZEN")
 	fails(t, exitFailed, "BUDGET_FROZEN", "order", "reserve", "o-4", "b", "--budget", "SPRING", "--minor", "100", "--server", s.url)
-	contains(t, s.cli(t, "budget", "unfreeze", "SPRING"), "OPEN")
-	contains(t, s.cli(t, "budget", "get", "SPRING"), "late commit RECLAIM, exhaustion EXACT", "bucket", "900.00")
-	contains(t, s.cli(t, "budget", "close", "SPRING"), "CLOSED", "stays in the budget; withdraw it with: coffer campaign defund SPRING --minor 88650")
+	contains(t, s.cli(t, "campaign", "unfreeze", "SPRING"), "OPEN")
+	contains(t, s.cli(t, "campaign", "get", "SPRING"), "late commit RECLAIM, exhaustion EXACT", "bucket", "900.00")
+	contains(t, s.cli(t, "campaign", "close", "SPRING"), "CLOSED", "stays in the campaign; withdraw it with: coffer campaign defund SPRING --minor 88650")
 	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "order", "get", "o-9", "b", "--server", s.url)
 	// Another tenant's budget is indistinguishable from an unknown one.
-	_, _, own := coffer(t, "budget", "get", "NOPE", "--server", s.url)
-	_, _, other := coffer(t, "budget", "get", "SPRING", "--server", s.url, "--tenant", "other")
+	_, _, own := coffer(t, "campaign", "get", "NOPE", "--server", s.url)
+	_, _, other := coffer(t, "campaign", "get", "SPRING", "--server", s.url, "--tenant", "other")
 	if strings.ReplaceAll(own, "NOPE", "SPRING") != other {
 		t.Errorf("another tenant's budget is answered otherwise than an unknown one:\n%s%s", own, other)
 	}
@@ -223,8 +223,8 @@ func TestReachedLimitInMoney(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, args := range []string{
 		"limit create monthly --by customer --amount 1000.00 --currency USD --per month",
-		"budget create PROMO --currency USD --limit monthly",
-		"budget fund PROMO --amount 5000",
+		"campaign create PROMO --currency USD --limit monthly",
+		"campaign fund PROMO --amount 5000",
 		"order reserve o1 b --budget PROMO --amount 600.50 --attribute customer=c-1",
 	} {
 		s.cli(t, strings.Fields(args)...)
@@ -245,8 +245,8 @@ func TestReachedLimitInMoney(t *testing.T) {
 func TestExtendNeverShortens(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "10.00")
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "1.00", "--ttl", "15m")
 	const words = "the hold already lasts longer than 10m and is never shortened\n"
 	contains(t, s.cli(t, "order", "extend", "o", "b", "--ttl", "10m", "--operation", "e-1"), words, "RESERVED")
@@ -262,19 +262,19 @@ func TestExtendNeverShortens(t *testing.T) {
 func TestReshard(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "1600.00")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "1600.00")
 	s.cli(t, "order", "reserve", "o-1", "b", "--budget", "SPRING", "--amount", "16.00")
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "budget SPRING resharded into 16 buckets", "1,584.00")
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "up"), "already done")
-	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "budget", "reshard", "SPRING", "8", "--key", "up", "--server", s.url)
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--key", "again"), "budget SPRING has 16 buckets already; nothing changed", "1,584.00")
-	contains(t, s.cli(t, "budget", "reshard", "SPRING", "16", "--json"), `"buckets":16`, `"routing_epoch":2`)
-	fails(t, exitUsage, "<buckets> is 257 (allowed: 1 to 256)", "budget", "reshard", "SPRING", "257", "--server", s.url)
-	fails(t, exitUsage, "<buckets> is 0 (allowed: 1 to 256)", "budget", "reshard", "SPRING", "0", "--server", s.url)
+	contains(t, s.cli(t, "campaign", "reshard", "SPRING", "16", "--key", "up"), "campaign SPRING resharded into 16 buckets", "1,584.00")
+	contains(t, s.cli(t, "campaign", "reshard", "SPRING", "16", "--key", "up"), "already done")
+	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "campaign", "reshard", "SPRING", "8", "--key", "up", "--server", s.url)
+	contains(t, s.cli(t, "campaign", "reshard", "SPRING", "16", "--key", "again"), "campaign SPRING has 16 buckets already; nothing changed", "1,584.00")
+	contains(t, s.cli(t, "campaign", "reshard", "SPRING", "16", "--json"), `"buckets":16`, `"routing_epoch":2`)
+	fails(t, exitUsage, "<buckets> is 257 (allowed: 1 to 256)", "campaign", "reshard", "SPRING", "257", "--server", s.url)
+	fails(t, exitUsage, "<buckets> is 0 (allowed: 1 to 256)", "campaign", "reshard", "SPRING", "0", "--server", s.url)
 	contains(t, s.cli(t, "order", "commit", "o-1", "b"), "COMMITTED", "0/")
-	s.cli(t, "budget", "reshard", "SPRING", "2")
-	out := s.cli(t, "budget", "buckets", "SPRING")
+	s.cli(t, "campaign", "reshard", "SPRING", "2")
+	out := s.cli(t, "campaign", "buckets", "SPRING")
 	contains(t, out, "routing epoch 3, 2 buckets in use, skew 0.00 of an equal share", "active", "retired", "792.00", "50.0 %")
 	if n := strings.Count(out, "retired"); n != 14 {
 		t.Errorf("%d buckets are retired, want 14:\n%s", n, out)
@@ -287,7 +287,7 @@ func TestReshard(t *testing.T) {
 			Commands string
 		}
 	}
-	b := decode[buckets](t, s.cli(t, "budget", "buckets", "SPRING", "--json"))
+	b := decode[buckets](t, s.cli(t, "campaign", "buckets", "SPRING", "--json"))
 	if b.Budget.Buckets != 2 || b.Budget.RoutingEpoch != 3 || len(b.Buckets) != 16 || b.Buckets[1].Share != 0.5 || !b.Buckets[2].Balances.Retired || b.Buckets[0].Commands == "0" {
 		t.Errorf("%+v", b)
 	}
@@ -303,8 +303,8 @@ func TestReshard(t *testing.T) {
 func TestSeveralWithoutIDs(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00")
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "20.00")
 	part := []string{"order", "commit", "o", "b", "--amount", "4.00", "--partial"}
 	first := s.cli(t, part...)
@@ -328,8 +328,8 @@ func TestSeveralWithoutIDs(t *testing.T) {
 
 	s.cli(t, "wallet", "create", "w", "--currency", "CREDIT")
 	s.cli(t, "wallet", "grant", "w", "--amount", "10")
-	s.cli(t, "job", "hold", "j", "--wallet", "w", "--amount", "10")
-	settle := []string{"job", "settle", "j", "--amount", "3", "--partial"}
+	s.cli(t, "charge", "hold", "j", "--wallet", "w", "--amount", "10")
+	settle := []string{"charge", "settle", "j", "--amount", "3", "--partial"}
 	s.cli(t, settle...)
 	contains(t, s.cli(t, settle...), "a duplicate settlement", "--operation")
 	contains(t, s.cli(t, append(settle, "--operation", "s2")...), "4", "6") // held, charged
@@ -349,8 +349,8 @@ func checkAudit(t *testing.T, out string) {
 func TestJSON(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "JPY", "--json")
-	s.cli(t, "budget", "fund", "B", "--amount", "5000", "--json")
+	s.cli(t, "campaign", "create", "B", "--currency", "JPY", "--json")
+	s.cli(t, "campaign", "fund", "B", "--amount", "5000", "--json")
 	type outcome struct {
 		State, AmountMinor string
 		Replayed           bool
@@ -362,7 +362,7 @@ func TestJSON(t *testing.T) {
 	if o = decode[outcome](t, s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "700", "--json")); !o.Replayed {
 		t.Errorf("reserve --json again: %+v", o)
 	}
-	for _, args := range []string{"budget list", "budget get B", "order get o b", "order explain o", "ledger entries B", "ledger replay B", "ledger verify B", "case list", "expiry rebuild"} {
+	for _, args := range []string{"campaign list", "campaign get B", "order get o b", "order explain o", "ledger entries B", "ledger replay B", "ledger verify B", "case list", "expiry rebuild"} {
 		decode[map[string]any](t, s.cli(t, append(strings.Fields(args), "--json")...))
 	}
 	code, out, _ := coffer(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "800", "--json", "--server", s.url)

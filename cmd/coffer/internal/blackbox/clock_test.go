@@ -43,8 +43,8 @@ func TestClockAdvance(t *testing.T) {
 	const reserve = " b --budget B --amount 1.00 --attribute customer=ann --ttl "
 	for _, line := range []string{
 		"limit create daily --by customer --uses 3 --per day --anchor " + time.Now().UTC().Format(time.RFC3339),
-		"budget create B --currency BRL --limit daily --ends " + time.Now().AddDate(0, 0, 20).Format(time.RFC3339),
-		"budget fund B --amount 100.00",
+		"campaign create B --currency BRL --limit daily --ends " + time.Now().AddDate(0, 0, 20).Format(time.RFC3339),
+		"campaign fund B --amount 100.00",
 		"code create B SAVE20 --ends " + time.Now().AddDate(0, 0, 3).Format(time.RFC3339),
 		"order reserve paid" + reserve + "1h",
 		"order commit paid b",
@@ -81,7 +81,7 @@ func TestClockAdvance(t *testing.T) {
 	}
 
 	s.runLine(t, "clock advance 31d")
-	s.runLine(t, "budget get B", "ENDED")
+	s.runLine(t, "campaign get B", "ENDED")
 	s.runLine(t, "case list --older 20d", "STUCK_UNKNOWN")
 	s.runLine(t, "events tail --beginning --type coffer.reservation.expired.v1 --rows 1", "due")
 	checkAudit(t, s.cli(t, "audit"))

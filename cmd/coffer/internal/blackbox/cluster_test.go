@@ -32,7 +32,7 @@ func TestClusterCommands(t *testing.T) {
 	})
 	contains(t, s.cli(t, "cluster", "status"), "draining")
 	// A drained node keeps serving if it is the only one.
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	contains(t, s.cli(t, "cluster", "drain", "n1", "--undo"), "can own buckets again")
 	until(t, "the drain to end", func() bool {
 		return !decode[status](t, s.cli(t, "cluster", "status", "--json")).Nodes[0].Draining

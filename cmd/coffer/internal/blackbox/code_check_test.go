@@ -14,8 +14,8 @@ func TestCheckAndRedeemACode(t *testing.T) {
 		t.Helper()
 		fails(t, exitFailed, words, append(args, "--server", s.url)...)
 	}
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "k")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "k")
 	s.cli(t, "code", "create", "SPRING", "SP-7K2M-9QXD", "--unique", "--payload", "20 percent")
 	contains(t, s.cli(t, "code", "check", "sp-7k2m-9qxd", "--customer", "c-17"), "valid", "SPRING", "uses left", "20 percent")
 	for range 2 { // the retry must not stumble over the code that it used up

@@ -35,7 +35,7 @@ func TestCodeFiles(t *testing.T) {
 		t.Helper()
 		fails(t, exitFailed, words, append(args, "--server", s.url)...)
 	}
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	contains(t, s.cli(t, "code", "create", "SPRING", "SAVE20", "--uses", "500"), "SHARED", "0 of 500")
 	rejected("must not be empty", "code", "create", "SPRING", "")
 	rejected("on line 4 repeats line 2", "code", "import", "SPRING", file("code\nFIRST-ONE\nSECOND\nfirst one\n"))

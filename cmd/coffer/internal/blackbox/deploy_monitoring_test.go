@@ -130,7 +130,7 @@ func exposedAboutAnExpiredKey(t *testing.T) map[string]map[string]bool {
 	}
 
 	s := serve(t, t.TempDir(), "--tokens", file)
-	s.mayNot(t, expired, "expired at", "budget", "list")
+	s.mayNot(t, expired, "expired at", "campaign", "list")
 
 	scraper := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 		r.Out.URL.Scheme, r.Out.URL.Host = "http", strings.TrimPrefix(s.url, "http://")
@@ -143,7 +143,7 @@ func exposedAboutAnExpiredKey(t *testing.T) map[string]map[string]bool {
 // A node exports every metric and label that the alerts and the dashboard use.
 func TestDeployQueries(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_REGIONS_INTERVAL=100ms"})
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	s.cli(t, "region", "add", "us", "--address", "http://"+nowhere())
 	s.cli(t, "payment", "start", "p-1", "--order", "o-1", "--amount", "1.00", "--currency", "BRL", "--channel", "acme")
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", "http://"+nowhere()+"/")

@@ -86,13 +86,13 @@ func (s *served) call(ctx context.Context, status int, method, body string) (str
 // The commands with --rows. TestLargestListsAtADistance fills a page of each of the full lists.
 var (
 	fullLists = []string{
-		"budget list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
+		"campaign list", "limit list", "order list B", "order find campaign", "wallet list", "wallet statement W", "queue list steps",
 		"queue dead list mail", "fact list --state pending", "payment list", "payment channel list", "approval list",
 		"case list", "ledger entries W", "events tail --beginning", "code list B", "code batch list",
 		"campaign list", "limit exceptions monthly", "order owing", "order to-collect", "charge list W",
 	}
 	shortLists = []string{
-		"saga list", "budget history B", "campaign history B", "statement list acme", "events parked list hook", "events parked skipped hook",
+		"saga list", "campaign history B", "statement list acme", "events parked list hook", "events parked skipped hook",
 	}
 )
 
@@ -203,7 +203,7 @@ func loadOrdersToCollect(t *testing.T, s *served, rows int) {
 func loadLists(t *testing.T, s *served, rows int) {
 	t.Helper()
 	for _, command := range []string{
-		"budget create B --currency BRL", "budget fund B --amount 1000.00", "wallet create W --currency CREDIT", "wallet grant W --amount 1000",
+		"campaign create B --currency BRL", "campaign fund B --amount 1000.00", "wallet create W --currency CREDIT", "wallet grant W --amount 1000",
 		"payment channel set acme --statements", "events sinks create hook --webhook " + s.url + "/none", "events sinks pause hook --reason test",
 		"limit create monthly --by customer --uses 5 --per month",
 	} {

@@ -48,8 +48,8 @@ func TestEventCommands(t *testing.T) {
 	fails(t, exitUsage, "a configuration is required; pass --webhook URL or --config FILE", "events", "sinks", "create", "shop", "--server", s.url)
 	contains(t, s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL, "--beginning", "--type", "coffer.reservation.*"), "shop", "webhook", "RUNNING", "coffer.reservation.*")
 	contains(t, s.cli(t, "events", "sinks", "ping", "shop"), "the receiver of sink shop is reachable")
-	s.cli(t, "budget", "create", "A", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "A", "--amount", "10", "--key", "f")
+	s.cli(t, "campaign", "create", "A", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "A", "--amount", "10", "--key", "f")
 	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "A", "--amount", "1.50")
 	s.cli(t, "order", "commit", "o-1", "coupon")
 
@@ -173,8 +173,8 @@ func TestRetryAllThatIsParked(t *testing.T) {
 	fails(t, exitUsage, "specify one of <key> and --all", "events", "parked", "retry", "shop", "--server", s.url)
 	fails(t, exitUsage, "specify one of <key> and --all", "events", "parked", "retry", "shop", "a/key", "--all", "--server", s.url)
 	fails(t, exitFailed, "SINK_NOT_FOUND", "events", "parked", "retry", "nobody", "--all", "--server", s.url)
-	s.cli(t, "budget", "create", "A", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "A", "--amount", "10", "--key", "f")
+	s.cli(t, "campaign", "create", "A", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "A", "--amount", "10", "--key", "f")
 	for _, order := range []string{"o-1", "o-2", "o-3"} {
 		s.cli(t, "order", "reserve", order, "coupon", "--budget", "A", "--amount", "1.50")
 	}
@@ -205,8 +205,8 @@ func TestEventsTailGoesOn(t *testing.T) {
 	point(s)
 	proxy := httptest.NewServer(&httputil.ReverseProxy{FlushInterval: -1, Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target.Load()) }})
 	defer proxy.Close()
-	s.cli(t, "budget", "create", "A", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "A", "--amount", "10", "--key", "f")
+	s.cli(t, "campaign", "create", "A", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "A", "--amount", "10", "--key", "f")
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	out := newAnnounced()

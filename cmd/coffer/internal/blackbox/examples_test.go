@@ -97,5 +97,5 @@ func TestFirstFaultsSayWhatNext(t *testing.T) {
 	t.Parallel()
 	fails(t, exitUsage, "no such file or directory; generate a file with coffer serve --print-config", "serve", "--config", filepath.Join(t.TempDir(), "coffer.yaml"))
 	s := serve(t, t.TempDir())
-	fails(t, exitFailed, "404 Not Found; check that --server is the base URL of an up-to-date Coffer server, such as http://127.0.0.1:7420", "budget", "list", "--server", s.url+"/coffer")
+	fails(t, exitFailed, "404 Not Found; check that --server is the base URL of an up-to-date Coffer server, such as http://127.0.0.1:7420", "campaign", "list", "--server", s.url+"/coffer")
 }

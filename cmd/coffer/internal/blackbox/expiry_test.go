@@ -38,8 +38,8 @@ func TestLostExpiryIndex(t *testing.T) {
 		dir := t.TempDir()
 		s := serveEnv(t, dir, []string{"COFFER_EXPIRY_INTERVAL=1h", "COFFER_EXPIRY_STALL_AFTER=2h"})
 		until(t, "the only pass before the holds", func() bool { return metricValue(t, s.url, "coffer_expiry_passes_total") == 1 })
-		s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "3")
-		s.cli(t, "budget", "fund", "B", "--amount", "100.00")
+		s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--buckets", "3")
+		s.cli(t, "campaign", "fund", "B", "--amount", "100.00")
 		orders := []string{"o1", "o2", "o3", "o4", "o5"}
 		for _, o := range orders {
 			s.cli(t, "order", "reserve", o, "b", "--budget", "B", "--amount", "1.00", "--ttl", "500ms")

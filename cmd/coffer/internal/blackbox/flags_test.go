@@ -30,11 +30,11 @@ func TestEmptyFlags(t *testing.T) {
 		{"--config is empty", []string{"serve", "--config", ""}},
 		{"--dir is empty", []string{"dev", "--dir", ""}},
 		{"--server is empty", []string{"audit", "--server", ""}},
-		{"--server is empty", []string{"budget", "--server", "", "list"}},
-		{"--tenant is empty", []string{"budget", "list", "--tenant", ""}},
+		{"--server is empty", []string{"campaign", "--server", "", "list"}},
+		{"--tenant is empty", []string{"campaign", "list", "--tenant", ""}},
 		{"--budget is empty", []string{"order", "reserve", "o", "b", "--amount", "1", "--budget", ""}},
 		{"--budget is empty", []string{"import", "f", "--budget", ""}},
-		{"--key is empty", []string{"budget", "freeze", "B", "--key", ""}},
+		{"--key is empty", []string{"campaign", "freeze", "B", "--key", ""}},
 		{"--amount is empty", []string{"order", "commit", "o", "b", "--amount", ""}},
 		{"--payment is empty", []string{"order", "commit", "o", "b", "--payment", ""}},
 		{"--minor is 0", []string{"order", "commit", "o", "b", "--minor", "0"}},
@@ -47,7 +47,7 @@ func TestEmptyFlags(t *testing.T) {
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel() // so that the default server is not called
 	var said strings.Builder
-	code := run(cancelled, []string{"coffer", "budget", "list"}, &said, &said, []string{"COFFER_SERVER=", "COFFER_TENANT="})
+	code := run(cancelled, []string{"coffer", "campaign", "list"}, &said, &said, []string{"COFFER_SERVER=", "COFFER_TENANT="})
 	if code != exitFailed || !strings.Contains(said.String(), "http://"+node.DefaultListen) {
 		t.Errorf("empty variables: exit code %d, %s", code, &said)
 	}
@@ -74,14 +74,14 @@ func TestUnknownCommands(t *testing.T) {
 		"budget --colour":              "unknown flag --colour",
 		"foo":                          "foo is not a command of coffer",
 		"nothing list":                 "(allowed: dev, demo, serve, campaign, code, limit, card, order, wallet, charge, report, export, reconcile, case, approval, audit, events, import, usage, statement, customer, ledger, token, key, login, logout, health, cluster, store, archive, expiry, region, payment, fact, saga, queue, clock, bench, version, completion)",
-		"budget get":                   "coffer: missing arguments: <budget>\ntry: coffer campaign get --help",
+		"campaign get":                 "coffer: missing arguments: <budget>\ntry: coffer campaign get --help",
 		"order list --state reserved":  "specify a budget or wallet, or pass --attribute",
 		"order reclaim":                "missing arguments: <order> <benefit>",
-		"budget get A B":               "unexpected argument B",
-		"budget reshard A many":        `<buckets> is "many" (allowed: 1 to 256)`,
+		"campaign get A B":             "unexpected argument B",
+		"campaign reshard A many":      `<buckets> is "many" (allowed: 1 to 256)`,
 		"order commit o b --minor 1.5": "--minor is 1.5 (allowed: 1 to 9223372036854775807)",
 		"order commit o b --minor 9223372036854775808": "--minor is 9223372036854775808 (allowed: 1 to 9223372036854775807)",
-		"budget list --timeout 10":                     "coffer: --timeout is 10 (allowed: more than 0s, as a number with a unit, such as 500ms, 15m, 24h or 7d)",
+		"campaign list --timeout 10":                   "coffer: --timeout is 10 (allowed: more than 0s, as a number with a unit, such as 500ms, 15m, 24h or 7d)",
 	} {
 		fails(t, exitUsage, words, strings.Fields(args)...)
 	}
@@ -96,12 +96,12 @@ func TestUnknownCommands(t *testing.T) {
 func TestUsageInJSON(t *testing.T) {
 	t.Parallel()
 	for args, words := range map[string]string{
-		"budget get --json":                              "missing arguments: <budget>",
-		"--json budget get":                              "missing arguments: <budget>",
-		"budget list --json --nope":                      "unknown flag --nope",
-		"budget fund B --amount x --currency BRL --json": `--amount is "x" (allowed: `,
-		"budget list --json --tenant=":                   "--tenant is empty",
-		"dev --temp --dir x --json":                      "--dir has no effect here",
+		"campaign get --json":                              "missing arguments: <budget>",
+		"--json campaign get":                              "missing arguments: <budget>",
+		"campaign list --json --nope":                      "unknown flag --nope",
+		"campaign fund B --amount x --currency BRL --json": `--amount is "x" (allowed: `,
+		"campaign list --json --tenant=":                   "--tenant is empty",
+		"dev --temp --dir x --json":                        "--dir has no effect here",
 	} {
 		code, out, errs := coffer(t, strings.Fields(args)...)
 		e := decode[map[string]map[string]any](t, out)["error"]
@@ -116,22 +116,22 @@ func TestUsageInJSON(t *testing.T) {
 func TestRefusalsNameFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	s.cli(t, "limit", "create", "once", "--by", "customer", "--uses", "1")
-	s.cli(t, "budget", "create", "L", "--currency", "BRL", "--limit", "once")
+	s.cli(t, "campaign", "create", "L", "--currency", "BRL", "--limit", "once")
 	s.cli(t, "order", "cart", "cart", "--currency", "BRL", "--item", "shoes=100.00")
 	long := strings.Repeat("x", 129)
 	for args, words := range map[string]string{
-		"order commit cart --revision 1":                              "correct --payment-amount",
-		"order reserve o b --budget L --minor 5":                      "is missing: limit once counts by it (allowed: an identifier of 1 to 128 bytes); set --attribute customer=VALUE",
-		"budget fund B --minor 5 --currency BRL --key " + long:        "is too long (allowed: 128 bytes); correct --key",
-		"fact submit shop e refund-succeeded o":                       "correct --reference",
-		"order commit o b --payment " + long:                          "correct --payment",
-		"order resolve o b --op commit --id " + long:                  "correct --id",
-		"order get " + long + " b":                                    "is too long (allowed: 128 bytes); correct the named field",
-		"budget create C --currency BRL --reversal-sink C":            "correct --reversal-sink",
-		"order get " + long + " b --json":                             "is too long (allowed: 128 bytes); correct the named field",
-		"budget fund B --minor 5 --currency BRL --json --key " + long: "is too long (allowed: 128 bytes); correct the named field",
+		"order commit cart --revision 1":                                "correct --payment-amount",
+		"order reserve o b --budget L --minor 5":                        "is missing: limit once counts by it (allowed: an identifier of 1 to 128 bytes); set --attribute customer=VALUE",
+		"campaign fund B --minor 5 --currency BRL --key " + long:        "is too long (allowed: 128 bytes); correct --key",
+		"fact submit shop e refund-succeeded o":                         "correct --reference",
+		"order commit o b --payment " + long:                            "correct --payment",
+		"order resolve o b --op commit --id " + long:                    "correct --id",
+		"order get " + long + " b":                                      "is too long (allowed: 128 bytes); correct the named field",
+		"campaign create C --currency BRL --reversal-sink C":            "correct --reversal-sink",
+		"order get " + long + " b --json":                               "is too long (allowed: 128 bytes); correct the named field",
+		"campaign fund B --minor 5 --currency BRL --json --key " + long: "is too long (allowed: 128 bytes); correct the named field",
 	} {
 		fails(t, exitFailed, words+"\n", append(strings.Fields(args), "--server", s.url)...)
 	}
@@ -143,24 +143,24 @@ func TestZeroInFlags(t *testing.T) {
 	for args, words := range map[string]string{
 		"order reserve o b --budget B --amount 1 --attempt 0": "--attempt is 0 (allowed: 1 to 16)",
 		"order commit o b --attempt=0":                        "--attempt is 0 (allowed: 1 to 16)",
-		"job charge j --wallet w --amount 1 --attempt 0":      "--attempt is 0 (allowed: 1 to 16)",
+		"charge create j --wallet w --amount 1 --attempt 0":   "--attempt is 0 (allowed: 1 to 16)",
 		"import f --budget B --attempt 0":                     "--attempt is 0 (allowed: 1 to 16)",
 		"queue enqueue q j --max-attempts 0":                  "--max-attempts is 0 (allowed: 1 to 1000)",
 		"queue lease q --max 0":                               "--max is 0 (allowed: 1 to 100)",
-		"budget list --rows 0":                                "--rows is 0 (allowed: 1 to 1000)",
+		"campaign list --rows 0":                              "--rows is 0 (allowed: 1 to 1000)",
 	} {
 		fails(t, exitUsage, words, strings.Fields(args)...)
 	}
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	contains(t, s.cli(t, "events", "tail", "--rows", "1", "--beginning"), "budget.created")
 }
 
 func TestDaysInFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	contains(t, s.cli(t, "budget", "create", "B", "--currency", "BRL", "--max-lifetime", "30d"), "budget B created")
-	contains(t, s.cli(t, "budget", "get", "B"), "maximum hold lifetime 30 days")
+	contains(t, s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--max-lifetime", "30d"), "campaign B created")
+	contains(t, s.cli(t, "campaign", "get", "B"), "maximum hold lifetime 30 days")
 }
 
 // Help shows each flag's default, or a sample value if it has none.
@@ -183,7 +183,7 @@ func TestHelpShowsDefaults(t *testing.T) {
 	}
 	cfg := node.DefaultConfig()
 	contains(t, must(t, "serve", "--help"), "--print-config", cfg.Store, cfg.Listen)
-	contains(t, must(t, "budget", "create", "--help"), "--over-percent=10")
+	contains(t, must(t, "campaign", "create", "--help"), "--over-percent=10")
 	contains(t, must(t, "dev", "--help"), "coffer-dev-data", "127.0.0.1:7420")
 	contains(t, must(t, "help", "all"), "Exit codes: 0 success, 1 rejected or failed, 2 usage error", "--version")
 	if must(t, "--version") != must(t, "version") {

@@ -18,7 +18,7 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	t.Parallel()
 	dir, restored := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	s := serveEnv(t, dir, holdFormat)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	contains(t, s.cli(t, "cluster", "status"), "format   2; to raise it, remove cluster.max_format from this node\n")
 	s.end(t)
 

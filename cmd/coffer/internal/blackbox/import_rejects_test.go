@@ -52,8 +52,8 @@ func TestImportRejectsAgain(t *testing.T) {
 func TestImportNextAttempt(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "10.00")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,600,BRL\no2,b,600,BRL\n")
 	rejects := filepath.Join(t.TempDir(), "rejects.csv")
 	args := []string{"import", file, "--budget", "B", "--commit", "--batch", "1", "--concurrency", "1", "--server", s.url}
@@ -62,7 +62,7 @@ func TestImportNextAttempt(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	contains(t, out, "1 row rejected for insufficient funds", "final for attempt 1", "coffer import "+rejects+" --budget B --commit --attempt 2")
-	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
+	s.cli(t, "campaign", "fund", "B", "--amount", "10.00")
 	fails(t, exitFailed, "INSUFFICIENT_BUDGET", args...) // a rejection is final for its attempt
 	contains(t, s.cli(t, "order", "resolve", "o2", "b", "--op", "reserve"),
 		"refused: the reserve failed with INSUFFICIENT_BUDGET: amount_minor 600 exceeded what B had available; attempt 1 is permanently rejected (allowed: 400)")
@@ -77,8 +77,8 @@ func TestImportNextAttempt(t *testing.T) {
 func TestImportAdvisesNextAttemptAfterAFreeze(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "freeze", "B")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "freeze", "B")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,600,BRL\n")
 	_, out, _ := coffer(t, "import", file, "--budget", "B", "--server", s.url)
 	contains(t, out, "1 row rejected by the budget or its limits", "coffer import FILE --budget B --attempt 2")
@@ -87,8 +87,8 @@ func TestImportAdvisesNextAttemptAfterAFreeze(t *testing.T) {
 func TestImportTotalsWhatItCommitted(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "10.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "10.00")
 	file := csvFile(t, "order_id,benefit_key,amount_minor,currency\no1,b,600,BRL\n")
 	s.cli(t, "import", file, "--budget", "B")
 	s.cli(t, "order", "hold", "o1", "--revision", "1", "--benefit", "b,budget=B,amount=4.00")

@@ -32,8 +32,8 @@ func serveStill(t *testing.T) *served {
 func importServer(t *testing.T) *served {
 	t.Helper()
 	s := serveStill(t)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "4")
-	s.cli(t, "budget", "fund", "B", "--amount", "100000.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--buckets", "4")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100000.00")
 	return s
 }
 
@@ -109,7 +109,7 @@ func TestImportRepeatedKeys(t *testing.T) {
 	}
 	contains(t, must(t, "import", file, "--budget", "B", "--commit", "--allow-rejects", "--server", s.url), "6.00 BRL",
 		"2 rows are duplicated in the file; the total counts each benefit once")
-	contains(t, s.cli(t, "budget", "get", "B"), "6.00") // 5.00 and 1.00, once each
+	contains(t, s.cli(t, "campaign", "get", "B"), "6.00") // 5.00 and 1.00, once each
 }
 
 // A conflict must not commit what another file reserved under the key.
@@ -188,8 +188,8 @@ func TestImportInterrupted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := serve(t, dir)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "4")
-	s.cli(t, "budget", "fund", "B", "--amount", "100000.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--buckets", "4")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100000.00")
 	const rows = 10_000
 	var b strings.Builder
 	b.WriteString("order_id,benefit_key,amount_minor,currency\n")
@@ -206,7 +206,7 @@ func TestImportInterrupted(t *testing.T) {
 		code, out, errs := coffer(t, "import", file, "--budget", "B", "--batch", "1", "--concurrency", "2", "--timeout", "5s", "--json", "--server", s.url)
 		done <- ended{code, out, errs}
 	}()
-	until(t, "the first rows", func() bool { return !strings.Contains(s.cli(t, "budget", "get", "B"), "100,000.00  100,000.00") })
+	until(t, "the first rows", func() bool { return !strings.Contains(s.cli(t, "campaign", "get", "B"), "100,000.00  100,000.00") })
 	s.end(t)
 	first := <-done
 	if first.code != exitFailed {
@@ -240,8 +240,8 @@ func TestImportVouchers(t *testing.T) {
 		t.Skip("COFFER_TEST_VOUCHERS names no file")
 	}
 	s := serveStill(t)
-	s.cli(t, "budget", "create", "VOUCHERS", "--currency", "BRL", "--buckets", "8")
-	s.cli(t, "budget", "fund", "VOUCHERS", "--amount", "400000.00")
+	s.cli(t, "campaign", "create", "VOUCHERS", "--currency", "BRL", "--buckets", "8")
+	s.cli(t, "campaign", "fund", "VOUCHERS", "--amount", "400000.00")
 	code, out, _ := coffer(t, "import", file, "--budget", "VOUCHERS", "--commit", "--server", s.url)
 	if code != exitFailed {
 		t.Errorf("exit code %d", code)

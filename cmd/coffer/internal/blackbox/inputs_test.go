@@ -15,7 +15,7 @@ import (
 
 // Set-ups and results that several cases of TestOrdinaryInputs share.
 const (
-	inputBudget    = "budget create B --currency EUR\nbudget fund B --amount 1000\n"
+	inputBudget    = "campaign create B --currency EUR\ncampaign fund B --amount 1000\n"
 	inputCommitted = inputBudget + "order reserve o-1 c:S --budget B --amount 5.00\norder commit o-1 c:S\n"
 	inputStarted   = "payment start p-1 --order o-1 --amount 50.00 --currency EUR --channel psp\n"
 	inputUnknown   = inputStarted + "payment report p-1 --result unknown\n"
@@ -65,7 +65,7 @@ var inputCases = map[string]string{
 	"35": strings.ReplaceAll(inputCommitted, "o-1", "#1001") + `reconcile --orders FILE --grace 0s --layout shopify => "orders":1, & "differences":{}`,
 	"36": inputBudget + `import FILE --budget B => "reserved":1, & "totals_minor":{"EUR":500}`,
 	"38": "serve --config FILE --print-config => retention: 12000h",
-	"39": "budget list --token-file FILE => !contains no token",
+	"39": "campaign list --token-file FILE => !contains no token",
 	"40": inputUnknown + inputImport + inputSettled,
 	"41": inputImport + " => SWIFT MT940",
 	"43": inputColumns + ` => currency "EURO"`,
@@ -160,12 +160,12 @@ func (s *served) script(t *testing.T, tenant, script string) {
 func TestValuesMeanWhatWasWritten(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.script(t, "keys", "budget create B --currency EUR\nbudget fund B --minor 010000 => \"10000\" & warning: without --key\nbudget fund B --minor 1 --key k => !warning\n"+
+	s.script(t, "keys", "campaign create B --currency EUR\ncampaign fund B --minor 010000 => \"10000\" & warning: without --key\ncampaign fund B --minor 1 --key k => !warning\n"+
 		"wallet create w --currency EUR\nwallet grant w --minor 1 => warning: without --key")
 	s.script(t, "lines", inputCommitted+inputPaid+
-		"payment refund p-1 --refund r-1 --amount 10.00 --line c:S=3.00 => \"amount_minor\":\"300\" & !note\n"+
-		"payment refund p-1 --refund r-2 --amount 10.00 --line c:S=3 => \"amount_minor\":\"3\" & means 0.03 EUR & write c:S=3.00\n"+
-		"fact submit shop e-1 refund-succeeded o-1 --reference r --line c:S=1.00 => requires --currency")
+		"payment refund p-1 --refund r-1 --amount 10.00 --benefit c:S=3.00 => \"amount_minor\":\"300\" & !note\n"+
+		"payment refund p-1 --refund r-2 --amount 10.00 --benefit c:S=3 => \"amount_minor\":\"3\" & means 0.03 EUR & write c:S=3.00\n"+
+		"fact submit shop e-1 refund-succeeded o-1 --reference r --benefit c:S=1.00 => requires --currency")
 	s.script(t, "config", fmt.Sprintf("serve --print-config --config %s => page_rows: 10\nserve --print-config --config %s => expiry.page_rows is \"1.5\"",
 		csvFile(t, "expiry: {<<: {page_rows: 010}}\n"), csvFile(t, "expiry: {page_rows: 1.5}\n")))
 	s.script(t, "saga", inputBudget+"saga start "+csvFile(t, "name: n\ntimeout: 1d\nsteps:\n- {name: a, command: reserve, with: {benefit_key: b, budget: B, amount_minor: 5, currency: EUR, ttl: 2d}}\n")+
@@ -177,7 +177,7 @@ func TestImportAttributes(t *testing.T) {
 	t.Parallel()
 	file := csvFile(t, "order_id;benefit_key;Discount;Email\no-1;b;12,50;c-1\no-2;b;1;c-1\no-3;b;1;c-2\n")
 	load := "import " + file + " --budget B --batch 1 --concurrency 1 --currency EUR --column amount=Discount"
-	serve(t, t.TempDir()).script(t, "shop", "limit create once --by customer --uses 1\nbudget create B --currency EUR --limit once\nbudget fund B --amount 100\n"+
+	serve(t, t.TempDir()).script(t, "shop", "limit create once --by customer --uses 1\ncampaign create B --currency EUR --limit once\ncampaign fund B --amount 100\n"+
 		load+" => \"rejected\":3, & attributes.customer\n"+
 		load+` --column attribute.customer=Email --attempt 2 => "reserved":2, & "rejected":1, & "totals_minor":{"EUR":1350}`)
 }
@@ -186,7 +186,7 @@ func TestImportAttributes(t *testing.T) {
 func TestImportProposesItsFlags(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "EUR")
+	s.cli(t, "campaign", "create", "B", "--currency", "EUR")
 	file := csvFile(t, "order_id;benefit_key;Net Sum\no-1;b;1.000\n")
 	fails(t, exitFailed, "--budget B --currency=EUR --decimal-comma --column 'amount=Net Sum' --attempt 2",
 		"import", file, "--budget", "B", "--currency", "EUR", "--decimal-comma", "--column", "amount=Net Sum", "--server", s.url)

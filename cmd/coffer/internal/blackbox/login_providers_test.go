@@ -24,14 +24,14 @@ const ownRequest = "submitted or changed this request and cannot approve it"
 // requireApprovals creates the budget B, and a rule for funding.
 func (s ssoShell) requireApprovals(rule string) {
 	s.t.Helper()
-	s.says("budget create B --currency BRL --json", `"budget":`)
+	s.says("campaign create B --currency BRL --json", `"budget":`)
 	s.says("approval policy set fund --currency BRL --json "+rule, `"rules":`)
 }
 
 // requestFunding returns the ID of a new request.
 func (s ssoShell) requestFunding() string {
 	s.t.Helper()
-	return approvalID.FindString(s.says("budget fund B --amount 1000000.00 --key "+rand.Text(), "APPROVAL_REQUIRED"))
+	return approvalID.FindString(s.says("campaign fund B --amount 1000000.00 --key "+rand.Text(), "APPROVAL_REQUIRED"))
 }
 
 // checkLogins takes two people through the command line and the console.
@@ -43,14 +43,14 @@ func checkLogins(s *ssoSite, first, second, firstActor string) {
 	contains(s.t, s.openConsole(second).confirm("approve", request), "You approved the request")
 
 	before := ana.age()
-	ana.says("budget get B --json", `"available_minor":"100000000"`)
+	ana.says("campaign get B --json", `"available_minor":"100000000"`)
 	_, after := ana.stored()
 	if after.Expires.Equal(before.Expires) {
 		s.t.Error("the login was not refreshed")
 	}
 
 	ana.says("logout", "logged out of")
-	ana.says("budget get B", "UNAUTHENTICATED")
+	ana.says("campaign get B", "UNAUTHENTICATED")
 	ana.says("logout", "not logged in")
 }
 
@@ -67,11 +67,11 @@ func TestLoginWithTheManualsSettings(t *testing.T) {
 			service := mockClaims("", m.service)
 			service["padding"] = strings.Repeat("as long as many groups ", 1000)
 			till := s.withToken(m.sign(service))
-			till.says("budget get B", "BRL")
+			till.says("campaign get B", "BRL")
 			till.says("key revoke web", m.serviceName+" may not call")
 
 			service["azp"] = "another"
-			s.withToken(m.sign(service)).says("budget get B", "not in oidc.clients")
+			s.withToken(m.sign(service)).says("campaign get B", "not in oidc.clients")
 		})
 	}
 }
@@ -221,7 +221,7 @@ func TestLoginSharesTheDailyCap(t *testing.T) {
 	s.start()
 	token.requireApprovals("--daily-cap 100.00")
 
-	const fund = "budget fund B --amount 60.00 --json --key %d"
+	const fund = "campaign fund B --amount 60.00 --json --key %d"
 	token.says(fmt.Sprintf(fund, 1), `"6000"`)
 	s.logIn("Ana", "as Ana.Silva").says(fmt.Sprintf(fund, 2), "APPROVAL_REQUIRED")
 }

@@ -19,7 +19,7 @@ func loggedInAtMock(t *testing.T) (ssoShell, *mockProvider) {
 	s, m := mockedSite(t, "Keycloak")
 	s.start()
 	ana := s.logIn("Ana", "logged in")
-	ana.says("budget create B --currency BRL", "BRL")
+	ana.says("campaign create B --currency BRL", "BRL")
 	return ana, m
 }
 
@@ -31,7 +31,7 @@ func checkLogoutEndsCopies(s ssoShell) {
 	s.says("logout", "logged out of")
 
 	os.WriteFile(path, []byte(copied), 0o600)
-	s.says("budget list", "the login has ended; run coffer login")
+	s.says("campaign list", "the login has ended; run coffer login")
 }
 
 func TestLogoutEndsCopiesAndStreams(t *testing.T) {
@@ -52,8 +52,8 @@ func TestLogoutEndsCopiesAndStreams(t *testing.T) {
 func TestLoginIsPrivateAndForOneServer(t *testing.T) {
 	t.Parallel()
 	ana, _ := loggedInAtMock(t)
-	ana.says("budget get B --server "+ana.url+"/", "BRL")
-	ana.says("budget get B --server "+ana.console, "must be sent as a header")
+	ana.says("campaign get B --server "+ana.url+"/", "BRL")
+	ana.says("campaign get B --server "+ana.console, "must be sent as a header")
 
 	path, _ := ana.stored()
 	info, _ := os.Stat(path)
@@ -62,7 +62,7 @@ func TestLoginIsPrivateAndForOneServer(t *testing.T) {
 	}
 
 	os.Chmod(path, 0o644)
-	ana.says("budget get B", "other users have access")
+	ana.says("campaign get B", "other users have access")
 	ana.says("logout", "logged out of")
 }
 
@@ -74,7 +74,7 @@ func TestLoginRefresh(t *testing.T) {
 	ana.age()
 	var commands sync.WaitGroup
 	for range 4 {
-		commands.Go(func() { ana.says("budget get B", "BRL") })
+		commands.Go(func() { ana.says("campaign get B", "BRL") })
 	}
 	commands.Wait()
 	m.locked(func() {
@@ -86,17 +86,17 @@ func TestLoginRefresh(t *testing.T) {
 	// The session outlasts an outage.
 	m.locked(func() { m.failingPath = "/token" })
 	ana.age()
-	ana.says("budget get B", "BRL")
+	ana.says("campaign get B", "BRL")
 	m.locked(func() { m.failingPath = "" })
 
 	// A session that has ended gets a successor.
 	b := ana.newBrowser()
 	b.read(b.PostForm(ana.url+"/cli/logout", url.Values{"token": {ana.age().Token}}))
-	ana.says("budget get B", "BRL")
+	ana.says("campaign get B", "BRL")
 
 	m.locked(func() { m.tokenChanges = `{"groups":[]}` })
 	ana.age()
-	ana.says("budget get B", "none of the groups")
+	ana.says("campaign get B", "none of the groups")
 }
 
 func TestLoginWithoutOfflineAccess(t *testing.T) {

@@ -59,7 +59,7 @@ func serverAfterSteps(t *testing.T, steps []transcriptStep) *served {
 func balancesOf(t *testing.T, s *served, payers []string) (all string) {
 	t.Helper()
 	for _, name := range payers {
-		balances := balancesObject.FindString(s.cli(t, "budget", "get", name, "--json"))
+		balances := balancesObject.FindString(s.cli(t, "campaign", "get", name, "--json"))
 		contains(t, balances, "committed_minor")
 		all += balances + "\n"
 	}

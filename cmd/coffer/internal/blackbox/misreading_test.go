@@ -18,19 +18,19 @@ func TestListsShowTheSchedule(t *testing.T) {
 	} {
 		s.cli(t, "limit", "create", name, "--uses", "1")
 		s.cli(t, append([]string{"limit", "update", name}, schedule...)...)
-		s.cli(t, append([]string{"budget", "create", name, "--currency", "BRL"}, schedule...)...)
+		s.cli(t, append([]string{"campaign", "create", name, "--currency", "BRL"}, schedule...)...)
 	}
-	s.cli(t, "budget", "create", "frozen", "--currency", "BRL", "--ends", "2020-01-01T00:00:00Z")
-	s.cli(t, "budget", "freeze", "frozen")
+	s.cli(t, "campaign", "create", "frozen", "--currency", "BRL", "--ends", "2020-01-01T00:00:00Z")
+	s.cli(t, "campaign", "freeze", "frozen")
 	words := func(args ...string) string { return strings.Join(strings.Fields(s.cli(t, args...)), " ") }
 	contains(t, words("limit", "list"), "over all 1 use ever UTC ended", "running all 1 use ever UTC active", "coming all 1 use ever UTC scheduled")
-	contains(t, words("budget", "list"), "over ENDED", "running OPEN", "coming SCHEDULED", "frozen FROZEN")
+	contains(t, words("campaign", "list"), "over ENDED", "running OPEN", "coming SCHEDULED", "frozen FROZEN")
 }
 
 func TestExportsKeepNotesOutOfTheirRows(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	for _, dataset := range []string{"entries", "orders", "codes", "statements", "report", "activity"} {
 		code, out, notes := coffer(t, "export", dataset, "--server", s.url)
 		if code != 0 || !strings.Contains(out, ",") || strings.Contains(out, "exported rows") || !strings.HasPrefix(notes, "exported rows: ") {
@@ -63,8 +63,8 @@ func TestAPointBeforeThreeDigitsIsNoticed(t *testing.T) {
 func TestSuggestedCommandsQuoteTheCase(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "10.00", "--key", "f")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "10.00", "--key", "f")
 	s.cli(t, "order", "hold", "o", "--benefit", "coupon,budget=SPRING,amount=5.00")
 	s.cli(t, "order", "release", "o")
 	s.cli(t, "order", "commit", "o", "--paid", "--payment", "p", "--revision", "1")

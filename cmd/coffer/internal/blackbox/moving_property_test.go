@@ -98,9 +98,9 @@ func tradeAtRandom(t *testing.T, s *served, random *rand.Rand, codes []string) {
 	actions := []string{
 		"order reserve NEW c --amount 7.40 --code CODE --attribute customer=c; order commit NEW c",
 		"order reserve NEW c --amount 0.01 --code CODE --attribute customer=a; order commit NEW c",
-		"order reverse OLD c --refund NEW --amount 2",
+		"order refund OLD c --refund NEW --amount 2",
 		"code pause CODE", "code resume CODE", "code revoke CODE", "code update CODE --payload NEW", "code update CODE --uses 7",
-		"wallet grant WALLET --amount 3 --expires-in 9d --key NEW", "budget freeze WALLET", "budget unfreeze WALLET",
+		"wallet grant WALLET --amount 3 --expires-in 9d --key NEW", "campaign freeze WALLET", "campaign unfreeze WALLET",
 		"code create B NEW", "code claim B --customer NEW --key k",
 	}
 
@@ -166,7 +166,7 @@ func TestSecondImportEqualsOrReports(t *testing.T) {
 func moveTwice(t *testing.T, random *rand.Rand, dropsColumns bool) {
 	s := serveEnv(t, t.TempDir(), []string{quickWork, "COFFER_GUESSES_LIMIT=100"})
 	for _, tenant := range []string{"default", "both", "second"} {
-		s.script(t, tenant, inputBudget+"limit create each --by customer --uses 2\nbudget create brand/C --currency EUR --limit each\nbudget fund brand/C --amount 1000")
+		s.script(t, tenant, inputBudget+"limit create each --by customer --uses 2\ncampaign create brand/C --currency EUR --limit each\ncampaign fund brand/C --amount 1000")
 	}
 
 	codes := fillAtRandom(t, s, random)

@@ -95,7 +95,7 @@ code check CARD-1 => "balance_minor":"500"
 wallet import <code,balance,status|CARD-2,6,enabled>` + secondCards + `
 code check CARD-2 => "balance_minor":"600"`,
 	"inactive credit": `wallet import <wallet,balance,active|a,5,no|b,5,yes> --currency EUR
-budget freeze b
+campaign freeze b
 wallet import <wallet,balance|a,4|b,5>` + secondCards + `
 wallet get a => FROZEN
 wallet import <wallet,balance,active|a,4,yes|b,5,yes>` + secondCards + ` => "state":{"count":1,"lines":[3]}
@@ -119,7 +119,7 @@ wallet import <customer,grant,balance|c,x,5|c,y,7>` + secondCards + ` => on top 
 wallet import <customer,grant,balance|c,x,5|c,y,7|c,,0>` + secondCards + ` => "owed_minor":{"EUR":1200}
 wallet import <customer,balance|c,12>` + secondCards + ` => on top & nothing was imported`,
 	"other credits stay": `wallet import <wallet,balance|w,50> --currency EUR
-job charge j --wallet w --amount 30
+charge create j --wallet w --amount 30
 wallet grant w --amount 7.77 --free --expires-in 30d --key goodwill
 wallet import <wallet,balance|w,45>` + secondCards + ` => "owed_minor":{"EUR":2277}
 wallet grants w => "777" & "1500"`,

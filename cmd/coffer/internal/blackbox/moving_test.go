@@ -59,7 +59,7 @@ usage import <customer,amount|a,4> --currency EUR --limit monthly => limit month
 limit get monthly --attribute customer=a => "left":"4300"`,
 	"a dry run of benefits": inputBudget + `import <order_id,benefit_key,amount,note|o,c,5,x|o,c,6,|p,c,0,|q,c,2,> --budget B --currency EUR --dry-run` +
 		` => "rejected":2 & "totals_minor":{"EUR":700} & ignored columns: note
-budget get B => "available_minor":"100000"`,
+campaign get B => "available_minor":"100000"`,
 	"all bad rows of a statement": strings.Replace(inputColumns, "FILE", "<Reference,Amount,Currency,Booked|a,x,EUR,TODAY|b,y,EUR,TODAY>", 1) +
 		` --dry-run => amount "x" & amount "y"`,
 	"cents and a column without a heading": inputUnknown + `statement import <Ref,amount_cents,Day,|p-1,5000,TODAY,x> --channel psp --currency EUR` +
@@ -147,7 +147,7 @@ func fillAtRandom(t *testing.T, s *served, random *rand.Rand) (codes []string) {
 		case 0:
 			do("code revoke", code)
 		case 1:
-			try("budget freeze", fmt.Sprint("w-", i))
+			try("campaign freeze", fmt.Sprint("w-", i))
 		}
 		codes = append(codes, code)
 	}
@@ -165,8 +165,8 @@ func TestExportsRoundTrip(t *testing.T) {
 	for _, s := range []*served{from, to} {
 		s.script(t, "default", inputBudget+`limit create each --by customer --uses 2 --per year
 limit create all --amount 500 --currency EUR
-budget create brand/C --currency EUR --limit each --limit all
-budget fund brand/C --amount 1000`)
+campaign create brand/C --currency EUR --limit each --limit all
+campaign fund brand/C --amount 1000`)
 	}
 	codes := fillAtRandom(t, from, rand.New(rand.NewPCG(seed, 0)))
 	export := func(s *served, dataset string, cutoff time.Time) string {

@@ -19,8 +19,8 @@ type codeShop struct {
 func newCodeShop(t *testing.T) codeShop {
 	t.Helper()
 	s := codeShop{serve(t, t.TempDir()), t}
-	s.do("budget create B --currency BRL", "budget fund B --amount 100 --key b", "budget create EMPTY --currency BRL",
-		"budget create YEN --currency JPY", "budget fund YEN --amount 1000 --key yen")
+	s.do("campaign create B --currency BRL", "campaign fund B --amount 100 --key b", "campaign create EMPTY --currency BRL",
+		"campaign create YEN --currency JPY", "campaign fund YEN --amount 1000 --key yen")
 	return s
 }
 

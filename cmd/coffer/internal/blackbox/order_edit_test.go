@@ -9,7 +9,7 @@ func TestRepeatedCommitWarnsOfAHeldEdit(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, line := range []string{
-		"budget create B --currency BRL", "budget fund B --amount 100 --key k",
+		"campaign create B --currency BRL", "campaign fund B --amount 100 --key k",
 		"order hold o --benefit c,budget=B,amount=5", "order commit o --payment P", "order hold o --benefit c,budget=B,amount=6",
 	} {
 		s.cli(t, strings.Fields(line)...)
@@ -26,7 +26,7 @@ func TestPaidCommitWarnsOfWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, line := range []string{
-		"budget create B --currency BRL", "budget fund B --amount 100 --key k",
+		"campaign create B --currency BRL", "campaign fund B --amount 100 --key k",
 		"order hold o --benefit c,budget=B,amount=5", "order hold o --benefit c,budget=B,amount=3",
 	} {
 		s.cli(t, strings.Fields(line)...)

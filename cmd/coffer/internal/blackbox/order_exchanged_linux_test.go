@@ -22,8 +22,8 @@ func typed(t *testing.T, args ...string) (code int, stderr string) {
 func TestReserveWithOrderAndBenefitExchanged(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	must(t, "budget", "create", "SPRING", "--currency", "BRL", "--server", s.url)
-	must(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "k", "--server", s.url)
+	must(t, "campaign", "create", "SPRING", "--currency", "BRL", "--server", s.url)
+	must(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "k", "--server", s.url)
 	reserve := func(first, second string, more ...string) []string {
 		return append([]string{"order", "reserve", first, second, "--budget", "SPRING", "--amount", "1.00", "--server", s.url}, more...)
 	}

@@ -10,8 +10,8 @@ func TestRefundOrderCommand(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	quote := csvFile(t, `{"lines": [{"line_id": "socks", "quantity": 4, "amount_minor": 1000}]}`)
-	s.script(t, "shop", `budget create B --currency EUR
-budget fund B --amount 100 --key k
+	s.script(t, "shop", `campaign create B --currency EUR
+campaign fund B --amount 100 --key k
 wallet create w --currency EUR
 wallet grant w --amount 50 --key bought
 wallet grant w --amount 5 --key trial --expires-in 24h
@@ -33,7 +33,7 @@ order refund o coupon --refund r3 --item socks => "amount_minor":"250"
 order refund o --refund r4 --all --keep-wallets
 order get o => ORDER_STATUS_PARTLY_REFUNDED & "payment_ids":["p"] & "reversed_minor":"1000"
 payment refund p --refund r5 --amount 1 --benefit gift=1.00 => "amount_minor":"100" & !warning
-payment refund p --refund r6 --amount 1 --line socks=1.00 => warning: order o has no benefit "socks"`)
+payment refund p --refund r6 --amount 1 --benefit socks=1.00 => warning: order o has no benefit "socks"`)
 	contains(t, s.cli(t, "order", "get", "o", "--tenant", "shop"), "order o is PARTLY_REFUNDED at revision 1, paid by p", "UNDONE", "7.50")
 	tail := strings.Fields("events tail --beginning --type coffer.order.* --type coffer.payment.* --rows 3 --tenant shop")
 	contains(t, s.cli(t, tail...), "payment.succeeded  o revision 1  p  70.00 EUR", "order.paid", "r  coupon 7.50 EUR  gift 1.50 EUR")
@@ -47,8 +47,8 @@ func TestRefundOrderNeedsOneApproval(t *testing.T) {
 	assistant := newToken(t, tokens, "assistant", "shop", "proposer")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + tokens})
 	run := func(args string) string { return s.may(t, ana, strings.Fields(args)...) }
-	run("budget create B --currency BRL --buckets 4")
-	run("budget fund B --amount 1000 --key k")
+	run("campaign create B --currency BRL --buckets 4")
+	run("campaign fund B --amount 1000 --key k")
 	run("approval policy set refund --above 100 --currency BRL")
 	run("order hold o --benefit a,budget=B,amount=200 --benefit b,budget=B,amount=200")
 	run("order commit o --payment p")
@@ -61,9 +61,9 @@ func TestRefundOrderNeedsOneApproval(t *testing.T) {
 		_, out, errs := s.as(t, step.token, strings.Fields("order refund o "+step.flags)...)
 		_, id, _ := strings.Cut(out+errs, "request ")
 		id, _, _ = strings.Cut(id, " ")
-		contains(t, run("budget get B --json"), `"reversed_minor":"`+step.before+`"`)
+		contains(t, run("campaign get B --json"), `"reversed_minor":"`+step.before+`"`)
 		s.may(t, ben, "approval", "approve", id, "--seen", "1")
-		contains(t, run("budget get B --json"), `"reversed_minor":"`+step.after+`"`)
+		contains(t, run("campaign get B --json"), `"reversed_minor":"`+step.after+`"`)
 	}
 	s.mayNot(t, ana, "APPROVAL_REQUIRED", "order", "refund", "o", "--refund", "3", "--all")
 	run("order refund o --refund 3 --undo")

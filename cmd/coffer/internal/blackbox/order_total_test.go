@@ -11,8 +11,8 @@ func TestCheckoutRolePreviewsOnlyWhatItMaySend(t *testing.T) {
 	tokens := filepath.Join(t.TempDir(), "tokens.yaml")
 	operator, web := newToken(t, tokens, "ana", "shop", "operator"), newToken(t, tokens, "web", "shop", "checkout")
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + tokens})
-	s.may(t, operator, strings.Fields("budget create B --currency BRL")...)
-	s.may(t, operator, strings.Fields("budget fund B --amount 1234.56 --key k")...)
+	s.may(t, operator, strings.Fields("campaign create B --currency BRL")...)
+	s.may(t, operator, strings.Fields("campaign fund B --amount 1234.56 --key k")...)
 
 	out := s.may(t, web, strings.Fields("order hold o --total 100 --benefit a,budget=B,amount=10,currency=BRL --dry-run --json")...)
 	contains(t, out, `"due_minor":"9000"`)
@@ -31,8 +31,8 @@ func TestReversalWaitsForApproval(t *testing.T) {
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + tokens})
 	run := func(args string) string { return s.may(t, operator, strings.Fields(args)...) }
 
-	run("budget create B --currency BRL")
-	run("budget fund B --amount 1000 --key k")
+	run("campaign create B --currency BRL")
+	run("campaign fund B --amount 1000 --key k")
 	run("approval policy set refund --above 100 --currency BRL")
 	contains(t, run("order hold o --total 230 --benefit a,budget=B,amount=200"), "total 230.00 BRL, due 30.00 BRL")
 	contains(t, run("order commit o --paid --payment p --payment-amount 32"), "verdict: OVERPAID by 2.00 BRL, revision 1")
@@ -50,5 +50,5 @@ func TestReversalWaitsForApproval(t *testing.T) {
 	id, _, _ = strings.Cut(id, " ")
 	s.may(t, approver, "approval", "approve", id, "--seen", "1")
 	contains(t, run("order get o"), "verdict: UNPAID")
-	contains(t, run("budget get B --json"), `"reversed_minor":"20000"`)
+	contains(t, run("campaign get B --json"), `"reversed_minor":"20000"`)
 }

@@ -25,31 +25,31 @@ func tidy(t *testing.T, out string) {
 func TestBudgetOutput(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	const again = "already done; this is the original response, the budget may have changed since (coffer campaign get SPRING)"
-	create := []string{"budget", "create", "SPRING", "--currency", "BRL", "--over-percent", "10", "--over-amount", "5.00", "--max-lifetime", "36h", "--reversal-sink", "POOL"}
-	s.cli(t, "budget", "create", "POOL", "--currency", "BRL")
-	contains(t, s.cli(t, create...), "budget SPRING created\n\n", "0.00")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "50.00", "--key", "k1")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "20.00")
+	const again = "already done; this is the original response, the campaign may have changed since (coffer campaign get SPRING)"
+	create := []string{"campaign", "create", "SPRING", "--currency", "BRL", "--over-percent", "10", "--over-amount", "5.00", "--max-lifetime", "36h", "--reversal-sink", "POOL"}
+	s.cli(t, "campaign", "create", "POOL", "--currency", "BRL")
+	contains(t, s.cli(t, create...), "campaign SPRING created\n\n", "0.00")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "50.00", "--key", "k1")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "20.00")
 	out := s.cli(t, create...)
-	if contains(t, out, "budget SPRING created\n"+again); strings.Contains(untimed(out), "0.00") {
+	if contains(t, out, "campaign SPRING created\n"+again); strings.Contains(untimed(out), "0.00") {
 		t.Errorf("a replayed create shows a table:\n%s", out)
 	}
-	contains(t, s.cli(t, "budget", "fund", "SPRING", "--amount", "50.00", "--key", "k1"), again, "50.00")
+	contains(t, s.cli(t, "campaign", "fund", "SPRING", "--amount", "50.00", "--key", "k1"), again, "50.00")
 	for _, op := range []string{"defund --amount 1.00", "freeze", "unfreeze", "close"} {
 		words := strings.Fields(op)
-		args := append([]string{"budget", words[0], "SPRING", "--key", "k-" + words[0]}, words[1:]...)
+		args := append([]string{"campaign", words[0], "SPRING", "--key", "k-" + words[0]}, words[1:]...)
 		if out := s.cli(t, args...); strings.Contains(out, again) {
 			t.Errorf("%s says that it was done before:\n%s", op, out)
 		}
 		contains(t, s.cli(t, args...), again)
 	}
-	out = s.cli(t, "budget", "get", "SPRING")
-	contains(t, out, "over-commit 10 % or 5.00 BRL, whichever is larger", "refunds once it is closed go to budget POOL", "maximum hold lifetime 1 day 12 hours")
+	out = s.cli(t, "campaign", "get", "SPRING")
+	contains(t, out, "over-commit 10 % or 5.00 BRL, whichever is larger", "refunds once it is closed go to campaign POOL", "maximum hold lifetime 1 day 12 hours")
 	tidy(t, out)
-	contains(t, s.cli(t, "budget", "get", "POOL"), "over-commit none", "go to this budget", "7 days")
+	contains(t, s.cli(t, "campaign", "get", "POOL"), "over-commit none", "go to this campaign", "7 days")
 	// The message uses major units, but the suggested command uses minor units.
-	const short = "budget defund POOL --minor 12345"
+	const short = "campaign defund POOL --minor 12345"
 	fails(t, exitFailed, "amount 123.45 BRL ", append(strings.Fields(short), "--server", s.url)...)
 	fails(t, exitFailed, "(allowed: 0.00 BRL)", append(strings.Fields(short), "--server", s.url)...)
 	fails(t, exitFailed, `amount_minor 12345 `, append(strings.Fields(short), "--json", "--server", s.url)...)
@@ -58,8 +58,8 @@ func TestBudgetOutput(t *testing.T) {
 func TestReplayToCutoff(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "50.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "50.00")
 	if out := s.cli(t, "ledger", "replay", "B"); !strings.HasSuffix(out, "Z, a snapshot\nreplay: ok\n") {
 		t.Errorf("replay:\n%s", out)
 	}
@@ -75,8 +75,8 @@ func TestReplayToCutoff(t *testing.T) {
 func TestOrderOutput(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00")
 	// The README's IDs plus a timestamp make the row wider than a screen.
 	out := s.cli(t, "order", "reserve", "o-1001", "coupon:SPRING", "--budget", "SPRING", "--amount", "12.50")
 	contains(t, out, "expires", "Z\n", " entry      0/3\n")
@@ -105,10 +105,10 @@ func TestOrderOutput(t *testing.T) {
 func TestReverseAll(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00")
 	s.cli(t, "order", "reserve", "o", "b", "--budget", "B", "--amount", "12.50")
-	reverse := []string{"order", "reverse", "o", "b", "--refund"}
+	reverse := []string{"order", "refund", "o", "b", "--refund"}
 	at := func(args ...string) []string { return append(append(reverse, args...), "--server", s.url) }
 	fails(t, exitFailed, "nothing to refund", at("r-1", "--all")...)
 	for _, amount := range []string{"--all", "--amount=1"} {

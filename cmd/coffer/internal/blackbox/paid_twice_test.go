@@ -9,8 +9,8 @@ import (
 func TestRefundClosesTheCaseOfASecondPayment(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100")
 	s.cli(t, "order", "hold", "o", "--revision", "1", "--benefit", "coupon,budget=SPRING,amount=10")
 	for _, payment := range []string{"p-1", "p-2"} {
 		s.cli(t, "order", "commit", "o", "--paid", "--payment", payment, "--revision", "1")

@@ -10,8 +10,8 @@ import (
 func TestPaymentsByCommand(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
 	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "10.00")
 	contains(t, s.cli(t, "payment", "channel", "set", "acme", "--idempotent", "--url", "http://"+nowhere()+"/ask", "--ladder", "1h,2h", "--not-paid-after", "1s"), "secret whsec_", "1h, 2h", "idempotent")
 	contains(t, s.cli(t, "payment", "channel", "list"), "http://"+nowhere()+"/ask")
@@ -29,7 +29,7 @@ func TestPaymentsByCommand(t *testing.T) {
 	contains(t, s.cli(t, "payment", "settle", "p-1", "--result", "succeeded", "--reason", "the bank says so"), "SUCCEEDED")
 	contains(t, s.cli(t, "case", "list"), "no cases")
 	contains(t, s.cli(t, "case", "get", "STATE_DIFFERS/p-1"), "closed at", "the bank says so", "how the latest cases of this kind ended")
-	contains(t, s.cli(t, "payment", "refund", "p-1", "--refund", "r-1", "--amount", "30.00", "--line", "coupon=300"), "REFUNDING", "69.90")
+	contains(t, s.cli(t, "payment", "refund", "p-1", "--refund", "r-1", "--amount", "30.00", "--benefit", "coupon=300"), "REFUNDING", "69.90")
 	contains(t, s.cli(t, "payment", "report", "p-1", "--refund", "r-1", "--result", "succeeded"), "SUCCEEDED", "69.90")
 	contains(t, s.cli(t, "order", "get", "o-1", "coupon"), "PARTLY_REVERSED", "3.00")
 	fails(t, exitFailed, "(allowed: up to 69.90 BRL)", "payment", "refund", "p-1", "--refund", "r-2", "--amount", "70.00", "--server", s.url)
@@ -55,8 +55,8 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 	s := serve(t, t.TempDir())
 	run := func(args string) string { return s.cli(t, strings.Fields(args)...) }
 
-	run("budget create A --currency USD")
-	run("budget fund A --amount 10 --key f")
+	run("campaign create A --currency USD")
+	run("campaign fund A --amount 10 --key f")
 	run("order hold o --benefit a,budget=A,amount=10")
 	run("order release o")
 	run("order commit o --paid --payment p")
@@ -70,8 +70,8 @@ func TestCasesOfADuplicateWarnOfCostlySteps(t *testing.T) {
 	s := serve(t, t.TempDir())
 	run := func(args string) string { return s.cli(t, strings.Fields(args)...) }
 
-	run("budget create A --currency USD")
-	run("budget fund A --amount 10 --key f")
+	run("campaign create A --currency USD")
+	run("campaign fund A --amount 10 --key f")
 	run("order hold o --revision 1 --total 100 --benefit a,budget=A,amount=10")
 	run("payment start p1 --order o --revision 1 --amount 90 --currency USD --channel bank")
 	run("payment start p2 --order o --revision 1 --amount 90 --currency USD --channel bank --supersedes p1")

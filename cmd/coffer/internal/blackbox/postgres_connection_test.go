@@ -156,7 +156,7 @@ func TestNodeWaitsForPostgres(t *testing.T) {
 	s := startWaitingNode(t, address)
 	program(t, postgresPath, "start", dir, address)
 	until(t, "the node to serve", func() bool { return len(s.log.url) > 0 })
-	must(t, "budget", "create", "B", "--currency", "BRL", "--server", <-s.log.url)
+	must(t, "campaign", "create", "B", "--currency", "BRL", "--server", <-s.log.url)
 
 	fails(t, exitFailed, "misspelled", "serve", "--store", "postgres://postgres@"+address+"/postgres?misspelled=1")
 }

@@ -74,8 +74,8 @@ func noiseOrder(i int) *cofferv1.ReserveRequest {
 // makeNoise keeps the nodes writing, on a budget whose orders may be lost.
 func (d *restoreDrill) makeNoise() {
 	server := "--server=" + d.nodes[0].url
-	must(d.T, "budget", "create", "NOISE", "--currency", "BRL", server)
-	must(d.T, "budget", "fund", "NOISE", "--amount", "10000.00", "--key", "noise", server)
+	must(d.T, "campaign", "create", "NOISE", "--currency", "BRL", server)
+	must(d.T, "campaign", "fund", "NOISE", "--amount", "10000.00", "--key", "noise", server)
 
 	d.wg.Go(func() {
 		for i := 1; !d.stop.Load() && pause.For(d.Context(), 20*time.Millisecond); i++ {

@@ -152,8 +152,8 @@ func TestAuditOfAReplica(t *testing.T) {
 	needPostgres(t)
 	pair := startPostgresPair(t)
 	s := serve(t, pair.locationOfRole("synchronous_commit = remote_apply"))
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00", "--key", "k")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00", "--key", "k")
 
 	replica := "postgres://coffer@" + pair.standby.address + "/postgres"
 	contains(t, must(t, "audit", "--store", replica), "audit: ok")
@@ -177,11 +177,11 @@ func TestDeniedFunctions(t *testing.T) {
 	fails(t, exitFailed, "NO_LEDGER", "store", "check", "--store", place)
 
 	s := serve(t, place)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	contains(t, must(t, "store", "check", "--store", place), "only a running node can notice", "store: ok")
 
 	pair.failOver()
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00", "--key", "k")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00", "--key", "k")
 	contains(t, s.cli(t, "audit"), "audit: ok")
 }
 

@@ -98,8 +98,8 @@ func TestNothingIsAcknowledgedWithoutTheStandby(t *testing.T) {
 	needPostgres(t)
 	pair := startPostgresPair(t)
 	s := serve(t, pair.location())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "1")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00", "--key", "k")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--buckets", "1")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00", "--key", "k")
 	program(t, postgresPath, "stop", pair.standby.dir)
 	version := func() string {
 		return program(t, postgresPath, "sql", pair.primary.dir, "SELECT version FROM coffer.head")

@@ -13,8 +13,8 @@ func TestDryRunShowsLimitsAndEvents(t *testing.T) {
 		return strings.Join(strings.Fields(s.cli(t, strings.Fields(args)...)), " ")
 	}
 	run("limit create thrice --by customer --uses 3")
-	run("budget create SUMMER --currency BRL --limit thrice")
-	run("budget fund SUMMER --amount 100")
+	run("campaign create SUMMER --currency BRL --limit thrice")
+	run("campaign fund SUMMER --amount 100")
 	const voucher = " --budget SUMMER --amount 30.00 --attribute customer=c-17 --quote testdata/basket.json"
 	run("order reserve o-31 first" + voucher)
 	run("order commit o-31 first")

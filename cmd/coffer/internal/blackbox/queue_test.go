@@ -109,9 +109,9 @@ type cliFact struct {
 func TestFactCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
-	refund := []string{"fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--line", "coupon:A=300"}
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
+	refund := []string{"fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--benefit", "coupon:A=300"}
 	contains(t, s.cli(t, refund...), "PENDING", "nothing is reserved yet")
 	s.cli(t, "order", "reserve", "o-1", "coupon:A", "--budget", "SPRING", "--amount", "12.50")
 	pay := []string{"fact", "submit", "shop", "e-1", "payment-succeeded", "o-1", "--reference", "p-1", "--json"}
@@ -127,11 +127,11 @@ func TestFactCommands(t *testing.T) {
 		t.Errorf("exit code %d, %s", code, out)
 	}
 	contains(t, s.cli(t, refund...), "already submitted; showing the current fact", "APPLIED", "REVERSE", "3.00 BRL")
-	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--line", "coupon:A=301", "--server", s.url)
+	fails(t, exitFailed, "IDEMPOTENCY_CONFLICT", "fact", "submit", "shop", "e-2", "refund-succeeded", "o-1", "--reference", "r-1", "--benefit", "coupon:A=301", "--server", s.url)
 	fails(t, exitFailed, "facts[0].lines 0 is below the minimum count", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--reference", "r-1", "--server", s.url)
-	fails(t, exitUsage, "--line is \"coupon:A=x\"", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--line", "coupon:A=x")
-	s.cli(t, "fact", "submit", "shop", "e-4", "order-cancelled", "o-2", "--line", "coupon:A")
-	contains(t, s.cli(t, "fact", "submit", "shop", "e-5", "payment-succeeded", "o-2", "--reference", "p-2", "--line", "coupon:A"), "EXCEPTION", "had been cancelled before it was reserved")
+	fails(t, exitUsage, "--benefit is \"coupon:A=x\"", "fact", "submit", "shop", "e-3", "refund-succeeded", "o-1", "--benefit", "coupon:A=x")
+	s.cli(t, "fact", "submit", "shop", "e-4", "order-cancelled", "o-2", "--benefit", "coupon:A")
+	contains(t, s.cli(t, "fact", "submit", "shop", "e-5", "payment-succeeded", "o-2", "--reference", "p-2", "--benefit", "coupon:A"), "EXCEPTION", "had been cancelled before it was reserved")
 	contains(t, s.cli(t, "fact", "list"), "e-5", "EXCEPTION")
 	contains(t, s.cli(t, "fact", "list", "--state", "pending"), "no facts in state pending")
 	contains(t, s.cli(t, "fact", "list", "--state", "all", "--rows", "2"), "more with --page ")
@@ -142,11 +142,11 @@ func TestFactCommands(t *testing.T) {
 	fails(t, exitFailed, "FACT_NOT_FOUND", "fact", "get", "shop", "e-9", "--server", s.url)
 	s.cli(t, "wallet", "create", "w", "--currency", "BRL")
 	s.cli(t, "wallet", "grant", "w", "--amount", "10.00", "--key", "k")
-	s.cli(t, "job", "charge", "j", "--wallet", "w", "--amount", "4.00")
+	s.cli(t, "charge", "create", "j", "--wallet", "w", "--amount", "4.00")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1", "job-failed", "j"), "APPLIED", "REFUND")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-1b", "job-failed", "j"), "APPLIED", "REFUND was already applied at 20", "before this fact\n")
 	contains(t, s.cli(t, "fact", "submit", "renderer", "e-2", "job-succeeded", "j"), "APPLIED", "RECLAIM_CHARGE", "by this fact")
-	contains(t, s.cli(t, "job", "get", "j"), "DELIVERED", "4.00")
+	contains(t, s.cli(t, "charge", "get", "j"), "DELIVERED", "4.00")
 	contains(t, s.cli(t, "order", "explain", "o-1"), "r-1")
 	s.cli(t, "audit")
 }

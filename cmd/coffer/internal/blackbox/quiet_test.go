@@ -67,8 +67,8 @@ func TestRestoredCopyIsQuiet(t *testing.T) {
 	}
 	s := serveEnv(t, dir, env)
 	s.cli(t, "events", "sinks", "create", "shop", "--webhook", srv.URL+"/hook", "--beginning")
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f")
 	s.cli(t, "payment", "channel", "set", "acme", "--url", srv.URL+"/ask", "--ladder", "1s,2s,3s,4s,5s,6s,7s,8s,9s,10s,11s,12s,13s,14s")
 	s.cli(t, "payment", "start", "p-1", "--order", "o-1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme")
 	s.cli(t, "payment", "report", "p-1", "--result", "unknown")

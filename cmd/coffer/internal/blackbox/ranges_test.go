@@ -30,27 +30,27 @@ func TestRanges(t *testing.T) {
 		{"wallet create W --currency CREDIT --debt-cap -1", "--debt-cap is -1 (allowed: 0 or more)"},
 		{"wallet create W --currency CREDIT --overdraft=-0.5", "--overdraft is -0.5 (allowed: 0 or more)"},
 		{"wallet create W --currency CREDIT --over-percent -1", "--over-percent is -1 (allowed: 0 to 1000)"},
-		{"budget create B --currency BRL --over-percent=1001", "--over-percent is 1001 (allowed: 0 to 1000)"},
-		{"budget create B --currency BRL --over-amount -1", "--over-amount is -1 (allowed: 0 or more)"},
-		{"budget create B --currency BRL --max-lifetime 0s", "--max-lifetime is 0s (allowed: 1s to 9600h)"},
-		{"budget create B --currency BRL --max-lifetime 5", `--max-lifetime is 5 (allowed: 1s to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
-		{"budget reshard B 0", "<buckets> is 0 (allowed: 1 to 256)"},
-		{"budget reshard B x", `<buckets> is "x" (allowed: 1 to 256)`},
-		{"budget list --rows 0", "--rows is 0 (allowed: 1 to 1000)"},
+		{"campaign create B --currency BRL --over-percent=1001", "--over-percent is 1001 (allowed: 0 to 1000)"},
+		{"campaign create B --currency BRL --over-amount -1", "--over-amount is -1 (allowed: 0 or more)"},
+		{"campaign create B --currency BRL --max-lifetime 0s", "--max-lifetime is 0s (allowed: 1s to 9600h)"},
+		{"campaign create B --currency BRL --max-lifetime 5", `--max-lifetime is 5 (allowed: 1s to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
+		{"campaign reshard B 0", "<buckets> is 0 (allowed: 1 to 256)"},
+		{"campaign reshard B x", `<buckets> is "x" (allowed: 1 to 256)`},
+		{"campaign list --rows 0", "--rows is 0 (allowed: 1 to 1000)"},
 		{"events tail --rows -1", "--rows is -1 (allowed: 0 or more)"},
 		{"events tail --since 0s", "--since is 0s (allowed: more than 0s)"},
 		{"order reserve o b --budget B --amount 1 --attempt 0", "--attempt is 0 (allowed: 1 to 16)"},
 		{"order commit o b --amount 0", "--amount is 0 (allowed: more than 0)"},
-		{"order reverse o b --refund r --line l --quantity 2 --quantity -1", "--quantity is -1 (allowed: 1 to 1000000000)"},
+		{"order refund o b --refund r --item l=2 --item m=-1", `--item is "m=-1" (allowed: LINE, or LINE=UNITS with a positive whole number)`},
 		{"queue enqueue q j --delay -1s", "--delay is -1s (allowed: 0s to 720h)"},
 		{"queue lease q --max 101", "--max is 101 (allowed: 1 to 100)"},
 		{"bench run --duplicates -1", "duplicates is -1 (allowed: 0 to 1)"},
 		{"bench run --duplicates x", `--duplicates is "x" (allowed: a number)`},
 		{"bench run --callers x", `--callers is "x" (allowed: a whole number)`},
 		{"demo --orders -1", "--orders is -1 (allowed: 200 to 1000000)"},
-		{"budget freeze --json -1", "bool value must be"},
+		{"campaign freeze --json -1", "bool value must be"},
 		{"demo --orders", "coffer: --orders has no value (allowed: 200 to 1000000)\n"},
-		{"budget create B --currency", "coffer: --currency has no value\n"},
+		{"campaign create B --currency", "coffer: --currency has no value\n"},
 	} {
 		fails(t, exitUsage, tc.words, strings.Fields(tc.args)...)
 	}
@@ -61,8 +61,8 @@ func TestLegalZero(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	contains(t, s.cli(t, "wallet", "create", "W", "--currency", "CREDIT", "--debt-cap", "0", "--overdraft", "0", "--over-percent", "0", "--over-amount", "0"), "wallet W created")
-	contains(t, s.cli(t, "budget", "create", "B", "--currency", "BRL", "--over-percent", "1000", "--over-amount", "0", "--max-lifetime", "9600h"), "budget B created")
-	contains(t, s.cli(t, "budget", "fund", "B", "--amount", "1", "--key", "-5"), "funded")
+	contains(t, s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--over-percent", "1000", "--over-amount", "0", "--max-lifetime", "9600h"), "campaign B created")
+	contains(t, s.cli(t, "campaign", "fund", "B", "--amount", "1", "--key", "-5"), "funded")
 	s.cli(t, "ledger", "entries", "B", "--bucket", "0", "--rows", "1000")
 }
 
@@ -71,7 +71,7 @@ func TestRangesAreTheLedgers(t *testing.T) {
 	free := map[string]bool{"seed": true} // any number
 	want := map[string]string{
 		"--buckets": fmt.Sprint("1 to ", ledger.MaxBuckets), "--bucket": fmt.Sprint("0 to ", ledger.MaxBuckets),
-		"--attempt": fmt.Sprint("1 to ", ledger.MaxAttempts), "--quantity": fmt.Sprint("1 to ", ledger.MaxQuantity),
+		"--attempt":      fmt.Sprint("1 to ", ledger.MaxAttempts),
 		"--max-lifetime": "1s to " + hours(ledger.MaxLifetimeLimit), "--ttl": "1ms to " + hours(ledger.MaxLifetimeLimit),
 		"--batch": fmt.Sprint("1 to ", client.MaxBatch), "--set": fmt.Sprint("1 to ", uint64(schema.MaxIncarnation)),
 		"--max-attempts": fmt.Sprint("1 to ", queue.LimitMaxAttempts), "--backoff-base": fmt.Sprint(queue.MinBackoff, " to ", hours(queue.LimitBackoff)),

@@ -9,16 +9,16 @@ func TestRequireConfirmedFailsUntilAllRegionsHaveTheChange(t *testing.T) {
 	t.Parallel()
 	eu, us := serve(t, t.TempDir()), serve(t, t.TempDir())
 	eu.cli(t, "limit", "create", "first", "--uses", "10", "--all-regions")
-	eu.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--region", "eu", "--limit", "first")
-	eu.cli(t, "budget", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
-	us.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--region", "us")
+	eu.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "eu", "--limit", "first")
+	eu.cli(t, "campaign", "fund", "SPRING", "--amount", "1000.00", "--key", "k")
+	us.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "us")
 	eu.cli(t, "region", "add", "us", "--address", us.url) // us cannot fetch from eu yet
 
 	changes := [][]string{
 		{"code", "create", "SPRING", "SAVE20", "--uses", "20", "--all-regions"},
 		{"code", "pause", "SAVE20"},
 		{"limit", "pause", "first"},
-		{"budget", "freeze", "SPRING", "--key", "stop"},
+		{"campaign", "freeze", "SPRING", "--key", "stop"},
 	}
 	for _, args := range changes {
 		code, _, stderr := coffer(t, append(args, "--require-confirmed", "--json", "--server", eu.url)...)

@@ -5,9 +5,9 @@ import "testing"
 func TestRevokeNamesTheRegions(t *testing.T) {
 	t.Parallel()
 	eu, us := serve(t, t.TempDir()), serve(t, t.TempDir())
-	eu.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--region", "eu")
+	eu.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "eu")
 	eu.cli(t, "code", "create", "SPRING", "SAVE20")
-	us.cli(t, "budget", "create", "SPRING", "--currency", "BRL", "--region", "us")
+	us.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "us")
 	us.cli(t, "code", "create", "SPRING", "SAVE20")
 
 	eu.cli(t, "region", "add", "us", "--address", us.url) // us cannot fetch from eu yet

@@ -77,7 +77,7 @@ func TestRegions(t *testing.T) {
 		a := &regionProcess{T: t, name: name, dir: t.TempDir(), secrets: secrets}
 		a.start()
 		t.Cleanup(a.kill)
-		a.cli("budget", "create", "SPRING", "--currency", "BRL", "--region", name)
+		a.cli("campaign", "create", "SPRING", "--currency", "BRL", "--region", name)
 		all[name] = a
 	}
 	known := func(a *regionProcess) { // registers the address with the other regions
@@ -90,7 +90,7 @@ func TestRegions(t *testing.T) {
 	for _, a := range all {
 		known(a)
 	}
-	all["eu"].cli("budget", "fund", "SPRING", "--minor", fmt.Sprint(funds))
+	all["eu"].cli("campaign", "fund", "SPRING", "--minor", fmt.Sprint(funds))
 	for _, a := range all {
 		until(t, "region "+a.name+" to get a share", func() bool { return a.available() > 0 })
 	}

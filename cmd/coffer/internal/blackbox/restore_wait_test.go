@@ -77,7 +77,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	// A lost saga's charge is resent by itself, and the saga does not repeat it.
 	saga := filepath.Join(t.TempDir(), "saga.yaml")
 	os.WriteFile(saga, []byte("{name: s, steps: [{name: b, command: charge, with: {wallet: other, currency: USD, amount_minor: 500}}]}"), 0o600)
-	send("again", "job charge saga-1 --wallet other --amount 5 --resent", true)
+	send("again", "charge create saga-1 --wallet other --amount 5 --resent", true)
 	send("again", "saga start "+saga+" --id saga-1 --resent", true)
 
 	send("ops", "cluster live", true)

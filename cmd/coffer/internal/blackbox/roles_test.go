@@ -27,8 +27,8 @@ func serveRoles(t *testing.T, store string, roles ...string) (*served, func(role
 func TestCheckoutRoleHoldsCodesWithoutTheirCurrency(t *testing.T) {
 	t.Parallel()
 	_, as := serveRoles(t, t.TempDir(), "operator", "checkout")
-	as("operator", "budget create ONE --currency BRL")
-	as("operator", "budget fund ONE --amount 100.00")
+	as("operator", "campaign create ONE --currency BRL")
+	as("operator", "campaign fund ONE --amount 100.00")
 	as("operator", "code create ONE HELLO --per-customer 1")
 	for range 2 {
 		contains(t, as("checkout", "order hold o --revision 1 --attribute customer=c --benefit b,code=HELLO,amount=10"), "10.00")
@@ -48,7 +48,7 @@ func TestStaffRolesOnTheCommandLine(t *testing.T) {
 	as("operator", "wallet create stolen --currency BRL")
 	as("operator", "code create stolen "+card)
 
-	for _, line := range []string{"code pause " + card, "code revoke " + card + " --reason stolen", "budget freeze stolen"} {
+	for _, line := range []string{"code pause " + card, "code revoke " + card + " --reason stolen", "campaign freeze stolen"} {
 		if out := as("support", line); strings.Contains(out, card) {
 			t.Errorf("%s prints the code: %s", line, out)
 		}

@@ -14,8 +14,8 @@ import (
 func TestSagaCommands(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "f")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f")
 	dir := t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
@@ -43,7 +43,7 @@ steps:
 	contains(t, s.cli(t, "saga", "compensate", "o-17", "--reason", "he left"), "compensation begins: he left", "no worker started it in time")
 	until(t, "the end", func() bool { return strings.Contains(s.cli(t, "saga", "get", "o-17"), "all steps are undone") })
 	contains(t, s.cli(t, "order", "explain", "o-17"), "saga o-17 (checkout): compensation begins: he left", "reserved 12.50 BRL")
-	contains(t, s.cli(t, "budget", "get", "SPRING"), "100.00")
+	contains(t, s.cli(t, "campaign", "get", "SPRING"), "100.00")
 	contains(t, must(t, "saga", "schema"), `"steps"`)
 
 	secret := file("saga.secret", participanttest.Secret+"\n")

@@ -72,8 +72,8 @@ func newLargeTenant(t *testing.T, name string, nodes int) *largeTenant {
 	t.Cleanup(w.stop)
 	w.start()
 	for i := range scaleCampaigns {
-		w.command("budget create", scaleCampaign(i), "--currency EUR --buckets 4")
-		w.command("budget fund", scaleCampaign(i), "--amount 100000000")
+		w.command("campaign create", scaleCampaign(i), "--currency EUR --buckets 4")
+		w.command("campaign fund", scaleCampaign(i), "--amount 100000000")
 	}
 	return w
 }

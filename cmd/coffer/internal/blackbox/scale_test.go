@@ -112,7 +112,7 @@ func (w *largeTenant) timeReads(month string, limits map[string]time.Duration) {
 }
 
 func (w *largeTenant) listCampaigns() {
-	w.expect("listed campaigns", int64(strings.Count(w.command("budget list"), "summer-")), scaleCampaigns)
+	w.expect("listed campaigns", int64(strings.Count(w.command("campaign list"), "summer-")), scaleCampaigns)
 }
 
 func (w *largeTenant) report(month string, shares bool) *cofferv1.GetReportResponse {
@@ -156,9 +156,9 @@ func (w *largeTenant) timeScanners() {
 	}
 
 	name := fmt.Sprint("winter-", w.wallets)
-	w.command("budget create", name, "--currency EUR --buckets 2")
-	w.command("budget fund", name, "--amount 1000")
-	w.command("budget update", name, "--alert-spent 40")
+	w.command("campaign create", name, "--currency EUR --buckets 2")
+	w.command("campaign fund", name, "--amount 1000")
+	w.command("campaign update", name, "--alert-spent 40")
 	for _, s := range waiting {
 		s.before = w.metric(s.metric)
 	}

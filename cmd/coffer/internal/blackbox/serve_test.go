@@ -202,8 +202,8 @@ func TestDevFaults(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
 	s := dev(t, &out, "--temp", "--faults", "7", "--json")
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
-	s.cli(t, "budget", "get", "SPRING")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "get", "SPRING")
 	contains(t, s.log.String(), "/faults lists them", `fault="answer lost"`, `request={"budget":"SPRING"}`)
 	s.end(t)
 	want := `{"faults":[{"call":"GetBudget","fault":"answer lost","times":1},{"call":"GetBudget","fault":"request lost","times":1}],"seed":7}`

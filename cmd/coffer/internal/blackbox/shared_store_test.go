@@ -23,8 +23,8 @@ func TestCommandsOnCluster(t *testing.T) {
 	fails(t, exitFailed, "there is no ledger in the store", "store", "check", "--store", place)
 	fails(t, exitFailed, "there is no ledger in the store", "expiry", "rebuild", "--store", place)
 	s := serve(t, place)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL", "--buckets", "4")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00", "--key", "k")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL", "--buckets", "4")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00", "--key", "k")
 	s.cli(t, "order", "reserve", "o1", "b", "--budget", "B", "--amount", "10.00")
 	s.cli(t, "order", "commit", "o1", "b")
 	checkAudit(t, s.cli(t, "audit"))
@@ -42,7 +42,7 @@ func TestCommandsOnCluster(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 	s.end(t)
 	s = serve(t, place)
-	contains(t, s.cli(t, "budget", "get", "B"), "89.00", "10.00")
+	contains(t, s.cli(t, "campaign", "get", "B"), "89.00", "10.00")
 }
 
 // Two uncoordinated processes send separate and shared orders to one hot bucket concurrently. Each command must take

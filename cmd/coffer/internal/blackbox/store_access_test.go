@@ -16,6 +16,6 @@ func TestNodeSellsIfItCannotMakeItsStorePrivate(t *testing.T) {
 	}
 
 	s := serve(t, dir)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	contains(t, s.log.String(), "other users may have access to the store")
 }

@@ -80,7 +80,7 @@ func newRows(t *testing.T) string {
 		"wallet transfer card friend --amount 1.00",
 		"order hold cart --revision 1 --benefit b,wallet=card,amount=5.00",
 		"order commit cart --revision 1 --payment p",
-		"budget create ONE --currency BRL",
+		"campaign create ONE --currency BRL",
 		"code create ONE HELLO --per-customer 1",
 		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
 		"wallet import " + csvFile(t, "wallet,balance,currency\nmoved,1,BRL\n"),
@@ -177,8 +177,8 @@ func TestCopyLosesNoEvent(t *testing.T) {
 		}
 		if i == 0 {
 			s.cli(t, "events", "sinks", "create", "shop", "--webhook", hook.URL)
-			s.cli(t, "budget", "create", "ONE", "--currency", "BRL")
-			s.cli(t, "budget", "fund", "ONE", "--amount", "100.00")
+			s.cli(t, "campaign", "create", "ONE", "--currency", "BRL")
+			s.cli(t, "campaign", "fund", "ONE", "--amount", "100.00")
 		} else {
 			s.cli(t, "events", "sinks", "resume", "shop")
 			if got := replay(); got != heads || got == "" {

@@ -27,7 +27,7 @@ func TestCopyToAnUnusedLedger(t *testing.T) {
 		contains(t, must(t, "audit", "--store", to), "audit: ok")
 		from = to
 	}
-	contains(t, serve(t, from).cli(t, "budget", "get", "B"), "99.00")
+	contains(t, serve(t, from).cli(t, "campaign", "get", "B"), "99.00")
 }
 
 func TestCopySparesADestinationInUse(t *testing.T) {

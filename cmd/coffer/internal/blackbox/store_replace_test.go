@@ -19,7 +19,7 @@ func TestRestoreReplacesAStore(t *testing.T) {
 	snapshot := snapshotOf(t, dir)
 
 	s := serve(t, dir)
-	s.cli(t, "budget", "fund", "B", "--amount", "700.00")
+	s.cli(t, "campaign", "fund", "B", "--amount", "700.00")
 	fails(t, exitFailed, "stop the node first", "store", "restore", snapshot, dir, "--replace")
 	s.end(t)
 
@@ -35,11 +35,11 @@ func TestRestoreReplacesAStore(t *testing.T) {
 
 	restored := serve(t, dir)
 	contains(t, restored.log.String(), "restored copy in standby")
-	contains(t, restored.cli(t, "budget", "get", "B"), " 99.00")
+	contains(t, restored.cli(t, "campaign", "get", "B"), " 99.00")
 
 	former := serve(t, old)
 	contains(t, former.log.String(), "restored copy in standby")
-	contains(t, former.cli(t, "budget", "get", "B"), " 799.00")
+	contains(t, former.cli(t, "campaign", "get", "B"), " 799.00")
 }
 
 func TestRestoreReplacesTheTargetOfALink(t *testing.T) {

@@ -32,8 +32,8 @@ func newLedger(t *testing.T) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "store")
 	s := serve(t, dir)
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
-	s.cli(t, "budget", "fund", "B", "--amount", "100.00")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "fund", "B", "--amount", "100.00")
 	s.cli(t, "order", "reserve", "o1", "b", "--budget", "B", "--amount", "1.00")
 	s.end(t)
 	return dir

@@ -15,13 +15,13 @@ func TestTablesAt80Columns(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, name := range []string{"SPRING", "SUMMER"} {
-		s.cli(t, "budget", "create", name, "--currency", "BRL")
-		s.cli(t, "budget", "fund", name, "--amount", "1250000.00")
+		s.cli(t, "campaign", "create", name, "--currency", "BRL")
+		s.cli(t, "campaign", "fund", name, "--amount", "1250000.00")
 	}
-	s.cli(t, "budget", "freeze", "SUMMER")
+	s.cli(t, "campaign", "freeze", "SUMMER")
 	var errs bytes.Buffer
 	got := terminaltest.Run(t, func(tty *os.File) {
-		run(t.Context(), []string{"coffer", "budget", "list", "--server", s.url}, tty, &errs, nil)
+		run(t.Context(), []string{"coffer", "campaign", "list", "--server", s.url}, tty, &errs, nil)
 	})
 	want := []string{
 		"all rows: currency BRL",

@@ -57,33 +57,33 @@ func TestTokensEndToEnd(t *testing.T) {
 	}
 	s := serveEnv(t, t.TempDir(), []string{"COFFER_TOKENS=" + file}, "--log-level", "debug")
 
-	s.may(t, ops, "budget", "create", "SPRING", "--currency", "BRL", "--tenant", "shop")
-	s.may(t, ops, "budget", "fund", "SPRING", "--amount", "100.00", "--key", "k1", "--tenant", "shop")
+	s.may(t, ops, "campaign", "create", "SPRING", "--currency", "BRL", "--tenant", "shop")
+	s.may(t, ops, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "k1", "--tenant", "shop")
 	contains(t, s.may(t, checkout, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "12.50"), "RESERVED")
 	contains(t, s.may(t, checkout, "order", "commit", "o-1", "coupon", "--tenant", "shop"), "COMMITTED")
 	s.mayNot(t, checkout, "PERMISSION_DENIED: role service of token checkout may not call /coffer.v1.BudgetService/FundBudget (allowed: operator, proposer, marketing)",
-		"budget", "fund", "SPRING", "--amount", "1.00", "--key", "k2")
-	s.mayNot(t, checkout, `PERMISSION_DENIED: Coffer-Tenant "other" is not the tenant of token checkout (allowed: "shop", or no such header)`, "budget", "list", "--tenant", "other")
+		"campaign", "fund", "SPRING", "--amount", "1.00", "--key", "k2")
+	s.mayNot(t, checkout, `PERMISSION_DENIED: Coffer-Tenant "other" is not the tenant of token checkout (allowed: "shop", or no such header)`, "campaign", "list", "--tenant", "other")
 	web := s.may(t, other, "key", "create", "web", "--role", "finance", "--funder", "acme", "--rate", "500", "--expires", "90d")
-	s.mayNot(t, web, "is restricted to", "budget", "get", "SPRING")
+	s.mayNot(t, web, "is restricted to", "campaign", "get", "SPRING")
 	rotated := s.may(t, other, "key", "rotate", "web", "--overlap", "0s")
-	s.mayNot(t, web, "UNAUTHENTICATED", "budget", "list")
-	s.may(t, rotated, "budget", "list")
+	s.mayNot(t, web, "UNAUTHENTICATED", "campaign", "list")
+	s.may(t, rotated, "campaign", "list")
 	contains(t, s.may(t, other, "key", "list"), "web", "ACTIVE", "finance", "acme/*", "500")
 	contains(t, s.may(t, other, "key", "revoke", "web"), "REVOKED")
-	s.mayNot(t, "", "UNAUTHENTICATED: Authorization \"\" must be sent as a header", "budget", "list")
+	s.mayNot(t, "", "UNAUTHENTICATED: Authorization \"\" must be sent as a header", "campaign", "list")
 
-	contains(t, s.may(t, other, "budget", "list"), "the token's tenant (default, if the token covers all tenants) has no budgets")
-	s.mayNot(t, other, "BUDGET_NOT_FOUND", "budget", "get", "SPRING")
+	contains(t, s.may(t, other, "campaign", "list"), "the token's tenant (default, if the token covers all tenants) has no campaigns")
+	s.mayNot(t, other, "BUDGET_NOT_FOUND", "campaign", "get", "SPRING")
 	s.mayNot(t, other, "RESERVATION_NOT_FOUND", "order", "get", "o-1", "coupon")
 	s.mayNot(t, other, `a token for all tenants, "*"`, "audit")
 	// A page token gives no access to another tenant.
-	s.may(t, ops, "budget", "create", "WINTER", "--currency", "BRL", "--tenant", "shop")
-	page := decode[struct{ NextPageToken string }](t, s.may(t, checkout, "budget", "list", "--rows", "1", "--json")).NextPageToken
+	s.may(t, ops, "campaign", "create", "WINTER", "--currency", "BRL", "--tenant", "shop")
+	page := decode[struct{ NextPageToken string }](t, s.may(t, checkout, "campaign", "list", "--rows", "1", "--json")).NextPageToken
 	if page == "" {
 		t.Fatal("the list has no second page")
 	}
-	s.mayNot(t, other, "BAD_PAGE_TOKEN", "budget", "list", "--page", page)
+	s.mayNot(t, other, "BAD_PAGE_TOKEN", "campaign", "list", "--page", page)
 	contains(t, s.may(t, night, "audit"), "audit: ok")
 	s.mayNot(t, night, "PERMISSION_DENIED: role auditor", "order", "release", "o-1", "coupon", "--tenant", "shop")
 
@@ -91,8 +91,8 @@ func TestTokensEndToEnd(t *testing.T) {
 	if err := os.WriteFile(held, []byte(checkout+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	contains(t, s.cli(t, "budget", "get", "SPRING", "--token-file", held), "SPRING")
-	if code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=" + s.url, "COFFER_TOKEN=" + night, "COFFER_TOKEN_FILE=" + held}, "budget", "get", "SPRING"); code != exitOK {
+	contains(t, s.cli(t, "campaign", "get", "SPRING", "--token-file", held), "SPRING")
+	if code, _, errs := cofferEnv(t, []string{"COFFER_SERVER=" + s.url, "COFFER_TOKEN=" + night, "COFFER_TOKEN_FILE=" + held}, "campaign", "get", "SPRING"); code != exitOK {
 		t.Errorf("COFFER_TOKEN_FILE: %s", errs)
 	}
 	s.may(t, ops, "bench", "--target", "server", "--workload", "hot", "--tasks", "20", "--warmup", "0s", "--callers", "2")
@@ -107,10 +107,10 @@ func TestTokensEndToEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "the token to be revoked", func() bool {
-		_, _, errs := s.as(t, checkout, "budget", "list")
+		_, _, errs := s.as(t, checkout, "campaign", "list")
 		return strings.Contains(errs, "UNAUTHENTICATED: Authorization as sent does not contain a known token")
 	})
-	s.may(t, ops, "budget", "list")
+	s.may(t, ops, "campaign", "list")
 	s.end(t)
 	log := s.log.String()
 	contains(t, log, `"token":"checkout"`, `"token":"ops"`, `"reason":"PERMISSION_DENIED"`)
@@ -196,21 +196,21 @@ func TestTokenOfCaller(t *testing.T) {
 		env   []string
 		args  string
 	}{
-		{`--server is "` + remote + `" and the token would be sent in plain text (allowed: https://, this machine, or --insecure`, []string{"COFFER_TOKEN=" + token}, "budget list --server " + remote},
-		{"COFFER_TOKEN contains no token (allowed: coffer_ID_SECRET", []string{"COFFER_TOKEN=" + token[:30]}, "budget list"},
-		{"--insecure has no effect here (allowed: with a token)", nil, "budget list --insecure"},
-		{"--token-file is empty", nil, "budget list --token-file="},
+		{`--server is "` + remote + `" and the token would be sent in plain text (allowed: https://, this machine, or --insecure`, []string{"COFFER_TOKEN=" + token}, "campaign list --server " + remote},
+		{"COFFER_TOKEN contains no token (allowed: coffer_ID_SECRET", []string{"COFFER_TOKEN=" + token[:30]}, "campaign list"},
+		{"--insecure has no effect here (allowed: with a token)", nil, "campaign list --insecure"},
+		{"--token-file is empty", nil, "campaign list --token-file="},
 	} {
 		code, out, errs := cofferEnv(t, append(c.env, "COFFER_SERVER="+srv.URL), strings.Fields(c.args)...)
 		if code != exitUsage || !strings.Contains(errs, c.words) || strings.Contains(errs, token[10:30]) {
 			t.Errorf("%s: exit code %d, must say %q:\n%s%s", c.args, code, c.words, out, errs)
 		}
 	}
-	fails(t, exitFailed, "read token: open nowhere", "budget", "list", "--token-file", "nowhere", "--server", srv.URL)
+	fails(t, exitFailed, "read token: open nowhere", "campaign", "list", "--token-file", "nowhere", "--server", srv.URL)
 	if len(sent) > 0 {
 		t.Fatal("a refused command reached the server")
 	}
-	code, _, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + token}, "budget", "list", "--server", remote, "--insecure")
+	code, _, errs := cofferEnv(t, []string{"COFFER_TOKEN=" + token}, "campaign", "list", "--server", remote, "--insecure")
 	if code != exitFailed || strings.Contains(errs, "plain text") || len(sent) == 0 || <-sent != "Bearer "+token {
 		t.Errorf("with --insecure: exit code %d\n%s", code, errs)
 	}
@@ -246,8 +246,8 @@ func TestExpiredKeyIsRenewed(t *testing.T) {
 
 	_, renewed, notes := s.as(t, ops, "key", "rotate", "web", "--overlap", "1h", "--expires", "90d")
 	contains(t, notes, "the key expires at")
-	s.may(t, strings.TrimSpace(renewed), "budget", "list")
+	s.may(t, strings.TrimSpace(renewed), "campaign", "list")
 
-	s.mayNot(t, old, "expired at", "budget", "list")
+	s.mayNot(t, old, "expired at", "campaign", "list")
 	contains(t, s.log.String(), `"key":"web"`, "refusing calls with an expired token")
 }

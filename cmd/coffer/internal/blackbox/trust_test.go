@@ -57,17 +57,17 @@ func authority(t *testing.T) []byte {
 func TestCA(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "B", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 	base, ca := behindTLS(t, s)
-	contains(t, must(t, "budget", "fund", "B", "--amount", "5", "--server", base, "--ca", ca), "5.00 BRL")
-	if code, out, errs := cofferEnv(t, []string{"COFFER_CA=" + ca, "COFFER_SERVER=" + base}, "budget", "list"); code != exitOK || !strings.Contains(out, "5.00") {
+	contains(t, must(t, "campaign", "fund", "B", "--amount", "5", "--server", base, "--ca", ca), "5.00 BRL")
+	if code, out, errs := cofferEnv(t, []string{"COFFER_CA=" + ca, "COFFER_SERVER=" + base}, "campaign", "list"); code != exitOK || !strings.Contains(out, "5.00") {
 		t.Errorf("with COFFER_CA: exit code %d\n%s%s", code, out, errs)
 	}
 	// For a non-TLS server the variable is ignored, but the flag is rejected as misleading.
-	if code, _, errs := cofferEnv(t, []string{"COFFER_CA=nowhere.pem", "COFFER_SERVER=" + s.url}, "budget", "list"); code != exitOK {
+	if code, _, errs := cofferEnv(t, []string{"COFFER_CA=nowhere.pem", "COFFER_SERVER=" + s.url}, "campaign", "list"); code != exitOK {
 		t.Errorf("COFFER_CA without TLS: exit code %d\n%s", code, errs)
 	}
-	fails(t, exitUsage, "--ca has no effect here (allowed: with an https:// URL in --server)", "budget", "list", "--server", s.url, "--ca", ca)
+	fails(t, exitUsage, "--ca has no effect here (allowed: with an https:// URL in --server)", "campaign", "list", "--server", s.url, "--ca", ca)
 
 	must(t, "bench", "--target", "server", "--server", base, "--ca", ca, "--workload", "hot", "--tasks", "50", "--warmup", "0s", "--callers", "4")
 	fails(t, exitUsage, "--ca has no effect here (allowed: with the target server)", "bench", "--ca", ca)
@@ -78,7 +78,7 @@ func TestServerNotBelieved(t *testing.T) {
 	base, ca := behindTLS(t, serve(t, t.TempDir()))
 	other := pemFile(t, "CERTIFICATE", authority(t))
 	create := func(more ...string) []string {
-		return append([]string{"budget", "create", "B", "--currency", "BRL"}, more...)
+		return append([]string{"campaign", "create", "B", "--currency", "BRL"}, more...)
 	}
 	code, _, errs := coffer(t, create("--server", base)...)
 	contains(t, errs, base+": nothing was sent: tls: failed to verify certificate", "specify the CA's certificate file with --ca or COFFER_CA")
@@ -88,7 +88,7 @@ func TestServerNotBelieved(t *testing.T) {
 	fails(t, exitFailed, "it is not signed by any certificate in "+other, create("--server", base, "--ca", other)...)
 	byName := strings.Replace(base, "127.0.0.1", "localhost", 1)
 	fails(t, exitFailed, "use a host name that is listed in the server's certificate", create("--server", byName, "--ca", ca)...)
-	fails(t, exitFailed, "if that server uses TLS, use https://", "budget", "list", "--server", strings.Replace(base, "https:", "http:", 1))
+	fails(t, exitFailed, "if that server uses TLS, use https://", "campaign", "list", "--server", strings.Replace(base, "https:", "http:", 1))
 }
 
 func TestBadCA(t *testing.T) {
@@ -104,7 +104,7 @@ func TestBadCA(t *testing.T) {
 		pemFile(t, "EC PRIVATE KEY", []byte{1}): `contains a PEM block of type "EC PRIVATE KEY" (allowed: certificates)`,
 		pemFile(t, "CERTIFICATE", []byte("broken")): "certificate 1 of ",
 	} {
-		fails(t, exitUsage, words, "budget", "list", "--server", "https://"+nowhere(), "--ca", path)
+		fails(t, exitUsage, words, "campaign", "list", "--server", "https://"+nowhere(), "--ca", path)
 	}
 	// A truncated certificate, at the end or in the middle of the file, is not skipped silently.
 	good := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority(t)})
@@ -114,7 +114,7 @@ func TestBadCA(t *testing.T) {
 		if err := os.WriteFile(file, bytes.Join(parts, nil), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		fails(t, exitUsage, "contains 2 certificates, but only 1 can be read", "budget", "list", "--server", "https://"+nowhere(), "--ca", file)
+		fails(t, exitUsage, "contains 2 certificates, but only 1 can be read", "campaign", "list", "--server", "https://"+nowhere(), "--ca", file)
 	}
-	fails(t, exitUsage, "--ca is empty; specify a file, or omit the flag", "budget", "list", "--ca", "")
+	fails(t, exitUsage, "--ca is empty; specify a file, or omit the flag", "campaign", "list", "--ca", "")
 }

@@ -13,7 +13,7 @@ func TestStatementNamesTransfersAndSumsDays(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, args := range []string{
 		"wallet create acme --currency CREDIT", "wallet create team --currency CREDIT", "wallet grant acme --amount 100 --key pack",
-		"job charge j-1 --wallet acme --amount 30 --attribute member=ann", "wallet transfer acme team --amount 45 --key share",
+		"charge create j-1 --wallet acme --amount 30 --attribute member=ann", "wallet transfer acme team --amount 45 --key share",
 		"wallet void acme pack --key chargeback",
 	} {
 		s.cli(t, strings.Fields(args)...)
@@ -58,9 +58,9 @@ func TestErasureReachesTheSpellingsThatALimitFolds(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, args := range []string{
 		"limit create mail --by email --uses 5 --fold", "wallet create acme --currency CREDIT --limit mail", "wallet grant acme --amount 9 --key pack",
-		"job charge j-1 --wallet acme --amount 1 --attribute email=Ann@x.com", "job charge j-2 --wallet acme --amount 1 --attribute email=ann@x.com",
-		"job charge j-3 --wallet acme --amount 1 --attribute email=Bob@x.com", "job charge j-4 --wallet acme --amount 1 --attribute email=cy@x.com",
-		"job charge j-5 --wallet acme --amount 1 --attribute email=dee@x.com",
+		"charge create j-1 --wallet acme --amount 1 --attribute email=Ann@x.com", "charge create j-2 --wallet acme --amount 1 --attribute email=ann@x.com",
+		"charge create j-3 --wallet acme --amount 1 --attribute email=Bob@x.com", "charge create j-4 --wallet acme --amount 1 --attribute email=cy@x.com",
+		"charge create j-5 --wallet acme --amount 1 --attribute email=dee@x.com",
 	} {
 		s.cli(t, strings.Fields(args)...)
 	}
@@ -69,7 +69,7 @@ func TestErasureReachesTheSpellingsThatALimitFolds(t *testing.T) {
 		contains(t, s.cli(t, "customer", "erase", email, "--by", "email", "--id", id, "--ignore-balances"), "COMPLETED")
 	}
 
-	left := strings.ToLower(s.cli(t, "export", "usage") + s.cli(t, "job", "list", "acme"))
+	left := strings.ToLower(s.cli(t, "export", "usage") + s.cli(t, "charge", "list", "acme"))
 	contains(t, left, "dee@x.com")
 	for _, name := range []string{"ann@", "bob@", "cy@"} {
 		if strings.Contains(left, name) {
@@ -101,17 +101,17 @@ func TestJobListAndExtend(t *testing.T) {
 	s := dev(t, io.Discard, "--temp")
 	for _, args := range []string{
 		"wallet create acme --currency CREDIT", "wallet grant acme --amount 100 --key pack",
-		"job charge paid --wallet acme --amount 30 --attribute member=ann",
-		"job hold long --wallet acme --amount 20 --ttl 10m --attribute member=bob", "job hold short --wallet acme --amount 5 --ttl 10m",
+		"charge create paid --wallet acme --amount 30 --attribute member=ann",
+		"charge hold long --wallet acme --amount 20 --ttl 10m --attribute member=bob", "charge hold short --wallet acme --amount 5 --ttl 10m",
 	} {
 		s.cli(t, strings.Fields(args)...)
 	}
 
-	contains(t, s.cli(t, "job", "extend", "long", "--ttl", "2h"), "the hold lasts until")
-	contains(t, s.cli(t, "job", "extend", "long", "--ttl", "2h"), "this is a duplicate extension")
-	fails(t, exitFailed, "give each its own --operation", "job", "extend", "long", "--ttl", "3h", "--server", s.url)
-	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "job", "extend", "nobody", "--ttl", "1h", "--server", s.url)
-	if out := s.cli(t, "job", "extend", "long", "--ttl", "2h"); strings.Contains(out, "lasts until") {
+	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h"), "the hold lasts until")
+	contains(t, s.cli(t, "charge", "extend", "long", "--ttl", "2h"), "this is a duplicate extension")
+	fails(t, exitFailed, "give each its own --operation", "charge", "extend", "long", "--ttl", "3h", "--server", s.url)
+	fails(t, exitFailed, "RESERVATION_NOT_FOUND", "charge", "extend", "nobody", "--ttl", "1h", "--server", s.url)
+	if out := s.cli(t, "charge", "extend", "long", "--ttl", "2h"); strings.Contains(out, "lasts until") {
 		t.Errorf("a replay says how long the hold lasts:\n%s", out)
 	}
 	s.cli(t, "clock", "advance", "1h")
@@ -120,18 +120,18 @@ func TestJobListAndExtend(t *testing.T) {
 		"acme": "paid long short", "--wallet acme --newest": "short long paid", "acme --state held": "long",
 		"acme --state expired": "short", "--attribute member=ann": "paid",
 	} {
-		until(t, "job list "+args+" to give "+want, func() bool {
+		until(t, "charge list "+args+" to give "+want, func() bool {
 			var got []string
 			listed := decode[struct {
 				Jobs []struct {
 					ID string `json:"job_id"`
 				}
-			}](t, s.cli(t, strings.Fields("job list --json "+args)...))
+			}](t, s.cli(t, strings.Fields("charge list --json "+args)...))
 			for _, j := range listed.Jobs {
 				got = append(got, j.ID)
 			}
 			return strings.Join(got, " ") == want
 		})
 	}
-	fails(t, exitUsage, "specify a wallet", "job", "list", "--server", s.url)
+	fails(t, exitUsage, "specify a wallet", "charge", "list", "--server", s.url)
 }

@@ -69,11 +69,11 @@ func (w *endAfter) Write(p []byte) (int, error) {
 func TestWatchServer(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "budget", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	out := &endAfter{writes: 3, end: cancel}
-	code := run(ctx, []string{"coffer", "budget", "list", "--watch=100ms", "--server", s.url}, out, io.Discard, nil)
+	code := run(ctx, []string{"coffer", "campaign", "list", "--watch=100ms", "--server", s.url}, out, io.Discard, nil)
 	if n := strings.Count(out.text.String(), " SPRING  OPEN "); code != exitOK || n != 3 {
 		t.Errorf("exit code %d, %d tables:\n%s", code, n, out.text.String())
 	}

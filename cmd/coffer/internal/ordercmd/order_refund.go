@@ -29,10 +29,8 @@ type orderRefund struct {
 	PaymentAmount       string   `help:"What that payment gives back. Alone, it is a payout or, without priced lines, goodwill." placeholder:"12.34"`
 	Currency            string   `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
 	cli.AmountFlags     `embed:""`
-	Attempt             uint32   `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
-	Line                []string `help:"Deprecated: use --item." placeholder:"LINE" sep:"none" hidden:""`
-	Quantity            []int64  `help:"Deprecated: use --item." placeholder:"N" range:"1 to 1000000000" hidden:""`
-	Reason              string   `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
+	Attempt             uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
+	Reason              string `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
 
@@ -68,9 +66,6 @@ func (o *orderRefund) benefit() benefitArgs {
 
 // Check requires either an amount or order lines, but not both.
 func (o *orderRefund) Check(given map[string]bool) error {
-	if len(o.Quantity) > 0 && len(o.Quantity) != len(o.Line) {
-		return fmt.Errorf("--quantity is given %d times for %d lines; pass one for each --line, or none for one unit each", len(o.Quantity), len(o.Line))
-	}
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
@@ -79,14 +74,12 @@ func (o *orderRefund) Check(given map[string]bool) error {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}
 	}
-	hasLines, hasAmount := given["line"] || given["item"], given["amount"] || given["minor"] || given["all"]
+	hasLines, hasAmount := given["item"], given["amount"] || given["minor"] || given["all"]
 	switch {
 	case !hasLines && !hasAmount:
 		return errors.New("a refund requires an amount; pass --amount 12.34 or --minor 1234, or --all to refund what is committed and not yet refunded")
-	case given["item"] && hasAmount:
-		return errors.New("--item and an amount can't be used together; line amounts come from the quote")
 	case hasLines && hasAmount:
-		return errors.New("--line and an amount can't be used together; line amounts come from the quote")
+		return errors.New("--item and an amount can't be used together; line amounts come from the quote")
 	}
 	return nil
 }
@@ -120,13 +113,6 @@ func (o *orderRefund) Run(c *cli.Context) error {
 
 // lines returns the order lines to refund.
 func (o *orderRefund) lines() (out []*cofferv1.RefundLine, err error) {
-	for i, l := range o.Line {
-		n := int64(1)
-		if len(o.Quantity) > 0 {
-			n = o.Quantity[i]
-		}
-		out = append(out, &cofferv1.RefundLine{LineId: l, Quantity: n})
-	}
 	for _, item := range o.Item {
 		id, units, hasUnits := cutLast(item)
 		n := int64(1)

@@ -20,7 +20,7 @@ func (o *orderRefund) checkWholeOrder(given map[string]bool) error {
 		return err
 	}
 	onlyMoney := given["payment-amount"] || given["goodwill"]
-	switch partial := given["item"] || given["line"] || given["benefit"]; {
+	switch partial := given["item"] || given["benefit"]; {
 	case o.Given():
 		return errors.New("an amount must name its benefit; pass --benefit KEY=AMOUNT")
 	case given["fee"] && o.Fee == "":

@@ -12,21 +12,6 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// lineFlag is the old name of --benefit.
-type lineFlag struct {
-	Line []string `help:"Deprecated: use --benefit." sep:"none" placeholder:"BENEFIT=AMOUNT" hidden:""`
-}
-
-// parse parses the given values of --benefit, and those of --line.
-func (f lineFlag) parse(c *cli.Context, benefits []string, currency string) ([]*cofferv1.FactLine, error) {
-	lines, err := parseLines(c, "--benefit", benefits, currency)
-	if err != nil {
-		return nil, err
-	}
-	more, err := parseLines(c, "--line", f.Line, currency)
-	return append(lines, more...), err
-}
-
 // warnOfUnknownBenefits warns of each line that names no benefit of the order. The server accepts such a line, because
 // the benefit may still arrive.
 func warnOfUnknownBenefits(ctx context.Context, c *cli.Context, s *cli.Server, order string, lines []*cofferv1.FactLine) {
@@ -49,15 +34,15 @@ func warnOfUnknownBenefits(ctx context.Context, c *cli.Context, s *cli.Server, o
 	}
 }
 
-// parseLines parses flag values of the form BENEFIT or BENEFIT=AMOUNT, splitting at the last equals sign. An amount
+// parseLines parses --benefit values of the form BENEFIT or BENEFIT=AMOUNT, splitting at the last equals sign. An amount
 // with a decimal point is in major units and requires a currency. An integer is in minor units; because --amount reads
 // integers as major units, parseLines prints a note about the difference.
-func parseLines(c *cli.Context, flag string, values []string, currency string) ([]*cofferv1.FactLine, error) {
+func parseLines(c *cli.Context, values []string, currency string) ([]*cofferv1.FactLine, error) {
 	var lines []*cofferv1.FactLine
 	for _, s := range values {
 		l := &cofferv1.FactLine{BenefitKey: s}
 		if i := strings.LastIndexByte(s, '='); i >= 0 {
-			minor, err := lineAmount(c, flag, s, s[i+1:], currency)
+			minor, err := lineAmount(c, s, s[i+1:], currency)
 			if err != nil {
 				return nil, err
 			}
@@ -69,12 +54,12 @@ func parseLines(c *cli.Context, flag string, values []string, currency string) (
 }
 
 // lineAmount parses the AMOUNT part of a flag value and returns it in minor units. Messages quote the whole line.
-func lineAmount(c *cli.Context, flag, line, amount, currency string) (int64, error) {
+func lineAmount(c *cli.Context, line, amount, currency string) (int64, error) {
 	if strings.Contains(amount, ".") {
 		if currency == "" {
-			return 0, cli.Usagef("%s %.80q is in major units, which requires --currency", flag, line)
+			return 0, cli.Usagef("--benefit %.80q is in major units, which requires --currency", line)
 		}
-		minor, err := terminal.ParseMajor(flag, amount, currency)
+		minor, err := terminal.ParseMajor("--benefit", amount, currency)
 		if err != nil {
 			return 0, cli.Usage(err)
 		}
@@ -83,11 +68,11 @@ func lineAmount(c *cli.Context, flag, line, amount, currency string) (int64, err
 	minor, err := strconv.ParseInt(amount, 10, 64)
 	switch {
 	case err != nil:
-		return 0, cli.Usagef("%s is %.80q (allowed: BENEFIT, or BENEFIT=AMOUNT with a whole number of minor units, or with major units such as 3.00)", flag, line)
+		return 0, cli.Usagef("--benefit is %.80q (allowed: BENEFIT, or BENEFIT=AMOUNT with a whole number of minor units, or with major units such as 3.00)", line)
 	case currency == "":
-		c.Notef("note: %s %s means %s; for major units, write a decimal point and pass --currency\n", flag, line, terminal.Count(minor, "minor unit"))
+		c.Notef("note: --benefit %s means %s; for major units, write a decimal point and pass --currency\n", line, terminal.Count(minor, "minor unit"))
 	case ledger.Digits(currency) > 0:
-		c.Notef("note: %s %s means %s, in minor units; for %s %s, write %s.%s\n", flag, line, terminal.Money(minor, currency), amount, currency, line, strings.Repeat("0", ledger.Digits(currency)))
+		c.Notef("note: --benefit %s means %s, in minor units; for %s %s, write %s.%s\n", line, terminal.Money(minor, currency), amount, currency, line, strings.Repeat("0", ledger.Digits(currency)))
 	}
 	return minor, nil
 }

@@ -36,11 +36,10 @@ type factSubmit struct {
 	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported)." placeholder:"N" range:"1 or more"`
 	Attempt             uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
 	Benefit             []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
-	lineFlag            `embed:""`
-	Amount              string `help:"Amount of a successful payment, or what a refund or reversal gives back of one. Requires --currency." placeholder:"12.34"`
-	Payment             string `help:"Payment that a reversal, or a refund with --amount, gives back." placeholder:"ID"`
-	Wallets             string `help:"For a reversal, whether gift cards and store credit return: return or keep." enum:",return,keep" default:"" placeholder:"return|keep"`
-	Currency            string `help:"Currency; must match the reservations'." placeholder:"BRL"`
+	Amount              string   `help:"Amount of a successful payment, or what a refund or reversal gives back of one. Requires --currency." placeholder:"12.34"`
+	Payment             string   `help:"Payment that a reversal, or a refund with --amount, gives back." placeholder:"ID"`
+	Wallets             string   `help:"For a reversal, whether gift cards and store credit return: return or keep." enum:",return,keep" default:"" placeholder:"return|keep"`
+	Currency            string   `help:"Currency; must match the reservations'." placeholder:"BRL"`
 	cli.CorrelationFlag `embed:""`
 }
 
@@ -85,7 +84,7 @@ func (f *factSubmit) amount() (*int64, error) {
 }
 
 func (f *factSubmit) Run(c *cli.Context) error {
-	lines, err := f.parse(c, f.Benefit, f.Currency)
+	lines, err := parseLines(c, f.Benefit, f.Currency)
 	if err != nil {
 		return err
 	}

@@ -152,9 +152,8 @@ type paymentRefund struct {
 	Refund          string `help:"Refund ID. Each ID refunds once." required:"" placeholder:"ID"`
 	cli.AmountFlags `embed:""`
 	Benefit         []string `help:"Benefit to refund with the payment, as BENEFIT=AMOUNT (3.00, or 300 in minor units); repeatable. By default no benefit is refunded." sep:"none" placeholder:"BENEFIT=AMOUNT"`
-	lineFlag        `embed:""`
-	Currency        string `help:"Currency of --amount. Required only if the payment is not registered yet." placeholder:"BRL"`
-	Chargeback      bool   `help:"The channel has already taken back the registered payment's money."`
+	Currency        string   `help:"Currency of --amount. Required only if the payment is not registered yet." placeholder:"BRL"`
+	Chargeback      bool     `help:"The channel has already taken back the registered payment's money."`
 }
 
 func (paymentRefund) Help() string {
@@ -208,7 +207,7 @@ func (p *paymentRefund) currency(ctx context.Context, s *cli.Server) (string, er
 func (p *paymentRefund) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
-		if p.Given() || len(p.Benefit)+len(p.Line) > 0 {
+		if p.Given() || len(p.Benefit) > 0 {
 			var err error
 			if s.KnownCurrency, err = p.currency(ctx, s); err != nil {
 				return err
@@ -216,7 +215,7 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 			if req.AmountMinor, err = p.MinorUnits(s.KnownCurrency); err != nil {
 				return err
 			}
-			if req.Lines, err = p.parse(c, p.Benefit, s.KnownCurrency); err != nil {
+			if req.Lines, err = parseLines(c, p.Benefit, s.KnownCurrency); err != nil {
 				return err
 			}
 		}

@@ -39,8 +39,8 @@ func wantError(t *testing.T, err error, text string) {
 }
 
 var purchase = []string{
-	"budget create A --currency USD",
-	"budget fund A --amount 100 --key a",
+	"campaign create A --currency USD",
+	"campaign fund A --amount 100 --key a",
 	"order hold o --benefit a,budget=A,amount=10",
 	"order commit o --payment p",
 }

@@ -19,20 +19,20 @@ func (s *script) secretly(c ledger.Command) {
 func TestNoticesWorkThatCostsTooLittle(t *testing.T) {
 	withScript(t, func(s *script) {
 		s.must(s.try(fundedWallet...))
-		s.must(s.try("job charge j --wallet acme --amount 30", "job refund j --refund goodwill --amount 5"))
+		s.must(s.try("charge create j --wallet acme --amount 30", "charge refund j --refund goodwill --amount 5"))
 
 		s.secretly(ledger.Command{Op: ledger.OpRefund, Key: ledger.ChargeKey(tenant, "j"), ID: "unasked", Amount: 1})
-		wantError(s.t, s.try("job reclaim j"), "costs 24 minor units instead of 25")
+		wantError(s.t, s.try("charge reclaim j"), "costs 24 minor units instead of 25")
 	})
 }
 
 func TestNoticesWorkThatCostsTooMuch(t *testing.T) {
 	withScript(t, func(s *script) {
 		s.must(s.try(fundedWallet...))
-		s.must(s.try("job hold j --wallet acme --amount 80"))
+		s.must(s.try("charge hold j --wallet acme --amount 80"))
 
 		s.secretly(ledger.Command{Op: ledger.OpSettle, Key: ledger.ChargeKey(tenant, "j"), ID: "unasked", Amount: 75})
-		wantError(s.t, s.try("job settle j --amount 5 --partial --operation part"), "costs 80 minor units instead of 5")
+		wantError(s.t, s.try("charge settle j --amount 5 --partial --operation part"), "costs 80 minor units instead of 5")
 	})
 }
 
@@ -42,14 +42,14 @@ func TestNoticesAChangeOfAClosedPeriod(t *testing.T) {
 		s.must(s.try("wait 32d"))
 
 		s.nodes[0].now = start.Add(time.Hour)
-		wantError(s.t, s.try("job charge j --wallet acme --amount 1", "wait 32d"), "closed period has changed")
+		wantError(s.t, s.try("charge create j --wallet acme --amount 1", "wait 32d"), "closed period has changed")
 	})
 }
 
 func TestNoticesHalfARedemption(t *testing.T) {
 	withScript(t, func(s *script) {
 		s.must(s.try(fundedWallet...))
-		s.must(s.try("budget create A --currency CREDIT", "budget fund A --amount 50", "code create A HELLO"))
+		s.must(s.try("campaign create A --currency CREDIT", "campaign fund A --amount 50", "code create A HELLO"))
 		s.must(s.try("code redeem HELLO --wallet acme --customer ann --amount 20 --key k"))
 
 		n := s.nodes[0]

@@ -80,7 +80,7 @@ func (p *product) refund(e event) {
 		if amount > 0 {
 			shares[keys[k]] = int64(amount)
 			lines = append(lines, &cofferv1.FactLine{BenefitKey: keys[k], AmountMinor: int64(amount)})
-			lineFlags += fmt.Sprintf(" --line %s=%d", keys[k], amount)
+			lineFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
 			benefitFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
 		}
 	}

@@ -90,9 +90,9 @@ func (p *product) createWorld() {
 
 	p.print("replay format=newest")
 	call(p, p.budgets.CreateBudget, &cofferv1.CreateBudgetRequest{Budget: campaign, Currency: currency, Policy: policy},
-		"budget create", campaign, "--currency", currency, when(!p.world.strict, "--late-commit reclaim"))
+		"campaign create", campaign, "--currency", currency, when(!p.world.strict, "--late-commit reclaim"))
 	call(p, p.budgets.FundBudget, &cofferv1.FundBudgetRequest{Budget: campaign, AmountMinor: inCampaign, Currency: currency, IdempotencyKey: "a"},
-		"budget fund", campaign, "--key a --amount", inCampaign)
+		"campaign fund", campaign, "--key a --amount", inCampaign)
 	call(p, p.credits.CreateWallet, &cofferv1.CreateWalletRequest{Wallet: card, Currency: currency},
 		"wallet create", card, "--currency", currency)
 	call(p, p.credits.Grant, &cofferv1.GrantRequest{Wallet: card, AmountMinor: onCard, Currency: currency, IdempotencyKey: "b"},
@@ -145,7 +145,7 @@ func (p *product) send(e event) {
 	case waits:
 		p.sleep(payoutDeadline + time.Minute)
 	case freezes:
-		call(p, p.budgets.FreezeBudget, &cofferv1.FreezeBudgetRequest{Budget: card, IdempotencyKey: "c"}, "budget freeze", card)
+		call(p, p.budgets.FreezeBudget, &cofferv1.FreezeBudgetRequest{Budget: card, IdempotencyKey: "c"}, "campaign freeze", card)
 	case voids:
 		call(p, p.credits.VoidGrant, &cofferv1.VoidGrantRequest{Wallet: card, Grant: "b", IdempotencyKey: "d"}, "wallet void", card, "b")
 	}
