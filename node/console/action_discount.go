@@ -195,12 +195,8 @@ func (v *visit) changeDiscount() (string, error) {
 	}
 
 	if !keepsDiscount(m, b) {
-		res, err := v.budgets.UpdateBudget(v.ctx, m)
-		if err != nil {
+		if _, err := v.budgets.UpdateBudget(v.ctx, m); err != nil {
 			return "", err
-		}
-		if launch.CheckStored(m.GetDiscount(), res.GetBudget()) != nil {
-			return "", errDiscountNeedsUpgrade
 		}
 	}
 

@@ -68,8 +68,6 @@ func (v *visit) launchKind() (string, error) {
 		return offerShipping, nil
 	case v.r.Form.Has("offer") || cmp.Or(v.arg("via"), v.arg("minimum"), v.arg("cap")) != "":
 		return "", errNoOffer
-	case v.r.Form.Has("amount"): // the form of 0.8.0, whose codes need no discount; the preview warns of them
-		return offerByShop, nil
 	}
 	return "", nil
 }

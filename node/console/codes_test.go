@@ -117,7 +117,7 @@ func TestOneMoreUseOfACodeNeedsApproval(t *testing.T) {
 	w := newWorld(t, access.Operator, access.Approver)
 	at, ctx := serve(t, w.node(t)), t.Context()
 	ops, b, approver := w.client(at, "operator"), newBrowser(t, at), newBrowser(t, at)
-	b.fill(b.login(w.tokens["operator"], "create-campaign"), "id", "B", "amount", "100", "currency", "BRL")
+	b.fill(b.login(w.tokens["operator"], "create-campaign?offer=shop"), "id", "B", "amount", "100", "currency", "BRL")
 	if v, err := w.Budget(ctx, storetest.Budget("B")); err != nil || v.Policy.LateCommit != ledger.LateReclaim {
 		t.Errorf("the new campaign does not reclaim: %v, %v", v, err)
 	}

@@ -43,7 +43,7 @@ func TestDiscountForms(t *testing.T) {
 	}
 	o.wantHidden("a new campaign", b.open("create-campaign?offer=percent&via=shared").body, "JSON")
 
-	b.fill(b.open("create-campaign?id=SPRING&amount=9000&currency=JPY"))
+	b.fill(b.open("create-campaign?id=SPRING&amount=9000&currency=JPY&offer=shop"))
 	for query, want := range map[string]string{
 		"percent=200":            "must be from 0 to 100",
 		"shipping=yes&percent=5": "exactly one of",

@@ -221,12 +221,12 @@ func TestOverviewReadsTheSameWithManyWallets(t *testing.T) {
 	}
 }
 
-func TestLaunchFormOfTheLastRelease(t *testing.T) {
+func TestLaunchWithoutDiscount(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)
 	b := o.browserOf(t, "marketing")
 
-	const fields = "create-campaign?id=OLD&name=&currency=BRL&uses=&each=&code=SAVE&codes=&percent=&off=&shipping=no&minimum=&cap=&from=&until=&amount="
+	const fields = "create-campaign?offer=shop&id=OLD&name=&currency=BRL&uses=&each=&code=SAVE&codes=&percent=&off=&shipping=no&minimum=&cap=&from=&until=&amount="
 	b.open(fields+"5,000.00").has(t, "without thousands separators", "such as 5000")
 
 	preview := b.open(fields + "100")

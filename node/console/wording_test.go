@@ -43,16 +43,16 @@ func TestMistakesAreExplained(t *testing.T) {
 	b.login(w.tokens["operator"], "")
 	version := "&reason=r&version=" + b.open("update?id=WELCOME").field("version")
 	for path, want := range map[string]string{
-		"create-campaign?id=A&amount=10,000.00&currency=BRL": "without thousands separators",
-		"create-campaign?id=A&amount=10.00&currency=":        "Enter a currency",
-		"create-campaign?id=a/b/c&amount=1&currency=BRL":     "<b>Invalid value.</b>",
-		"create-limit?id=once&max=5":                         "The limit once already exists",
-		"create-limit?id=&max=5":                             "must not be empty",
-		"defund?id=SPRING&amount=5000&reason=r":              "<b>Not enough funds.</b>",
-		"grant?id=acme&amount=5&priority=5000&reason=r":      "allowed: 0 to 1000",
-		"update?id=WELCOME&spent=150" + version:              "</b> Spent percent 150",
-		"attach-limit?id=WELCOME&limit=once" + version:       "is already attached",
-		"attach-limit?id=WELCOME&limit=none" + version:       "<b>Limit not found.</b>",
+		"create-campaign?offer=shop&id=A&amount=10,000.00&currency=BRL": "without thousands separators",
+		"create-campaign?offer=shop&id=A&amount=10.00&currency=":        "Enter a currency",
+		"create-campaign?offer=shop&id=a/b/c&amount=1&currency=BRL":     "<b>Invalid value.</b>",
+		"create-limit?id=once&max=5":                                    "The limit once already exists",
+		"create-limit?id=&max=5":                                        "must not be empty",
+		"defund?id=SPRING&amount=5000&reason=r":                         "<b>Not enough funds.</b>",
+		"grant?id=acme&amount=5&priority=5000&reason=r":                 "allowed: 0 to 1000",
+		"update?id=WELCOME&spent=150" + version:                         "</b> Spent percent 150",
+		"attach-limit?id=WELCOME&limit=once" + version:                  "is already attached",
+		"attach-limit?id=WELCOME&limit=none" + version:                  "<b>Limit not found.</b>",
 	} {
 		p := b.open(path)
 		p.has(t, want, ">Preview<")
@@ -150,7 +150,7 @@ func TestLimitOfCodeIsNotTheCampaigns(t *testing.T) {
 	b := newBrowser(t, serve(t, w.node(t)))
 	shop, ctx := w.client(b.at, ""), t.Context()
 
-	b.fill(b.open("create-campaign?id=B&amount=100&currency=BRL"))
+	b.fill(b.open("create-campaign?offer=shop&id=B&amount=100&currency=BRL"))
 	w.must(shop.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "B", Code: "HI", Terms: &cofferv1.CodeTerms{UsesPerCustomer: 1}}))
 	wantReason(t, "", redeem(ctx, shop, "o-1", "c", "HI"))
 	wantReason(t, ledger.CodeRefused, redeem(ctx, shop, "o-2", "c", "HI"))

@@ -14,8 +14,7 @@ import (
 
 // ExecuteBulk runs up to MaxBatch reserves, commits or releases, given as a template and columns, and returns one
 // status per row. It costs much less per command than [Client.Execute] and has the same effect. Rows that fail
-// temporarily or get no response are retried with the same keys. If the server is older than release 0.3.0, ExecuteBulk
-// sends the rows through Execute.
+// temporarily or get no response are retried with the same keys.
 //
 // Rejected rows are reported in the response, not as an error. Rows that the client stopped retrying have the reason
 // OUTCOME_UNKNOWN or UNAVAILABLE. If the error is not nil, the response may be nil. It is always safe to send the
@@ -28,7 +27,7 @@ func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkReque
 	res, maybeApplied, err := callWithAttempts(ctx, c, kindCommand, withTimeout(c.opt.attemptTimeout, c.reservations.ExecuteBulk), req, &attempts)
 	var e *Error
 	switch {
-	case errors.As(err, &e) && (e.Code == connect.CodeUnimplemented || encodingError(req) != nil):
+	case errors.As(err, &e) && encodingError(req) != nil:
 		return c.executeRows(ctx, req, e.Unknown)
 	case err != nil:
 		return nil, err
@@ -41,7 +40,8 @@ func (c *Client) ExecuteBulk(ctx context.Context, req *cofferv1.ExecuteBulkReque
 	return res, c.retryRows(ctx, req, res, maybeApplied, attempts)
 }
 
-// executeRows sends all rows through Execute. maybeApplied reports whether an earlier attempt may have taken effect.
+// executeRows sends all rows through Execute, which rejects only the rows that cannot be encoded.
+// maybeApplied reports whether an earlier attempt may have taken effect.
 func (c *Client) executeRows(ctx context.Context, req *cofferv1.ExecuteBulkRequest, maybeApplied bool) (*cofferv1.ExecuteBulkResponse, error) {
 	rows := len(req.GetOrderIds())
 	commands, results, indexes := make([]*cofferv1.Command, rows), make([]*cofferv1.CommandResult, rows), make([]int, rows)

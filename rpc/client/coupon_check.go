@@ -3,19 +3,14 @@ package client
 import (
 	"context"
 	"errors"
-	"sync/atomic"
 	"time"
 
-	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
-
-// aloneFor is how long checks are sent alone after CheckCodes was refused, as it is by servers up to 0.4.0.
-const aloneFor = time.Minute
 
 var errSendAlone = errors.New("the checks cannot share a request")
 
@@ -36,25 +31,20 @@ func (c *Client) CheckCode(ctx context.Context, req *cofferv1.CheckCodeRequest) 
 
 // checker combines checks into CheckCodes requests.
 type checker struct {
-	coupons    cofferv1connect.CouponServiceClient
-	shared     *combiner[*cofferv1.CodeCheckResult]
-	aloneUntil atomic.Pointer[time.Time]
+	coupons cofferv1connect.CouponServiceClient
+	shared  *combiner[*cofferv1.CodeCheckResult]
 }
 
 func newChecker(coupons cofferv1connect.CouponServiceClient, timeout time.Duration) *checker {
 	c := &checker{coupons: coupons}
 	c.shared = newCombiner(c.sendBatch, maxCarts, timeout)
 	c.shared.eager = true
-	c.aloneUntil.Store(new(time.Time))
 	return c
 }
 
 // send makes one attempt.
 func (c *checker) send(ctx context.Context, req *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	alone := withTimeout(c.shared.timeout, c.coupons.CheckCode)
-	if time.Now().Before(*c.aloneUntil.Load()) {
-		return alone(ctx, req)
-	}
 
 	wire, err := proto.Marshal(&cofferv1.CheckCodesRequest{Checks: []*cofferv1.CheckCodeRequest{req}})
 	if err != nil { // a call of its own reports which field cannot be encoded
@@ -80,19 +70,15 @@ func (c *checker) sendBatch(ctx context.Context, req *cofferv1.CheckCodesRequest
 		return res, err
 	}
 
-	// Over gRPC-Web, a server answers an unknown call with HTTP status 505, which has no code.
-	temporary := classify(err, true).retry && connect.CodeOf(err) != connect.CodeUnknown
-	if temporary {
+	if classify(err, true).retry {
 		return nil, err
 	}
 
-	if connect.CodeOf(err) != connect.CodeInvalidArgument { // which one oversized check can cause
-		c.aloneUntil.Store(new(time.Now().Add(aloneFor)))
-	}
+	// One oversized check can get the whole request rejected, and must not fail the others.
 	return nil, errSendAlone
 }
 
-// sendOnly sends a batch of one check as CheckCode, which every server has.
+// sendOnly sends a batch of one check as CheckCode.
 func (c *checker) sendOnly(ctx context.Context, wire []byte) (*cofferv1.CheckCodesResponse, error) {
 	var req cofferv1.CheckCodesRequest
 	if err := proto.Unmarshal(wire, &req); err != nil {

@@ -112,7 +112,7 @@ func regionOfRejection(d *cofferv1.ErrorDetail) string {
 	switch {
 	case ledger.Code(d.GetReason()) != ledger.WrongRegion:
 		return ""
-	case d.GetField() == "attributes."+ledger.HomeAttribute: // release 0.5.0 names the region only here
+	case d.GetField() == "attributes."+ledger.HomeAttribute: // the check of a code names the home region only here
 		return d.GetValue()
 	default:
 		return d.GetRegion()

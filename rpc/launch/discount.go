@@ -2,9 +2,6 @@ package launch
 
 import (
 	"context"
-	"errors"
-
-	"google.golang.org/protobuf/proto"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
@@ -12,8 +9,6 @@ import (
 
 // listPage is the page size with which FindOverrides lists codes and batches.
 const listPage = 100
-
-var errNotStored = errors.New("the server has ignored the discount; upgrade all nodes, and then set it with coffer campaign update")
 
 // CheckDiscount returns an InputError for terms that a campaign cannot have. d may be nil.
 func CheckDiscount(d *cofferv1.Discount) error {
@@ -24,14 +19,6 @@ func CheckDiscount(d *cofferv1.Discount) error {
 		return InputError(r.Reason())
 	}
 	return nil
-}
-
-// CheckStored returns an error if the response of an older node lacks the discount that its request had.
-func CheckStored(requested *cofferv1.Discount, stored *cofferv1.Budget) error {
-	if discount.IsEmpty(requested) || proto.Equal(requested, stored.GetDiscount()) {
-		return nil
-	}
-	return errNotStored
 }
 
 // OwnPayload returns the payload that a code or a batch stores, and "" for one that it inherits. terms may be nil.

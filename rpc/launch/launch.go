@@ -2,7 +2,6 @@ package launch
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -189,12 +188,8 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 // createBudget creates the campaign with its discount, or sets usesPayload.
 func (l *Launch) createBudget(ctx context.Context, api API) error {
 	if !l.usesPayload {
-		res, err := api.CreateBudget(ctx, l.Budget)
-		if err == nil {
-			err = CheckStored(l.Budget.GetDiscount(), res.GetBudget())
-		}
-
-		mayNeedUpgrade := errors.Is(err, errNotStored) || connect.CodeOf(err) == connect.CodeFailedPrecondition
+		_, err := api.CreateBudget(ctx, l.Budget)
+		mayNeedUpgrade := connect.CodeOf(err) == connect.CodeFailedPrecondition
 		if !mayNeedUpgrade || l.payload() == "" {
 			return err
 		}

@@ -30,7 +30,6 @@ type sale struct {
 	server *Server
 	store  *storetest.Store
 	exec   *shard.Executor
-	old    bool // the server lacks CheckCodes
 
 	mu        sync.Mutex
 	busyUntil time.Time
@@ -78,10 +77,6 @@ func (s *sale) newClient(opts ...client.Option) *client.Client {
 func (s *sale) RoundTrip(r *http.Request) (*http.Response, error) {
 	method, w := path.Base(r.URL.Path), httptest.NewRecorder()
 	s.count(method, 1)
-	if s.old && method == "CheckCodes" {
-		r = r.Clone(r.Context())
-		r.URL.Path += "Unknown"
-	}
 	s.server.ServeHTTP(w, r)
 	return w.Result(), r.Body.Close()
 }
@@ -223,10 +218,9 @@ func TestCombinedChecksAnswerLikeSingleOnes(t *testing.T) {
 		{Code: "\xff"},
 		nil,
 	}
-	for name, protocol := range map[string]client.Protocol{"new": client.ProtocolConnect, "old": client.ProtocolConnect, "old web": client.ProtocolGRPCWeb} {
+	for name, protocol := range map[string]client.Protocol{"connect": client.ProtocolConnect, "web": client.ProtocolGRPCWeb} {
 		t.Run(name, func(t *testing.T) {
 			onSale(t, 1, func(t *testing.T, s *sale) {
-				s.old = name != "new"
 				var want []string
 				for _, req := range requests {
 					want = append(want, fmt.Sprint(s.CheckCode(t.Context(), req)))

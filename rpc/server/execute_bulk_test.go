@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/bulk"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
@@ -27,15 +29,19 @@ func releaseTemplate() *cofferv1.Command {
 	return &cofferv1.Command{Command: &cofferv1.Command_Release{Release: &cofferv1.ReleaseRequest{BenefitKey: "b", Attempt: 2}}}
 }
 
-// withoutBulk makes a server respond like a release that has no ExecuteBulk.
-func withoutBulk(h http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "/ExecuteBulk") {
-			http.NotFound(w, r)
-			return
-		}
-		h.ServeHTTP(w, r)
-	})
+// executeRows sends the rows of a bulk request as the commands of one Execute.
+func executeRows(ctx context.Context, c *client.Client, req *cofferv1.ExecuteBulkRequest) (*cofferv1.ExecuteBulkResponse, error) {
+	commands := make([]*cofferv1.Command, len(req.GetOrderIds()))
+	for row := range commands {
+		commands[row] = bulk.Command(req, row)
+	}
+
+	results, err := c.Execute(ctx, commands)
+	res := bulk.NewResponse(len(commands))
+	for row, r := range results {
+		bulk.Record(res, row, r)
+	}
+	return res, err
 }
 
 // describeRows returns each row's status and amount, or its reason and field.
@@ -54,7 +60,7 @@ func describeRows(res *cofferv1.ExecuteBulkResponse) string {
 	return strings.Join(rows, "; ")
 }
 
-// ExecuteBulk runs the same commands and returns the same results as its fallback, Execute.
+// ExecuteBulk runs the same commands and returns the same results as Execute.
 func TestBulkMatchesExecute(t *testing.T) {
 	t.Parallel()
 	do := func(c ledger.Command) (ledger.Result, error) {
@@ -69,8 +75,8 @@ func TestBulkMatchesExecute(t *testing.T) {
 		}
 		return r, nil
 	}
-	current, old := newEnv(t), newEnv(t, withoutBulk)
-	current.exec.do, old.exec.do = do, do
+	inBulk, plain := newEnv(t), newEnv(t)
+	inBulk.exec.do, plain.exec.do = do, do
 	for want, req := range map[string]*cofferv1.ExecuteBulkRequest{
 		"APPLIED 1; REJECTED 0 DUPLICATE_IN_BATCH order_id has the same key as order_ids[0]; APPLIED 3; REJECTED 0 INSUFFICIENT_BUDGET amount_minor; " +
 			"SKIPPED 0; REPLAYED 6; REJECTED 0 INVALID_ARGUMENT order_id; REJECTED 0 INVALID_ARGUMENT order_id; REJECTED 0 INVALID_ARGUMENT amount_minor": {
@@ -82,15 +88,18 @@ func TestBulkMatchesExecute(t *testing.T) {
 		"APPLIED 0; REPLAYED 0":                           {Template: releaseTemplate(), OrderIds: []string{"o", "again"}, Ids: []string{"r1", ""}},
 		"APPLIED 0; REJECTED 0 INVALID_ARGUMENT order_id": {Template: releaseTemplate(), OrderIds: []string{"o", "\xff"}},
 	} {
-		for _, w := range []*testEnv{current, old} {
-			res, err := w.client(t, client.WithTenant("shop")).ExecuteBulk(t.Context(), req)
-			if got := describeRows(res); err != nil || got != want {
-				t.Errorf("got %s, %v\nwant %s", got, err, want)
-			}
+		res, err := inBulk.client(t, client.WithTenant("shop")).ExecuteBulk(t.Context(), req)
+		if got := describeRows(res); err != nil || got != want {
+			t.Errorf("ExecuteBulk: got %s, %v\nwant %s", got, err, want)
+		}
+
+		res, err = executeRows(t.Context(), plain.client(t, client.WithTenant("shop")), req)
+		if got := describeRows(res); err != nil || got != want {
+			t.Errorf("Execute: got %s, %v\nwant %s", got, err, want)
 		}
 	}
-	got := current.exec.commands()
-	if want := old.exec.commands(); !same(got, want) {
+	got := inBulk.exec.commands()
+	if want := plain.exec.commands(); !same(got, want) {
 		t.Errorf("ExecuteBulk ran\n%+v\nExecute ran\n%+v", got, want)
 	}
 	first := got[slices.IndexFunc(got, func(c ledger.Command) bool { return c.Op == ledger.OpReserve })]

@@ -254,7 +254,7 @@ func (r *row) parseBalance() {
 		}
 	}
 
-	if b.Disabled || b.Expired { // a server of release 0.4.0 knows neither field
+	if b.Disabled || b.Expired { // a void balance is reported, but not imported
 		it.ended, b.BalanceMinor = b.BalanceMinor, 0
 	}
 }

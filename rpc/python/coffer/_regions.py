@@ -55,5 +55,5 @@ def _of_rejection(detail: Mapping[str, str]) -> str:
     if detail.get("reason") != "WRONG_REGION":
         return ""
 
-    # Release 0.5.0 names the region only as the value of the attribute.
+    # The check of a code names the home region only as the value of the attribute.
     return detail.get("value" if detail.get("field") == "attributes.home" else "region", "")

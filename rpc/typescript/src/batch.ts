@@ -2,12 +2,9 @@ import type { DescMethodUnary } from "@bufbuild/protobuf";
 import { Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
 
 import { type EncodedCommand, encodeCheck, encodeCommand, responseOf } from "./command.js";
-import { isRejection } from "./error.js";
 import { type Lane, laneOf } from "./lanes.js";
 import { isInvalidRequest, NotSentError } from "./retry.js";
 
-/** How long the calls of an optional lane are sent alone after the server has refused its method. */
-const aloneForMs = 60_000;
 /** The number of batches that a client may have in flight. */
 const maxBatches = 3;
 /** The maximum number of queued commands. */
@@ -53,7 +50,7 @@ export function withBatching(base: Transport): Transport {
     unary(method, signal, timeoutMs, header, input, contextValues) {
       const command = header || contextValues || signal?.aborted ? undefined : (encodeCommand(method, input) ?? encodeCheck(method, input));
       const batcher = command && batcherFor(laneOf(method, input), command);
-      if (command === undefined || batcher === undefined || Date.now() < batcher.aloneUntil) {
+      if (command === undefined || batcher === undefined) {
         return base.unary(method, signal, timeoutMs, header, input, contextValues);
       }
       return batcher.send({ ...command, method, input }, signal, timeoutMs) as Promise<never>; // the response is of this method
@@ -69,8 +66,6 @@ export function withBatching(base: Transport): Transport {
 class Batcher {
   /** The number of queued calls of each order. */
   readonly orders = new Map<string | undefined, number>();
-  /** In milliseconds since the epoch; see `aloneForMs`. */
-  aloneUntil = 0;
 
   private readonly queue = new Set<Call>();
   /** The batches that have been in flight for less than `slowAfterMs`, and their commands. */
@@ -203,12 +198,6 @@ class Batcher {
       }
     } catch (reason) {
       const error = ConnectError.from(reason);
-      const methodRefused = this.lane.optional && isRejection(error) && error.code !== Code.InvalidArgument;
-      if (calls.length > 1 && methodRefused) {
-        this.aloneUntil = Date.now() + aloneForMs;
-        await Promise.all(calls.map((call) => this.deliver([call], batch)));
-        return;
-      }
       if (calls.length > 1 && isInvalidRequest(error)) {
         await this.deliver(calls.slice(0, calls.length >> 1), batch);
         return this.deliver(calls.slice(calls.length >> 1), batch);

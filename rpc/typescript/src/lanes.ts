@@ -24,8 +24,6 @@ export interface Lane {
   size: number;
   /** Sends a full batch at once, so that a small size does not bound the client's throughput. */
   eager?: boolean;
-  /** The server may lack the method, as those up to 0.4.0 lack `CheckCodes`. */
-  optional?: boolean;
   send(base: Transport, signal: AbortSignal, calls: EncodedCommand[]): Promise<Results>;
 }
 
@@ -42,7 +40,7 @@ const checkCodes: Lane["send"] = (base, signal, calls) => {
   return base.unary(CouponService.method.checkCodes, signal, undefined, undefined, request, asNewWork);
 };
 
-const checks: Lane = { size: maxCarts, eager: true, optional: true, send: checkCodes };
+const checks: Lane = { size: maxCarts, eager: true, send: checkCodes };
 const carts: Lane = { size: maxCarts, eager: true, send: executeNewWork };
 const settling: Lane = { size: maxBatch, send: execute };
 const others: Lane = { size: maxBatch, send: executeNewWork };

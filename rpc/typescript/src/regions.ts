@@ -77,6 +77,6 @@ function regionOfRejection(detail: ErrorDetail | undefined): string {
     return "";
   }
 
-  // Release 0.5.0 names the region only as the value of the attribute.
+  // The check of a code names the home region only as the value of the attribute.
   return detail.field === "attributes.home" ? detail.value : detail.region;
 }

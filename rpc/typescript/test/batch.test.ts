@@ -65,9 +65,6 @@ async function server(t: TestContext, options: Partial<Options> = {}) {
         async checkCodes({ checks }, { signal }) {
           const codes = checks.map(({ code }) => code);
           await receive(codes, signal);
-          if (codes.includes("old")) {
-            throw new ConnectError("no such method", Code.Unimplemented);
-          }
           const results = codes.map((codeId) => {
             const error = errors[codeId];
             return { result: error ? { case: "error" as const, value: error } : { case: "check" as const, value: { codeId } } };
@@ -199,12 +196,4 @@ test("concurrent checks share a request and get their own results", async (t) =>
   const check = (code: string) => coffer.coupons.checkCode({ code }).then(({ codeId }) => codeId, (e: CofferError) => e.reason);
   assert.deepEqual(await Promise.all(["a", "a", "poor", "busy"].map(check)), ["a", "a", "INSUFFICIENT_BUDGET", "busy"]);
   assert.deepEqual(requests, [["a", "a", "poor", "busy"], ["busy"]]);
-});
-
-test("checks are sent alone to a server without CheckCodes", async (t) => {
-  const { coffer, requests } = await server(t, { maxAttempts: 1 });
-  const check = async (code: string) => (await coffer.coupons.checkCode({ code })).codeId;
-  assert.deepEqual(await Promise.all(["old", "a"].map(check)), ["old", "a"]);
-  assert.deepEqual(await Promise.all(["b", "c"].map(check)), ["b", "c"]);
-  assert.deepEqual(requests.map((r) => r.length), [2, 1, 1, 1, 1]);
 });

@@ -157,8 +157,7 @@ func (l *ledgerVerify) Run(c *cli.Context) error {
 	for _, b := range res.Buckets {
 		missingFile = cmp.Or(missingFile, b.Missing)
 	}
-	ok := res.Ok && missingFile == "" // servers of release 0.2.0 report ok even if a file is missing
-	return c.ShowCheck(res, ok, func() {
+	return c.ShowCheck(res, res.Ok, func() {
 		t := c.Table([]string{"bucket", "blocks", "entries", "head", "problem"}, "bucket", "blocks", "entries")
 		for _, b := range res.Buckets {
 			t.Row(display.BucketName(b.Bucket, b.Unallocated), b.Blocks, b.Entries, fmt.Sprintf("%.16x", b.HeadHash), b.Problem)
@@ -168,6 +167,6 @@ func (l *ledgerVerify) Run(c *cli.Context) error {
 		if missingFile != "" {
 			c.Printf("missing: %s; older entries were not verified\n", missingFile)
 		}
-		c.Verdict("chain", ok)
+		c.Verdict("chain", res.Ok)
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // Budget is the command "coffer campaign".
@@ -109,9 +108,6 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 		res, err := s.CreateBudget(ctx, req)
 		if err != nil {
 			return s.ExplainError(err)
-		}
-		if err := launch.CheckStored(req.GetDiscount(), res.GetBudget()); err != nil {
-			return err
 		}
 		return c.Show(res, func() {
 			if res.Replayed { // print no balances: a replayed response has those from the time of creation

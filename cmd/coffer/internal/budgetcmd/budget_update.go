@@ -15,7 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
-	"github.com/coffer-ledger/coffer/rpc/launch"
 )
 
 // budgetSettings holds the flags for a budget's display name, schedule and alerts.
@@ -137,10 +136,6 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		}
 
 		res, err := s.UpdateBudget(ctx, req)
-		if ignored := launch.CheckStored(req.GetDiscount(), res.GetBudget()); err == nil && ignored != nil {
-			return ignored
-		}
-
 		if b.ClearPayloads && client.ReasonOf(err) == ledger.ApprovalRequired {
 			c.Notef("the codes keep their payloads; after the approval, run: coffer campaign update %s --clear-payloads\n", b.Budget)
 		}

@@ -32,9 +32,7 @@ func printShares(c *cli.Context, name string, res *cofferv1.GetSharesResponse) {
 		row(s.GetRegion(), terminal.Enum(s.GetState(), "BUDGET_STATE_"), s.GetBalances(), s.GetSpentPerHourMinor(), seen)
 		totalRate += s.GetSpentPerHourMinor()
 	}
-	if res.GetTotal() != nil { // a server of an earlier release has none
-		row("all", "", res.GetTotal(), totalRate, "")
-	}
+	row("all", "", res.GetTotal(), totalRate, "")
 	t.Print()
 
 	for _, transfer := range res.GetInTransit() {

@@ -60,7 +60,7 @@ func (c *Context) decodeLoginStep(res *http.Response, answer any) error {
 	_ = body.Decode(&failure) // a proxy's response has only a status
 	switch {
 	case res.StatusCode == http.StatusNotFound || res.StatusCode == http.StatusMethodNotAllowed:
-		return fmt.Errorf("%s offers no login; it needs release 0.5.0 or later and the setting oidc.issuer", c.Server)
+		return fmt.Errorf("%s offers no login; it needs the setting oidc.issuer", c.Server)
 	case failure.Error == "":
 		return fmt.Errorf("%s: %s", c.Server, res.Status)
 	case res.StatusCode == http.StatusForbidden:

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,8 +10,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"connectrpc.com/connect/v2"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -155,13 +152,7 @@ func (c *Context) compare(file *importer.File, report *importer.Report) error {
 		return res, err
 	}
 
-	err = file.Compare(c.Ctx, list, report)
-	var failure *client.Error
-	if errors.As(err, &failure) && failure.Code == connect.CodeUnimplemented {
-		c.Notef("warning: a server older than 0.5.0 compares nothing, and resets what the file has no column for\n")
-		return nil
-	}
-	return err
+	return file.Compare(c.Ctx, list, report)
 }
 
 // ShowImport prints the report of an import. It fails if there are problems, or if balances wait for approval.

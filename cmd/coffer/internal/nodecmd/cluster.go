@@ -79,7 +79,7 @@ func (clusterStatus) Run(c *cli.Context) error {
 		}
 		t := c.Table([]string{"node", "state", "leader", "buckets", "last seen", "address", "format"}, "buckets", "last seen")
 		for _, n := range res.GetNodes() {
-			t.Row(n.GetNodeId(), nodeState(n), leaderLabel(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), formatNumber(n.GetFormat()))
+			t.Row(n.GetNodeId(), nodeState(n), leaderLabel(n), n.GetBuckets(), seconds(n.GetLastSeenSeconds()), n.GetAddress(), n.GetFormat())
 		}
 		t.Print()
 	})
@@ -115,16 +115,7 @@ func storeFormat(res *cofferv1.GetClusterResponse) string {
 	if steps := res.GetFormatSteps(); steps != "" {
 		return fmt.Sprintf("%d; to raise it, %s", res.GetFormat(), steps)
 	}
-	return formatNumber(res.GetFormat())
-}
-
-// formatNumber returns the version number of a store format as a string. It returns "unknown" for 0, which servers of
-// release 0.2.0 report.
-func formatNumber(format uint32) string {
-	if format == 0 {
-		return "unknown"
-	}
-	return fmt.Sprint(format)
+	return fmt.Sprint(res.GetFormat())
 }
 
 func nodeState(n *cofferv1.ClusterNode) string {
