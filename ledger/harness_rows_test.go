@@ -67,3 +67,5 @@ func (r *lotRows) Page(id lots.PageID) (page []*lots.Debt, read bool) {
 	}
 	return page, true
 }
+
+func (*lotRows) KeepsBooks() bool { return false }

@@ -13,15 +13,8 @@ import (
 // hold is committed after a merge. No command writes it, so it has no receipt.
 const CauseRevenueMoved = KeyNote + "revenue.moved"
 
-// BookKeeper extends [Wallets] in a store whose wallets may keep books.
-type BookKeeper interface {
-	KeepsBooks() bool
-}
-
-func keepsBooks(source Wallets) bool {
-	keeper, ok := source.(BookKeeper)
-	return ok && keeper.KeepsBooks()
-}
+// keepsBooks is false for a decision that has no access to wallets.
+func keepsBooks(source Wallets) bool { return source != nil && source.KeepsBooks() }
 
 var noBooks lots.Books
 

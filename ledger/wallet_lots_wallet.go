@@ -24,6 +24,8 @@ type Wallets interface {
 	lots.Rows
 	// Wallet returns a wallet to which [RefreshWallet] has been applied, or false if it is yet to be read.
 	Wallet(name string) (*Budget, *Bucket, bool)
+	// KeepsBooks reports whether the store's format lets wallets keep books.
+	KeepsBooks() bool
 }
 
 // WalletChanges is the effect of a decision on wallets that have lots.

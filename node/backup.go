@@ -105,22 +105,20 @@ func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backu
 		Log:     n.log.With().Str("part", "backup").Str("files", cfg.Files).Logger(),
 		Stream:  stream,
 	}
-	if files, ok := n.deps.Backups.(backup.SharedFiles); ok { // coffer store restore reads no other kind of location
-		p.presence.Location = files.Location()
-		p.presence.Store = id
-		p.presence.Standby = p.ledger.Outbox.Quiet
-		p.presence.Stream = stream
-		p.presence.Log = p.backups.Log
-	}
+
+	p.presence.Location = n.deps.Backups.Location()
+	p.presence.Store = id
+	p.presence.Standby = p.ledger.Outbox.Quiet
+	p.presence.Stream = stream
+	p.presence.Log = p.backups.Log
 	if !cfg.Continuous {
 		return nil
 	}
 
-	files, ok := n.deps.Backups.(backup.ContinuousFiles)
-	if !ok || stream == nil {
-		return errors.New("backup.continuous is true (allowed: false, because this program's store or location supports only snapshots)")
+	if stream == nil {
+		return errors.New("backup.continuous is true (allowed: false, because this program's store supports only snapshots)")
 	}
-	stream.Commits, stream.Log = files.Commits(id), p.backups.Log
+	stream.Commits, stream.Log = n.deps.Backups.Commits(id), p.backups.Log
 	return nil
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 var (
@@ -20,7 +20,7 @@ var (
 
 // sagaCollector exports saga metrics and the standby flag.
 type sagaCollector struct {
-	sagas  *participants.Runner
+	sagas  *sagas.Runner
 	ledger *store.Store
 }
 

@@ -32,6 +32,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard/orders"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 // components holds the parts of a running node. assemble builds them, and serve runs them.
@@ -44,9 +45,9 @@ type components struct {
 	presence *backup.Presence
 
 	// The chain of executors; see buildExecutors
-	clients  executors.Executor // the entrance for API calls
-	internal executors.Executor // the entrance for scanners, payments and sagas
-	record   *record.Record     // logs duplicate and rejected calls
+	clients  facts.Executor // the entrance for API calls
+	internal facts.Executor // the entrance for scanners, payments and sagas
+	record   *record.Record // logs duplicate and rejected calls
 	facts    *facts.Intake
 	orders   *orders.Executor
 	meter    *meteredExecutor
@@ -58,7 +59,7 @@ type components struct {
 	notes          *scan.Notes // writes queued notes to budgets' ledgers
 	payments       *payments.Payments
 	paymentScanner *scan.Work
-	sagas          *participants.Runner
+	sagas          *sagas.Runner
 
 	// Background work on budgets and ledgers
 	callers          *scan.Callers // detects callers that send unusually many duplicates
@@ -196,7 +197,7 @@ func (n *Node) buildExecutors(p *components) error {
 	cfg := executors.Config{
 		Shard: n.cfg.Executor,
 		Facts: n.cfg.Facts,
-		Meter: func(next executors.Executor) executors.Executor {
+		Meter: func(next facts.Executor) facts.Executor {
 			p.meter = newMeteredExecutor(next)
 			return p.meter
 		},
@@ -221,7 +222,7 @@ func (n *Node) buildScanners(p *components) (err error) {
 		return err
 	}
 
-	p.sagas = participants.New(p.ledger.Due, p.internal, outbound.NewCaller(n.outboundDeps(p)), n.partLog("sagas"))
+	p.sagas = sagas.New(p.ledger.Due, p.internal, participants.New(outbound.NewCaller(n.outboundDeps(p))), n.partLog("sagas"))
 	p.notes = scan.NewNotes(p.ledger.Due, p.internal, n.partLog("notes"))
 
 	// The work scanner has a lane for each kind of scheduled work.

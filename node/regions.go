@@ -85,6 +85,3 @@ func loadCertPool(setting, file string) (*x509.CertPool, error) {
 	}
 	return pool, nil
 }
-
-// The scanner asserts this at run time.
-var _ scan.RegionSyncer = (*regions.Regions)(nil)

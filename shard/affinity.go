@@ -21,13 +21,6 @@ func Prefer(b ledger.BucketID, nodes []string) string {
 	return best
 }
 
-// IndexPeers extends [Peers] for the budgets whose buckets follow the order alone. Without it, they are placed like any
-// other, and carts over several of them take more transactions.
-type IndexPeers interface {
-	// PreferIndex returns the node that should run a tenant's buckets with the given index, or "" for the local node.
-	PreferIndex(tenant string, index uint16) string
-}
-
 // nodeOf returns the preferred node of a bucket, or "" for this one.
 func (r *router) nodeOf(id ledger.BucketID) string {
 	if r.peers == nil {
@@ -37,8 +30,8 @@ func (r *router) nodeOf(id ledger.BucketID) string {
 	if r.isScarce(id.Budget) {
 		return r.peers.Prefer(ledger.BucketID{Budget: id.Budget})
 	}
-	if peers, ok := r.peers.(IndexPeers); ok && isSpread(r.cached(id.Budget)) {
-		return peers.PreferIndex(id.Budget.Tenant, id.Index)
+	if isSpread(r.cached(id.Budget)) {
+		return r.peers.PreferIndex(id)
 	}
 	return r.peers.Prefer(id)
 }

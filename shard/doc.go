@@ -83,7 +83,7 @@
 //
 // # Multiple nodes
 //
-// Each bucket has a preferred node (see Prefer and IndexPeers), for which other nodes queue its commands. One
+// Each bucket has a preferred node (see Prefer and Peers), for which other nodes queue its commands. One
 // request per peer is in flight, one more for urgent calls, and one for contended wallets. Commands that arrive
 // meanwhile are sent in the next request. A campaign that is running out of funds has one node for all of its buckets
 // (see scarce.go).

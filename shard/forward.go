@@ -20,6 +20,9 @@ const measureEvery = 16
 type Peers interface {
 	// Prefer returns the node that should run a bucket's commands, or "" for the local node.
 	Prefer(b ledger.BucketID) string
+	// PreferIndex is like Prefer for a budget whose buckets follow the order alone. All of a tenant's buckets with b's index
+	// should have one node, so that a cart over several budgets takes fewer transactions.
+	PreferIndex(b ledger.BucketID) string
 	// Forward runs commands on node, without further forwarding, and returns one reply per command, in order. It must
 	// enforce a timeout. After an error, the outcome of the commands is unknown.
 	Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error)

@@ -30,6 +30,8 @@ func (p *peers) Prefer(ledger.BucketID) string {
 	return p.node
 }
 
+func (p *peers) PreferIndex(b ledger.BucketID) string { return p.Prefer(b) }
+
 func (p *peers) Forward(_ context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	p.mu.Lock()
 	if node != p.node {

@@ -23,6 +23,8 @@ func (p alternatePeers) Prefer(b ledger.BucketID) string {
 	return "other"
 }
 
+func (p alternatePeers) PreferIndex(b ledger.BucketID) string { return p.Prefer(b) }
+
 func (p alternatePeers) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return p.other.Local().DoAll(ctx, cmds), nil
 }

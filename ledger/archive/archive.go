@@ -131,6 +131,11 @@ type Files interface {
 	Open(ctx context.Context, name string) (File, error)
 	// Sum reads a whole file and returns its digest and size. It returns the same errors as Open.
 	Sum(ctx context.Context, name string) (Sealed, error)
+	// Names lists all files.
+	Names(ctx context.Context) ([]string, error)
+	// EditAttributes stores the orders of a file for which edit reports that it has changed their attributes, and returns
+	// their number. Attributes are kept apart, so the file itself does not change.
+	EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error)
 }
 
 // File is an open archive file. A value that its iterators yield is valid only until they yield the next.
@@ -139,6 +144,9 @@ type File interface {
 	// Blocks iterates over a bucket's blocks, starting with the block that contains the entry with the given sequence
 	// number. That entry must be within the bucket's cut.
 	Blocks(ctx context.Context, bucket uint16, entry uint64) iter.Seq2[*Block, error]
+	// BlocksUnder iterates over the blocks whose keys start with prefix, in key order. Successive calls are cheapest
+	// if their prefixes ascend.
+	BlocksUnder(ctx context.Context, prefix []byte) iter.Seq2[*Block, error]
 	// Orders iterates over the orders whose keys start with prefix, in key order.
 	Orders(ctx context.Context, prefix []byte) iter.Seq2[*Order, error]
 	Close() error

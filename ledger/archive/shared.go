@@ -1,10 +1,7 @@
 package archive
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"iter"
 	"time"
 )
 
@@ -30,21 +27,4 @@ func (h *Header) Contents() string {
 		return "(1 wallet)"
 	}
 	return fmt.Sprintf("(%d wallets)", h.Shared.Wallets)
-}
-
-// SharedFile is a File that can read a shared file. It is not safe for concurrent use.
-type SharedFile interface {
-	// BlocksUnder iterates over the blocks whose keys start with prefix, in key order. Successive calls are cheapest
-	// if their prefixes ascend.
-	BlocksUnder(ctx context.Context, prefix []byte) iter.Seq2[*Block, error]
-}
-
-// BlocksUnder calls the method of [SharedFile], and fails if f lacks it.
-func BlocksUnder(ctx context.Context, f File, prefix []byte) iter.Seq2[*Block, error] {
-	if shared, ok := f.(SharedFile); ok {
-		return shared.BlocksUnder(ctx, prefix)
-	}
-	return func(yield func(*Block, error) bool) {
-		yield(nil, errors.New("the archive cannot read files that wallets share"))
-	}
 }

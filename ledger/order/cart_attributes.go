@@ -17,12 +17,11 @@ func (withHistory) movedByAttributes(c cart, b *ledger.CartBenefit) bool {
 // a new one could fail, as when its credits have expired, and a new address must not cost the customer a benefit.
 func (c cart) findMoved(tx Transaction) (moved []string, _ error) {
 	keys, attempts := c.holdsWithOtherAttributes()
-	reader, ok := tx.(revision.AttributeReader)
-	if !ok || len(keys) == 0 {
-		return keys, nil
+	if len(keys) == 0 {
+		return nil, nil
 	}
 
-	names, err := reader.AttributesRead(attempts)
+	names, err := tx.AttributesRead(attempts)
 	if err != nil {
 		return nil, err
 	}

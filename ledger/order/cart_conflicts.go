@@ -59,9 +59,8 @@ func (c cart) grows(b *ledger.CartBenefit) bool {
 
 // exceptGiftCards drops the code conflicts of wallets. A gift card is money, and may pay several benefits.
 func (c cart) exceptGiftCards(conflicts refusalList, tx Transaction) (remaining refusalList, _ error) {
-	reader, ok := tx.(revision.RefundTransaction)
-	if !ok || conflicts == nil {
-		return conflicts, nil
+	if conflicts == nil {
+		return nil, nil
 	}
 
 	budgets := make([]ledger.BudgetID, len(conflicts))
@@ -69,7 +68,7 @@ func (c cart) exceptGiftCards(conflicts refusalList, tx Transaction) (remaining 
 		budgets[i] = c.requested(f.Benefit).Budget
 	}
 
-	areWallets, err := reader.AreWallets(budgets)
+	areWallets, err := tx.AreWallets(budgets)
 	for i, isWallet := range areWallets {
 		if !isWallet {
 			remaining = append(remaining, conflicts[i])

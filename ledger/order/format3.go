@@ -1,11 +1,14 @@
 package order
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
+
+var errNoRefunds = errors.New("refund order: store format 3 does not support refunds")
 
 // format3 implements the rules of store format 3, in which an order has no history. Nothing pins a hold, payments
 // leave no work for the order, and amounts include refunds.

@@ -9,12 +9,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// Transaction runs steps in the transaction that has read an order.
+// Transaction is the transaction that has read an order. It runs steps, and reads what the order does not hold.
 type Transaction interface {
 	// OwnsBuckets reports whether the transaction may write to the buckets of all the given steps.
 	OwnsBuckets(steps []ledger.Command) (bool, error)
 	// Run applies the steps, regardless of their buckets, and returns the rejections.
 	Run(steps []ledger.Command) ([]ledger.Refusal, error)
+
+	// AttributesRead returns, for each attempt, the names of the attributes that decide whether it can be held.
+	AttributesRead(attempts []*ledger.Attempt) ([][]string, error)
+	// Allocation returns the allocation of an attempt that has a quote.
+	Allocation(key ledger.OrderKey, attempt uint32) (*ledger.Allocation, error)
+	// Split is like Allocation, and also returns the breakdown of one of the attempt's refunds.
+	Split(key ledger.OrderKey, attempt uint32, refund string) (*ledger.Allocation, *ledger.Split, error)
+	// AreUnusable reports, for each attempt, whether its customer could not spend what returns to it.
+	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
+	// AreWallets reports, for each of the budgets, whether it is a wallet.
+	AreWallets(budgets []ledger.BudgetID) ([]bool, error)
+	// AddBenefits gives the order of c an empty reservation for each new benefit of c.
+	AddBenefits(c *ledger.Command)
+	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
+	Admit(c *ledger.Command, shares []ledger.BenefitAmount) error
+	// EndRequest ends the request for the approval of c, if there is one.
+	EndRequest(c *ledger.Command, reason string) error
 }
 
 // Order is the state of an order within one transaction.

@@ -31,8 +31,7 @@ func (d *draft) amount() int64 { return d.cost.Amount - d.cost.Refunded }
 
 // readAllocations reads what fixQuotes needs of the pending cart's paid benefits. The store has prefetched them.
 func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) {
-	tx, ok := c.tx.(revision.RefundTransaction)
-	if !ok || !c.Pending.Recorded || !c.History.Format5 {
+	if !c.Pending.Recorded || !c.History.Format5 {
 		return nil, nil
 	}
 
@@ -42,7 +41,7 @@ func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) 
 			continue
 		}
 
-		allocation, err := tx.Allocation(res.Key, a.Number)
+		allocation, err := c.tx.Allocation(res.Key, a.Number)
 		if err != nil {
 			return nil, err
 		}

@@ -1,7 +1,6 @@
 package order
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,33 +9,22 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-var errNoRefunds = errors.New("refund order: the transaction does not support refunds")
-
 // refunder prices the refunds of an order, and starts their steps.
 type refunder struct {
 	*Order
-	tx revision.RefundTransaction
+	tx Transaction
 	// repair is that of the command which is being recorded, or nil.
 	repair *ledger.Repair
 }
 
-func newRefunder(c call) (refunder, error) {
-	tx, ok := c.tx.(revision.RefundTransaction)
-	if !ok {
-		return refunder{}, errNoRefunds
-	}
-	return refunder{Order: c.Order, tx: tx}, nil
-}
+func newRefunder(c call) refunder { return refunder{Order: c.Order, tx: c.tx} }
 
 // refundIntake records the call of a refund or an undo in the history.
 type refundIntake struct{ refunder }
 
 // runRefund runs a RefundOrder or its undo. It records the request, and leaves the steps to startRefundWork.
 func runRefund(c call) (ledger.Result, error) {
-	f, err := newRefunder(c)
-	if err != nil {
-		return ledger.Result{}, err
-	}
+	f := newRefunder(c)
 
 	f.repair = c.command.Order.Repair
 	replayed, err := refundIntake{f}.record(c.command)

@@ -16,13 +16,11 @@ func startRefundWork(c call) error {
 	if len(c.History.Refunds) == 0 {
 		return nil
 	}
-	f, err := newRefunder(c)
-	if err != nil {
-		return err
-	}
+	f := newRefunder(c)
 
 	// Undos go before the refunds that wait, which may fit afterwards.
 	r := c.History.Refunds.Last((*revision.Refund).Ready)
+	var err error
 	if r == nil {
 		r, err = f.priceWaiting()
 	}

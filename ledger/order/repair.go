@@ -17,10 +17,7 @@ func runRepair(c call) (ledger.Result, error) {
 		return c.dispatch()
 	}
 
-	f, err := newRefunder(c)
-	if err != nil {
-		return ledger.Result{}, err
-	}
+	f := newRefunder(c)
 	if s := c.standing(); repair.Outdated || !s.HasAccount() || s.Version() != repair.Version {
 		return ledger.Result{}, refuseOutdated(c, f.tx)
 	}
@@ -54,7 +51,7 @@ func fingerprintOf(c *ledger.Command) uint64 {
 	return ledger.Hash64(cart.Repair.Version, c.CartDigest(), string(c.Canonical()), fmt.Sprint(cart.Revision, cart.Paid))
 }
 
-func refuseOutdated(c call, tx revision.RefundTransaction) error {
+func refuseOutdated(c call, tx Transaction) error {
 	const reason = "the order has changed since its case was computed, or the case is closed"
 	if err := tx.EndRequest(c.command, reason); err != nil {
 		return err
@@ -67,7 +64,7 @@ func refuseOutdated(c call, tx revision.RefundTransaction) error {
 }
 
 // admitRepair checks the revision and the approval of a repair that commits or releases the order.
-func admitRepair(c call, tx revision.RefundTransaction) error {
+func admitRepair(c call, tx Transaction) error {
 	h, number := c.History, c.command.Order.Revision
 
 	r := h.Revisions.Find(number)

@@ -15,10 +15,7 @@ func recordEarlierLines(c call) error {
 	if !c.History.Format6 || !c.benefits().AnySpent() {
 		return nil
 	}
-	f, err := newRefunder(c)
-	if err != nil {
-		return err
-	}
+	f := newRefunder(c)
 
 	r := c.History.Revisions.Find(c.Pending.Revision)
 	for cost := range r.EachCost() {

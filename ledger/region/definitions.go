@@ -148,24 +148,8 @@ func (s *Share) hasHadUses(name string) bool {
 
 // isUnlimited reports whether the region is known to have the named code without a maximum.
 func (s *Share) isUnlimited(name string) bool {
-	if d := s.Definitions.code(name); d != nil {
-		return d.Uses == coupon.Unlimited
-	}
-
-	// An earlier release reports no terms, but lists its part of every code with a maximum unless those are too many.
-	_, divided := s.Limits[name]
-	usable := s.Codes != nil && slices.Contains(s.Codes.Usable, strings.TrimPrefix(name, CodePrefix))
-	return usable && !divided && s.DividedCodes() < MaxCodes
-}
-
-// DividedCodes returns the number of codes whose uses the region exchanges with others.
-func (s *Share) DividedCodes() (n int) {
-	for name := range s.Limits {
-		if strings.HasPrefix(name, CodePrefix) {
-			n++
-		}
-	}
-	return n
+	d := s.Definitions.code(name)
+	return d != nil && d.Uses == coupon.Unlimited
 }
 
 // HasCode reports whether the other region has the named code with the same terms as the local region, whose share is s.

@@ -5,18 +5,12 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 )
 
 // orderTransaction implements order.Transaction. Through it, package order runs the steps of a command on a whole order
 // inside the batch. A step is a command on one benefit.
 type orderTransaction struct{ *batch }
-
-var (
-	_ revision.AttributeReader   = orderTransaction{}
-	_ revision.RefundTransaction = orderTransaction{}
-)
 
 // OwnsBuckets implements order.Transaction.
 func (t orderTransaction) OwnsBuckets(steps []ledger.Command) (bool, error) {

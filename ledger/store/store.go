@@ -152,10 +152,9 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Lists, s.Limits, s.Approvals = lists.New(database, s.Views, s.Outbox, s.Calls), limits.New(database, approvalStore), approvalStore
 	s.Approvals.OnEnd(s.returnRedemptions)
 	hooks.Of(s).ReturnRedemptions = s.returnRedemptions
-	s.Regions = regions.New(database, caseStore, s.Views, s.Limits)
 	s.Coupons = coupons.New(database, s.Limits, func() (bool, time.Duration) { return false, s.RoundTrip() })
 	s.Coupons.UseApprovals(approvalStore)
-	s.Regions.UseCodes(s.Coupons)
+	s.Regions = regions.New(database, caseStore, s.Views, s.Limits, s.Coupons)
 	s.Privacy, s.keep = privacy.New(database, s.Views, s.Lists, opt.KeepAttributes), opt.KeepAttributes
 	var err error
 	if s.vault, err = vault.Install(database, opt.KeyFile); err != nil {

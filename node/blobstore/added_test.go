@@ -25,7 +25,7 @@ func TestAddedColumns(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, b := archived(t, f)
-	r, err := f.open(t.Context(), b.memory.Names()[0])
+	r, err := f.open(t.Context(), b.memory.List()[0])
 	if err != nil {
 		t.Fatal(err)
 	}

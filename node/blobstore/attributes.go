@@ -180,23 +180,7 @@ func withoutAttributes(o *archive.Order) []byte {
 // EditAttributes stores the orders of a file for which edit reports that it has changed their attributes, and returns
 // their number. It may call edit twice for an order. The archive file itself does not change. Calls for one file must
 // not overlap.
-func (f *Files) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error) {
-	return f.rewriteAttributes(ctx, name, func(res *ledger.Reservation) (changed, kept bool) { return edit(res), true })
-}
-
-// DropAttributes is like [Files.EditAttributes], but leaves the chosen orders as the archive file has them.
-func (f *Files) DropAttributes(
-	ctx context.Context, name string, drop func(*ledger.Reservation) bool,
-) (dropped int, err error) {
-	return f.rewriteAttributes(ctx, name, func(res *ledger.Reservation) (changed, kept bool) {
-		changed = drop(res)
-		return changed, !changed
-	})
-}
-
-func (f *Files) rewriteAttributes(
-	ctx context.Context, name string, edit func(*ledger.Reservation) (changed, kept bool),
-) (changes int, err error) {
+func (f *Files) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (changes int, err error) {
 	filter := func(keep func(archive.Row, *ledger.Reservation) error) error {
 		changes = 0
 		for o, err := range f.originals(ctx, name, nil) {
@@ -209,13 +193,9 @@ func (f *Files) rewriteAttributes(
 			}
 
 			row := o.Row
-			changed, kept := edit(res)
-			if changed {
+			if edit(res) {
 				changes++
 				row.Value = schema.AppendReservation(nil, res)
-			}
-			if !kept {
-				continue
 			}
 			if err := keep(row, res); err != nil {
 				return err

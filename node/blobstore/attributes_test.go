@@ -14,7 +14,7 @@ import (
 func TestAttributeFile(t *testing.T) {
 	places(t, func(t *testing.T, f *Files) {
 		s, b := archived(t, f)
-		ctx, name := t.Context(), b.memory.Names()[0]
+		ctx, name := t.Context(), b.memory.List()[0]
 		read := func(order, wantCustomer string) *ledger.Reservation {
 			t.Helper()
 			ex, err := f.Explain(ctx, "t1", order)
@@ -29,7 +29,14 @@ func TestAttributeFile(t *testing.T) {
 		}
 		drop := func(suffix string, want int) {
 			t.Helper()
-			n, err := f.DropAttributes(ctx, name, func(r *ledger.Reservation) bool { return strings.HasSuffix(r.Key.Order, suffix) })
+			n, err := f.EditAttributes(ctx, name, func(r *ledger.Reservation) bool {
+				a := &r.Attempts[0]
+				chosen := strings.HasSuffix(r.Key.Order, suffix) && ledger.AttributeValue(a.Attributes, "customer") != ""
+				if chosen {
+					a.Anonymize(ledger.ErasedByPolicy, nil)
+				}
+				return chosen
+			})
 			if err != nil || n != want {
 				t.Fatalf("dropped %d, %v; want %d", n, err, want)
 			}

@@ -30,7 +30,7 @@ func TestAllSupersededFilesAreNamed(t *testing.T) {
 	s.Clock.Advance(time.Hour)
 	s.ArchiveBudget("spring", 30*time.Minute)
 
-	again, err := restored.Open(t.Context(), b.memory.Names()[0])
+	again, err := restored.Open(t.Context(), b.memory.List()[0])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func TestAllSupersededFilesAreNamed(t *testing.T) {
 		}
 		named = append(named, r.Name)
 	}
-	if want := b.memory.Names(); !slices.Equal(named, want) {
+	if want := b.memory.List(); !slices.Equal(named, want) {
 		t.Errorf("the check names %q, want %q", named, want)
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
-var _ backup.ContinuousFiles = (*Snapshots)(nil)
-
 // Commits returns the commits that a store has uploaded between its snapshots.
 func (s *Snapshots) Commits(store string) backup.Commits { return s.commitsAfter(store, "") }
 

@@ -149,7 +149,7 @@ func TestFiles(t *testing.T) {
 		s, b := archived(t, f)
 		s.Audit() // the audit reads all files
 		names, err := f.list(t.Context())
-		if want := b.memory.Names(); err != nil || len(names) != 2 || !slices.Equal(names, want) {
+		if want := b.memory.List(); err != nil || len(names) != 2 || !slices.Equal(names, want) {
 			t.Fatalf("files are %q, %v, want %q", names, err, want)
 		}
 		for _, name := range names {
@@ -254,7 +254,7 @@ func (g given) Orders(ctx context.Context) iter.Seq2[*archive.Order, error] {
 func TestWrittenOnce(t *testing.T) {
 	places(t, func(t *testing.T, f *Files) {
 		_, b := archived(t, f)
-		name := b.memory.Names()[0]
+		name := b.memory.List()[0]
 		from, err := f.Open(t.Context(), name)
 		if err != nil {
 			t.Fatal(err)
@@ -284,7 +284,7 @@ func TestChangedFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, b := archived(t, f)
-	name := b.memory.Names()[0]
+	name := b.memory.List()[0]
 	sealed, err := f.Sum(t.Context(), name)
 	if err != nil {
 		t.Fatal(err)
@@ -344,7 +344,7 @@ func TestTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, b := archived(t, f)
-	names := b.memory.Names()
+	names := b.memory.List()
 	check := func(want ...string) {
 		t.Helper()
 		all, err := f.CheckAll(t.Context(), func(string) {})

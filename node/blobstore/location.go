@@ -6,8 +6,6 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
-var _ backup.SharedFiles = (*Snapshots)(nil)
-
 // recordsDir is hidden, so that a script that picks the last name of a listing does not take it for a snapshot.
 const recordsDir = ".stores"
 

@@ -17,8 +17,6 @@ const (
 	sharedReadBytes = 64 << 10
 )
 
-var _ archive.SharedFile = joinedFile{}
-
 // bufferFor returns the size of the read buffer, which must be chosen before the file's header is known.
 func bufferFor(name string) int {
 	if strings.Contains(name, "/"+archive.SharedDirectory+"/") {
@@ -66,7 +64,7 @@ type blockRow struct {
 	Value []byte `parquet:"stored_value,optional"`
 }
 
-// BlocksUnder implements archive.SharedFile.
+// BlocksUnder implements archive.File.
 func (r *reader) BlocksUnder(ctx context.Context, prefix []byte) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		if err := r.visitBlocks(ctx, prefix, yield); err != nil {

@@ -40,6 +40,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 	"github.com/coffer-ledger/coffer/shard/record"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 func TestMain(m *testing.M) { testengine.Main(m) }
@@ -104,7 +105,7 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	deps := server.Deps{
 		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
 		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Due, Facts: facts, FactLists: w.Due,
-		Sagas: participants.New(w.Due, exec, outbound.NewCaller(outbound.Deps{}), zerolog.Nop()), SagaLists: w.Due, Approvals: w.Approvals,
+		Sagas: sagas.New(w.Due, exec, participants.New(outbound.NewCaller(outbound.Deps{})), zerolog.Nop()), SagaLists: w.Due, Approvals: w.Approvals,
 		Payments: payments.New(w.Due, facts, exec, channels.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Due, Reports: w.Reports(),
 		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(outbound.Deps{Private: true}),
 		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) server.Status { return server.Status{Version: "v0", NodeID: "n1"} },

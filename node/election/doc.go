@@ -18,8 +18,7 @@
 // A leader that reaches the store leads until another node has claimed a term, whatever Raft says meanwhile. Raft knows
 // nothing of the store, so it may elect a node that cannot claim, or nobody.
 //
-// Takeovers put the stored term ahead of Raft's. A node of a release up to 0.5.0 claims only Raft's term. When the store
-// rejects that, it restarts Raft at the stored term, so the next election succeeds whichever node wins.
+// Takeovers put the stored term ahead of Raft's.
 //
 // The leader writes its heartbeat every 3 seconds. It hands over at once when it shuts down, and after 10 seconds if
 // its writes to the store fail. Each node measures the silence itself, so clocks need not agree. It counts from its own

@@ -46,6 +46,10 @@ type Fence interface {
 	Beat(ctx context.Context) error
 	// Leader reads the leader's row.
 	Leader(ctx context.Context) (schema.Leader, error)
+	// TakeOver claims the term after that of silent. It fails with FENCED after any later heartbeat or claim.
+	TakeOver(ctx context.Context, silent schema.Leader, node string) error
+	// TryWrite fails if the store accepts no writes.
+	TryWrite(ctx context.Context) error
 }
 
 // Backoff bounds for retrying a claim.

@@ -21,31 +21,6 @@ const (
 
 const takeoverMessage = "leader heartbeat timed out"
 
-// takeoverFence extends Fence. *cluster.Cluster implements it.
-type takeoverFence interface {
-	// TakeOver claims the term after that of silent. It fails with FENCED after any later heartbeat or claim.
-	TakeOver(ctx context.Context, silent schema.Leader, node string) error
-	// TryWrite fails if the store accepts no writes.
-	TryWrite(ctx context.Context) error
-}
-
-// plainFence adapts a Fence without the extension. Its claim is as safe, but can depose a leader whose heartbeat has
-// just resumed.
-type plainFence struct{ Fence }
-
-func (f plainFence) TakeOver(ctx context.Context, silent schema.Leader, node string) error {
-	return f.Claim(ctx, silent.Term+1, node)
-}
-
-func (plainFence) TryWrite(context.Context) error { return nil }
-
-func extend(f Fence) takeoverFence {
-	if extended, ok := f.(takeoverFence); ok {
-		return extended
-	}
-	return plainFence{f}
-}
-
 // standBy leads whenever the leader falls silent, until ctx is done or lead fails.
 func (c *candidate) standBy(ctx context.Context, lead Lead) error {
 	for {
@@ -85,7 +60,7 @@ func (c *candidate) awaitTakeover(ctx context.Context) (term uint64, err error) 
 func (c *candidate) takeOver(ctx context.Context, silent schema.Leader) error {
 	mayHaveLanded := false
 	err := insist(ctx, func(ctx context.Context) error {
-		err := extend(c.fence).TakeOver(ctx, silent, c.node)
+		err := c.fence.TakeOver(ctx, silent, c.node)
 		if errors.Is(err, &ledger.Rejection{Code: ledger.OutcomeUnknown}) {
 			mayHaveLanded = true
 		}
@@ -141,7 +116,7 @@ func (c *candidate) awaitSilence(ctx context.Context) (schema.Leader, error) {
 			return seen, nil
 		case silence >= suspectAfter:
 			// A store that serves only reads silences a healthy leader.
-			if err := insist(ctx, extend(c.fence).TryWrite); err != nil {
+			if err := insist(ctx, c.fence.TryWrite); err != nil {
 				return schema.Leader{}, err
 			}
 		}

@@ -9,11 +9,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
-	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
-
-var _ takeoverFence = store.Store{}.Cluster
 
 // join starts a node without a vote, whose clock is an hour ahead.
 func (s *sim) join() *member {
@@ -214,17 +211,4 @@ func TestTakeoverSurvivesATimeout(t *testing.T) {
 			})
 		}
 	}
-}
-
-// A program's own Fence has only the released methods.
-func TestTakeoverWithAPlainFence(t *testing.T) {
-	cluster(t, time.Second, nil, func(s *sim) {
-		m := s.member("n2", 1, 0)
-		m.raft.fence = struct{ Fence }{m.store.Cluster}
-		s.members = append(s.members, m)
-		s.start(m)
-
-		time.Sleep(time.Minute)
-		s.led(m)
-	})
 }

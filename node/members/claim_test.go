@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -173,11 +174,11 @@ type stopped struct {
 	gate atomic.Pointer[chan struct{}]
 }
 
-func (s *stopped) Heartbeat(ctx context.Context, m, dead schema.Member) (schema.Member, error) {
+func (s *stopped) HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *cluster.Roster, error) {
 	if g := s.gate.Load(); g != nil {
 		<-*g
 	}
-	return s.Table.Heartbeat(context.WithoutCancel(ctx), m, dead)
+	return s.Table.HeartbeatAndRead(context.WithoutCancel(ctx), m)
 }
 
 // A suspended process whose node was restarted in the meantime exits when it resumes, and the new process continues.

@@ -11,7 +11,7 @@
 //
 // A draining node announces this in its heartbeat, and the others stop preferring it. Each heartbeat lists the nodes
 // that its sender forwards to, and the draining node waits, up to a deadline, until no heartbeat lists it. A node that
-// has withdrawn (see package health) announces the same, which earlier releases understand.
+// has withdrawn (see package health) announces the same.
 //
 // Only one process can hold a node ID. Each process has a random run number in its heartbeat, and transactionally
 // overwrites only a heartbeat of the same run:

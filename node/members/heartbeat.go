@@ -10,13 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/health"
 )
 
-// rosterTable extends [Table], and saves each tick a transaction.
-type rosterTable interface {
-	HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *cluster.Roster, error)
-}
-
-var _ rosterTable = (*cluster.Cluster)(nil)
-
 // SetHealth makes heartbeats carry the reports of a node's monitor, and the node drain while it is withdrawn. Call it
 // before Claim.
 func (m *Members) SetHealth(monitor *health.Monitor) { m.monitor = monitor }
@@ -84,7 +77,7 @@ func (m *Members) endTick() {
 }
 
 // write writes this node's heartbeat. The roster is nil unless the same transaction has read it.
-func (m *Members) write(ctx context.Context) (roster *cluster.Roster, err error) {
+func (m *Members) write(ctx context.Context) (*cluster.Roster, error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.DeadAfter)
 	defer cancel()
 
@@ -100,13 +93,7 @@ func (m *Members) write(ctx context.Context) (roster *cluster.Roster, err error)
 	own.Address, own.Beat = m.address, m.beat
 	m.mu.Unlock()
 
-	var stored schema.Member
-	if table, ok := m.table.(rosterTable); ok {
-		stored, roster, err = table.HeartbeatAndRead(ctx, own)
-	} else {
-		stored, err = m.table.Heartbeat(ctx, own, schema.Member{})
-	}
-
+	stored, roster, err := m.table.HeartbeatAndRead(ctx, own)
 	if err == nil && stored.Run != m.run {
 		return nil, &InUseError{Node: m.self, Address: stored.Address, Lost: true}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/health"
@@ -55,6 +56,9 @@ type Table interface {
 	// Heartbeat writes m if the stored heartbeat is absent, comes from the same process, or equals stale, which is a
 	// heartbeat that the caller has seen stop. It returns the heartbeat that is stored afterwards.
 	Heartbeat(ctx context.Context, m, stale schema.Member) (schema.Member, error)
+	// HeartbeatAndRead is like Heartbeat without stale, and reads all heartbeats in the same transaction. The roster is nil if
+	// m was not stored, or if a row is corrupt.
+	HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *cluster.Roster, error)
 	// Leave deletes the node's heartbeat if it comes from the given run.
 	Leave(ctx context.Context, node string, run uint64) error
 	// MarkDrain sets or clears an operator's request that the node drain.
@@ -249,14 +253,12 @@ func (m *Members) Prefer(b ledger.BucketID) string {
 	return ""
 }
 
-var _ shard.IndexPeers = (*Members)(nil)
-
-// PreferIndex implements shard.IndexPeers. It deals a tenant's indexes to the nodes in turn, because hashing spreads so
+// PreferIndex implements shard.Peers. It deals a tenant's indexes to the nodes in turn, because hashing spreads so
 // few unevenly.
-func (m *Members) PreferIndex(tenant string, index uint16) string {
+func (m *Members) PreferIndex(b ledger.BucketID) string {
 	nodes := m.view.Load().nodes
-	first := ledger.Hash64(0, tenant) >> 1
-	if n := nodes[(first+uint64(index))%uint64(len(nodes))]; n != m.self {
+	first := ledger.Hash64(0, b.Budget.Tenant) >> 1
+	if n := nodes[(first+uint64(b.Index))%uint64(len(nodes))]; n != m.self {
 		return n
 	}
 	return ""

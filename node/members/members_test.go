@@ -19,6 +19,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -262,6 +263,11 @@ func (s *slowTable) Heartbeat(_ context.Context, m, _ schema.Member) (schema.Mem
 	return m, nil
 }
 
+func (s *slowTable) HeartbeatAndRead(ctx context.Context, m schema.Member) (schema.Member, *cluster.Roster, error) {
+	stored, err := s.Heartbeat(ctx, m, schema.Member{})
+	return stored, nil, err
+}
+
 func (s *slowTable) Leave(context.Context, string, uint64) error { s.left.Store(true); return nil }
 
 // Leave waits for the last heartbeat, which would otherwise recreate the row.
@@ -335,7 +341,7 @@ func TestIndexesAreDealtEvenly(t *testing.T) {
 
 	buckets := map[string]int{}
 	for index := range large.Epoch.Buckets {
-		buckets[m.PreferIndex("t", index)]++
+		buckets[m.PreferIndex(ledger.BucketID{Budget: large.ID, Index: index})]++
 	}
 	if got := fmt.Sprint(buckets); got != "map[:4 n2:4 n3:4]" {
 		t.Errorf("buckets by node: %s, want 4 each", got)
@@ -343,7 +349,7 @@ func TestIndexesAreDealtEvenly(t *testing.T) {
 
 	for i := range 100 {
 		nodeOf := func(b *ledger.Budget) string {
-			return m.PreferIndex("t", b.Route(ledger.OrderKey{Order: fmt.Sprint(i), Benefit: b.ID.Key}).Index)
+			return m.PreferIndex(b.Route(ledger.OrderKey{Order: fmt.Sprint(i), Benefit: b.ID.Key}))
 		}
 		if nodeOf(&small) != nodeOf(&large) {
 			t.Errorf("order %d has the nodes %q and %q", i, nodeOf(&small), nodeOf(&large))

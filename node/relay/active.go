@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/relay/sink"
@@ -64,21 +63,10 @@ func (a *activeSink) deliver(ctx context.Context, e *event.Event, timeout time.D
 	return err
 }
 
-// sinkChanger is the optional part of a Store that lets the relay pause a sink.
-type sinkChanger interface {
-	ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (schema.Sink, error)
-}
-
-var _ sinkChanger = (*outbox.Outbox)(nil)
-
 // pauseSink pauses a sink whose receiver is gone, unless the sink was changed since it was opened.
 // It reports whether the sink is paused.
 func (r *Relay) pauseSink(ctx context.Context, s *schema.Sink, cause error) bool {
-	st, ok := r.st.(sinkChanger)
-	if !ok {
-		return false
-	}
-	_, err := st.ChangeSink(ctx, s.SinkID, s.Version, func(k *schema.Sink) { k.State, k.Reason = schema.SinkPaused, cause.Error() })
+	_, err := r.st.ChangeSink(ctx, s.SinkID, s.Version, func(k *schema.Sink) { k.State, k.Reason = schema.SinkPaused, cause.Error() })
 	if err != nil {
 		r.warn(ctx, err, "pausing a sink failed")
 		return false

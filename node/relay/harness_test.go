@@ -305,11 +305,11 @@ type killableStore struct {
 
 var errKilled = errors.New("the process was killed")
 
-func (m *killableStore) WaitEvents(ctx context.Context, p, since uint64, limit time.Duration, watch bool) (uint64, error) {
+func (m *killableStore) ReadSignals(ctx context.Context, signals []uint64) ([]uint64, error) {
 	if m.dead.Load() {
-		return 0, errKilled
+		return nil, errKilled
 	}
-	return m.Store.WaitEvents(ctx, p, since, limit, watch)
+	return m.Store.ReadSignals(ctx, signals)
 }
 
 func (m *killableStore) BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error) {

@@ -30,7 +30,7 @@ func (r *Relay) watch(ctx context.Context, s *schema.Sink, driver sink.Sink) sin
 
 	id := ledger.Hash64(0, fmt.Sprintf("%q %q %d", s.Tenant, s.Name, s.Version))
 	log := r.log.With().Str("tenant", s.Tenant).Str("sink", s.Name).Logger()
-	w := &watchedDriver{Sink: driver, receiver: r.monitor.Receiver(id, target{r.st, s.SinkID, driver}, log)}
+	w := &watchedDriver{Sink: driver, receiver: r.monitor.Receiver(id, target{driver}, log)}
 
 	ctx, w.stop = context.WithCancel(ctx)
 	w.running.Go(func() { w.receiver.Run(ctx) })
@@ -71,24 +71,9 @@ func reachOf(err error) nodehealth.Reach {
 }
 
 // target implements health.Target.
-type target struct {
-	st     Store
-	id     schema.SinkID
-	driver sink.Sink
-}
+type target struct{ driver sink.Sink }
 
 func (t target) Ping(ctx context.Context) (nodehealth.Reach, time.Duration) {
 	err := t.driver.Ping(ctx)
 	return reachOf(err), outbound.RetryAfter(err)
-}
-
-func (t target) Delivered(ctx context.Context) (events uint64, err error) {
-	for partition := range uint64(schema.Partitions) {
-		cursor, _, err := t.st.Cursor(ctx, t.id, partition)
-		if err != nil {
-			return 0, err
-		}
-		events += cursor.Delivered
-	}
-	return events, nil
 }

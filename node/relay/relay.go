@@ -22,12 +22,12 @@ import (
 
 // Store holds events, sinks and leases. *outbox.Outbox implements it.
 type Store interface {
-	Waiter
+	SignalSource
 	Now() time.Time
-	// WaitSinks is like WaitEvents, but waits for a change to any sink or its parked events.
-	WaitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error)
 	// Sinks returns a tenant's sinks, or all sinks if tenant is empty.
 	Sinks(ctx context.Context, tenant string) ([]schema.Sink, error)
+	// ChangeSink applies change to a sink that still has the given version.
+	ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (schema.Sink, error)
 	// Quiet reports whether the store is a restored copy in standby.
 	Quiet(ctx context.Context) (bool, error)
 	// RelayView returns the partition leases and the registered relays.

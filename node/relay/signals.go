@@ -25,10 +25,18 @@ const (
 	maxRest          = 200 * time.Millisecond
 )
 
+// SignalSource has the signals of the outbox, which are numbers that change with each write. *outbox.Outbox implements it.
+type SignalSource interface {
+	// ReadSignals reads signals in one transaction.
+	ReadSignals(ctx context.Context, signals []uint64) ([]uint64, error)
+	// WatchSignal sets a watch, calls onSet, and blocks until the signal may have changed.
+	WatchSignal(ctx context.Context, signal uint64, onSet func()) error
+}
+
 // Signals wakes a node's event consumers. It keeps a watch on each quiet partition that has a waiter, and polls all of
 // them in one transaction. It is idle while there are no waiters.
 type Signals struct {
-	source signalSource
+	source SignalSource
 	poll   time.Duration
 	watch  bool
 	wakeup chan struct{}  // makes Run look for signals to read
@@ -60,11 +68,7 @@ func (g *signal) wakeWaiters() {
 
 // NewSignals returns Signals that check for new events once per pollInterval. If watch is set, they also use store
 // watches.
-func NewSignals(st Waiter, pollInterval time.Duration, watch bool) *Signals {
-	source, ok := st.(signalSource)
-	if !ok {
-		source = plainWaiter{st}
-	}
+func NewSignals(source SignalSource, pollInterval time.Duration, watch bool) *Signals {
 	return &Signals{source: source, poll: pollInterval, watch: watch, wakeup: make(chan struct{}, 1)}
 }
 
@@ -251,13 +255,9 @@ func (s *Signals) setWatched(id uint64, watched bool) {
 	}
 }
 
-// waitSinks is like Store.WaitSinks, but shares the transactions of the partitions' signals if it can.
+// waitSinks blocks until the sinks' signal differs from lastSeen or the timeout elapses, and returns the signal.
 func (r *Relay) waitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration) (uint64, error) {
 	s := r.signals
-	if _, plain := s.source.(plainWaiter); plain {
-		return r.st.WaitSinks(ctx, lastSeen, timeout, r.cfg.Watch)
-	}
-
 	changed := s.Wait(outbox.SignalOfSinks)
 	if s.state(outbox.SignalOfSinks).value == lastSeen {
 		select {

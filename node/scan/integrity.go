@@ -37,7 +37,12 @@ const (
 
 // Verifier replays buckets. *audit.Auditor implements it.
 type Verifier interface {
-	Budgets
+	// AllBudgets scans up to limit budgets of all tenants, starting at cursor, and returns those that match filter.
+	AllBudgets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
+	// Unverified reports, for each bucket, whether VerifyNext has entries to replay or a problem to report.
+	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error)
+	// VerifyNew replays the new entries of several buckets together.
+	VerifyNew(ctx context.Context, ids []ledger.BucketID) ([]audit.Verification, error)
 	// VerifyNext replays the next unverified entries of a bucket. floor is the lowest legal available balance. round
 	// selects the incremental or the full replay, and a full replay starts at most once per interval.
 	VerifyNext(ctx context.Context, id ledger.BucketID, floor int64, round schema.Round, interval time.Duration) (audit.Verification, error)
@@ -71,8 +76,6 @@ type Cases interface {
 type Integrity struct {
 	cfg      IntegrityConfig
 	verifier Verifier
-	pages    pageVerifier   // nil if verifier cannot check unchanged buckets together
-	bulk     bulkVerifier   // nil if verifier cannot replay buckets together
 	wallets  *audit.Auditor // see FollowWallets
 	cases    Cases
 	exec     Executor
@@ -127,8 +130,6 @@ func NewIntegrity(cfg IntegrityConfig, v Verifier, cases Cases, exec Executor, l
 	g := &Integrity{
 		cfg:         cfg,
 		verifier:    v,
-		pages:       optional[pageVerifier](v),
-		bulk:        optional[bulkVerifier](v),
 		cases:       cases,
 		exec:        exec,
 		log:         log,

@@ -3,7 +3,6 @@ package scan
 import (
 	"context"
 	"slices"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -11,19 +10,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// pageVerifier is a Verifier that can check many unchanged buckets at once. *audit.Auditor implements it.
-type pageVerifier interface {
-	// Unverified reports, for each bucket, whether VerifyNext has entries to replay or a problem to report.
-	Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error)
-}
-
 // findVerified sets s.verified to the buckets of a page that shared transactions show to be consistent. An unchanged one
 // counts as one entry against the rate limit. The others are verified individually, also after an error.
 func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
 	s.verified = map[ledger.BucketID]bool{}
-	if g.pages == nil {
-		return nil
-	}
 
 	var buckets []ledger.Bucket
 	for i := range budgets {
@@ -31,7 +21,7 @@ func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.
 	}
 	buckets = slices.DeleteFunc(buckets, func(b ledger.Bucket) bool { return !ownsBucket(ctx, b.ID) })
 
-	unverified, err := g.pages.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
+	unverified, err := g.verifier.Unverified(ctx, buckets, s.round, g.cfg.FullEvery)
 	if err != nil {
 		return err
 	}
@@ -59,7 +49,7 @@ const bucketsPerTx = 8
 // verifyTogether replays the new entries of buckets in shared transactions, and adds the consistent ones to s.verified. It
 // leaves problems, and replays under a rate, to verifyBucket.
 func (g *Integrity) verifyTogether(ctx context.Context, s *sweep, ids []ledger.BucketID) error {
-	if g.bulk == nil || s.round != schema.RoundNew || s.rate != 0 || !db.IsRemote(ctx) {
+	if s.round != schema.RoundNew || s.rate != 0 || !db.IsRemote(ctx) {
 		return nil
 	}
 
@@ -79,7 +69,7 @@ func (g *Integrity) verifyTogether(ctx context.Context, s *sweep, ids []ledger.B
 // verifyGroup runs up to maxSteps steps, and returns the buckets that are consistent up to their heads.
 func (g *Integrity) verifyGroup(ctx context.Context, s *sweep, ids []ledger.BucketID) (verified []ledger.BucketID, _ error) {
 	for n := 0; n < maxSteps && len(ids) > 0; n++ {
-		steps, err := g.bulk.VerifyNew(ctx, ids)
+		steps, err := g.verifier.VerifyNew(ctx, ids)
 		if err != nil {
 			return verified, err
 		}

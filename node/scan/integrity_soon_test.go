@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,6 +15,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
+
+// changedBuckets is a Verifier that leaves every bucket to VerifyNext.
+type changedBuckets struct{ Verifier }
+
+func (changedBuckets) Unverified(_ context.Context, buckets []ledger.Bucket, _ schema.Round, _ time.Duration) ([]bool, error) {
+	return slices.Repeat([]bool{true}, len(buckets)), nil
+}
 
 // busyVerifier replays one budget and fakes a backlog for all others.
 type busyVerifier struct {
@@ -57,7 +65,7 @@ func TestNewDifferenceFreezesSoon(t *testing.T) {
 					b.funded(fmt.Sprint("other", i), c.buckets, 1000, ledger.Policy{})
 				}
 				id := b.funded("watched", 1, 1000, ledger.Policy{})
-				freezesSoon(t, b, &busyVerifier{Verifier: b.store.Auditor(), watched: id, others: c.others, looked: make(chan struct{})})
+				freezesSoon(t, b, &busyVerifier{Verifier: changedBuckets{b.store.Auditor()}, watched: id, others: c.others, looked: make(chan struct{})})
 			})
 		})
 	}

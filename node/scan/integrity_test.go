@@ -171,7 +171,7 @@ func (v *stuckVerifier) VerifyBucket(_ context.Context, id ledger.BucketID, _ in
 func TestIntegrityDoubts(t *testing.T) {
 	b := openTestLedger(t)
 	id := b.funded("b", 1, 100, ledger.Policy{})
-	v := &stuckVerifier{Verifier: b.store.Auditor(), step: audit.Verification{From: 3, To: 3, Head: 9, Problem: "something"}}
+	v := &stuckVerifier{Verifier: changedBuckets{b.store.Auditor()}, step: audit.Verification{From: 3, To: 3, Head: 9, Problem: "something"}}
 	var logs bytes.Buffer
 	g, err := NewIntegrity(unhurried(), v, b.store.Reconciler, b.Executor, zerolog.New(&logs))
 	if err != nil {

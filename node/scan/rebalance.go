@@ -11,8 +11,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/shard"
@@ -71,17 +69,27 @@ type RebalanceStatus struct {
 	SincePass time.Duration
 }
 
-// NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
-func NewRebalance(cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, source Budgets, exec Executor, log zerolog.Logger) (*Rebalance, error) {
+// NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands, and format
+// returns the format of the store.
+func NewRebalance(
+	cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, format func() uint64, source Budgets, exec Executor, log zerolog.Logger,
+) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
 	}
 	if err := adapt.Validate(); err != nil {
 		return nil, fmt.Errorf("adapt config: %w", err)
 	}
-	r := &Rebalance{cfg: cfg, adapt: adapt, nodes: nodes, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec, log: log}
-	r.format = formatOf(source)
-	r.walker.concurrent = true
+
+	r := &Rebalance{
+		cfg:    cfg,
+		adapt:  adapt,
+		nodes:  nodes,
+		format: format,
+		walker: budgetWalker{read: source.Campaigns, limit: cfg.PassLimit, rate: cfg.Rate, concurrent: true},
+		exec:   exec,
+		log:    log,
+	}
 	r.loop = newLoop("rebalance", cfg.Interval, noStall, r.pass, log)
 	return r, nil
 }
@@ -173,18 +181,6 @@ func (r *Rebalance) nextEpoch(current ledger.Epoch, rate float64) (buckets int, 
 		buckets = multiple
 	}
 	return buckets, buckets != int(current.Buckets) || current.Outdated(format)
-}
-
-// storedBudgets extends Budgets with the database that holds them.
-type storedBudgets interface{ DB() *db.DB }
-
-var _ storedBudgets = (*store.Store)(nil)
-
-func formatOf(source Budgets) func() uint64 {
-	if stored := optional[storedBudgets](source); stored != nil {
-		return stored.DB().KnownFormat
-	}
-	return func() uint64 { return 0 }
 }
 
 // send runs cmds and counts their outcomes. It increments *applied for each command that takes effect.

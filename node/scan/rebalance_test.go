@@ -92,7 +92,7 @@ func alone() int { return 1 }
 
 func (b *testLedger) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance {
 	b.t.Helper()
-	r, err := NewRebalance(cfg, adapt, alone, b.store, b.Executor, zerolog.Nop())
+	r, err := NewRebalance(cfg, adapt, alone, b.store.DB().KnownFormat, b.store, b.Executor, zerolog.Nop())
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -224,6 +224,8 @@ func TestTwoRebalancersUnderLoad(t *testing.T) {
 	t.Logf("%+v\n%+v", loops[0].Status(), loops[1].Status())
 }
 
+func unknownFormat() uint64 { return 0 }
+
 // fakeLoad reports a budget with a simulated load.
 type fakeLoad struct {
 	mu    sync.Mutex
@@ -235,7 +237,7 @@ type fakeLoad struct {
 	grows uint64
 }
 
-func (p *fakeLoad) AllBudgets(_ context.Context, _ []byte, _ int, want func(*ledger.Budget) bool) (views.BudgetPage, error) {
+func (p *fakeLoad) Campaigns(_ context.Context, _ []byte, _ int, want func(*ledger.Budget) bool) (views.BudgetPage, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.view.Buckets {
@@ -246,6 +248,10 @@ func (p *fakeLoad) AllBudgets(_ context.Context, _ []byte, _ int, want func(*led
 		page.Budgets = []views.Budget{p.view}
 	}
 	return page, p.fault
+}
+
+func (*fakeLoad) WatchedWallets(context.Context, []byte, int, func(*ledger.Budget) bool) (views.BudgetPage, error) {
+	return views.BudgetPage{}, nil
 }
 
 func (p *fakeLoad) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Reply {
@@ -274,7 +280,7 @@ func TestAdaptFollowsTheLoad(t *testing.T) {
 		cfg := quick()
 		cfg.Enabled = false
 		nodes := 3
-		r, err := NewRebalance(cfg, shard.DefaultAdapting(), func() int { return nodes }, p, p, zerolog.Nop())
+		r, err := NewRebalance(cfg, shard.DefaultAdapting(), func() int { return nodes }, unknownFormat, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -319,7 +325,7 @@ func TestRebalanceRefusals(t *testing.T) {
 		p.view.Budget = ledger.Budget{ID: bookID("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 1, Buckets: 2}}
 		p.view.Total = ledger.Balances{Funded: 100, Available: 100}
 		p.view.Buckets = []ledger.Bucket{{Balances: p.view.Total}, {ID: ledger.BucketID{Index: 1}}}
-		r, err := NewRebalance(quick(), shard.DefaultAdapting(), alone, p, p, zerolog.Nop())
+		r, err := NewRebalance(quick(), shard.DefaultAdapting(), alone, unknownFormat, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -335,11 +341,11 @@ func TestRebalanceRefusals(t *testing.T) {
 	}
 	off, adaptOff := DefaultRebalanceConfig(), shard.DefaultAdapting()
 	off.Enabled, adaptOff.Enabled = false, false
-	r, err := NewRebalance(off, adaptOff, alone, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
+	r, err := NewRebalance(off, adaptOff, alone, unknownFormat, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
 	if err != nil || r.Run(t.Context()) != nil {
 		t.Errorf("a loop that is off: %v", err)
 	}
-	if _, err := NewRebalance(RebalanceConfig{}, shard.Adapting{}, alone, nil, nil, zerolog.Nop()); err == nil {
+	if _, err := NewRebalance(RebalanceConfig{}, shard.Adapting{}, alone, unknownFormat, nil, nil, zerolog.Nop()); err == nil {
 		t.Error("a zero configuration is taken")
 	}
 }

@@ -53,9 +53,11 @@ const pacedBatchSize = 16
 // their cases. *reconciler.Reconciler implements it.
 type Orders interface {
 	Now() time.Time
-	// Entries reads a partition's next ledger entries that were written before the given time, and returns the orders
-	// that they belong to.
-	Entries(ctx context.Context, partition uint64, before time.Time) (reconciler.Part, error)
+	// Unread reports which partitions have new entries.
+	Unread(ctx context.Context) ([]bool, error)
+	// EntriesOf reads the partitions' next ledger entries that were written before the given time. It returns the orders
+	// that they belong to, and for each partition, the time of the first entry that it has left out.
+	EntriesOf(ctx context.Context, partitions []uint64, before time.Time) (reconciler.Part, []time.Time, error)
 	// Changed returns the next orders whose payments or facts changed before the given time.
 	Changed(ctx context.Context, before time.Time) (reconciler.Part, error)
 	// Open lists the orders that have open cases; it opens nothing. It returns one page, starting at the given cursor,
@@ -63,7 +65,7 @@ type Orders interface {
 	Open(ctx context.Context, cursor []byte) (orders []reconciler.Key, next []byte, err error)
 	// Orders reconciles the given orders: it compares each with its payments and facts, and opens or closes its cases.
 	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
-	// Done acknowledges a batch from Entries or Changed, so that it is not returned again.
+	// Done acknowledges a batch from EntriesOf or Changed, so that it is not returned again.
 	Done(ctx context.Context, p *reconciler.Part) error
 	// Skip discards the changes before the given time without comparing their orders.
 	Skip(ctx context.Context, before time.Time) error
@@ -74,13 +76,11 @@ type Orders interface {
 // resolved cases close promptly. Its methods other than Run are safe for concurrent use. Concurrent
 // scanners are safe, because they open identical cases.
 type Reconcile struct {
-	cfg     ReconcileConfig
-	orders  Orders
-	bulk    bulkOrders       // nil if orders reads one partition at a time
-	skipper partitionSkipper // nil if orders cannot tell which partitions have new entries
-	loop    loop
-	log     zerolog.Logger
-	settle  settleFunc // see RetryExceptions
+	cfg    ReconcileConfig
+	orders Orders
+	loop   loop
+	log    zerolog.Logger
+	settle settleFunc // see RetryExceptions
 
 	due         [schema.Partitions]time.Time // per partition, time of the first entry still in its grace period
 	unfinished  time.Time                    // the cutoff of the last pass, if that left a backlog
@@ -117,8 +117,6 @@ func NewReconcile(cfg ReconcileConfig, orders Orders, log zerolog.Logger) (*Reco
 	x := &Reconcile{
 		cfg:      cfg,
 		orders:   orders,
-		bulk:     optional[bulkOrders](orders),
-		skipper:  optional[partitionSkipper](orders),
 		log:      log,
 		counters: ReconcileStatus{Found: map[casefile.Kind]uint64{}},
 	}
@@ -192,7 +190,7 @@ func (x *Reconcile) followPartitions(ctx context.Context, cutoff time.Time) erro
 	})
 
 	follow := func(partitions []uint64) error {
-		part, due, err := x.entries(ctx, partitions, cutoff)
+		part, due, err := x.orders.EntriesOf(ctx, partitions, cutoff)
 		if err != nil {
 			return err
 		}
@@ -207,19 +205,10 @@ func (x *Reconcile) followPartitions(ctx context.Context, cutoff time.Time) erro
 	}
 
 	// Under a rate, the orders of all partitions could take minutes, and a restart would repeat them.
-	if x.bulk != nil && x.cfg.Rate == 0 {
+	if x.cfg.Rate == 0 {
 		return db.Together(ctx, partitions, follow)
 	}
 	return db.Overlap(ctx, len(partitions), db.ScanWidth(ctx), func(i int) error { return follow(partitions[i : i+1]) })
-}
-
-func (x *Reconcile) entries(ctx context.Context, partitions []uint64, cutoff time.Time) (reconciler.Part, []time.Time, error) {
-	if x.bulk != nil {
-		return x.bulk.EntriesOf(ctx, partitions, cutoff)
-	}
-
-	part, err := x.orders.Entries(ctx, partitions[0], cutoff)
-	return part, []time.Time{part.Due}, err
 }
 
 // followChanges compares the next orders whose payments or facts have changed before the cutoff.
@@ -265,15 +254,14 @@ func (x *Reconcile) nextCutoff() time.Time {
 	return cutoff
 }
 
-// unreadPartitions reports which partitions have new entries. It returns nil if it cannot tell, for example after a
-// store error. The caller then reads every partition, and any error surfaces there.
+// unreadPartitions reports which partitions have new entries. It returns nil after a store error. The
+// caller then reads every partition, and any error surfaces there.
 func (x *Reconcile) unreadPartitions(ctx context.Context) []bool {
-	if x.skipper != nil {
-		if unread, err := x.skipper.Unread(ctx); err == nil {
-			return unread
-		}
+	unread, err := x.orders.Unread(ctx)
+	if err != nil {
+		return nil
 	}
-	return nil
+	return unread
 }
 
 // recheckOpenCases compares the next page of orders with open cases, at most once per interval.

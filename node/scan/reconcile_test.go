@@ -26,11 +26,18 @@ type fakeOrders struct {
 
 func (s *fakeOrders) Now() time.Time { return s.now }
 
-func (s *fakeOrders) Entries(_ context.Context, partition uint64, before time.Time) (reconciler.Part, error) {
-	if partition == s.broken {
-		return reconciler.Part{}, errors.New("said the test")
+func (*fakeOrders) Unread(context.Context) ([]bool, error) {
+	return slices.Repeat([]bool{true}, schema.Partitions), nil
+}
+
+// EntriesOf fails for several partitions, so that the scanner asks for each alone.
+func (s *fakeOrders) EntriesOf(_ context.Context, partitions []uint64, before time.Time) (reconciler.Part, []time.Time, error) {
+	if len(partitions) > 1 || partitions[0] == s.broken {
+		return reconciler.Part{}, nil, errors.New("said the test")
 	}
-	return reconciler.Part{Orders: []reconciler.Key{{Tenant: "t", Order: fmt.Sprint(partition)}}, Due: before.Add(time.Minute)}, nil
+
+	part := reconciler.Part{Orders: []reconciler.Key{{Tenant: "t", Order: fmt.Sprint(partitions[0])}}}
+	return part, []time.Time{before.Add(time.Minute)}, nil
 }
 
 func (s *fakeOrders) Changed(context.Context, time.Time) (reconciler.Part, error) {

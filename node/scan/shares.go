@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -51,19 +52,11 @@ const (
 type Shares struct {
 	cfg    SharesConfig
 	walker budgetWalker
-	store  RegionStore
+	store  *regions.Regions
 	remote RegionCaller
 	exec   Executor
 	loop   loop
 	log    zerolog.Logger
-
-	// The optional methods of store and remote. Each is nil if they are missing.
-	settings      settingStore
-	definitions   definitionStore
-	demand        demandStore
-	localHistory  historyStore
-	remoteHistory RegionHistorian
-	syncer        RegionSyncer
 
 	rates       capped.Map[ledger.BudgetID, *spendRate]
 	limitRates  capped.Map[ledger.BudgetID, map[string]*spendRate]
@@ -75,26 +68,19 @@ type Shares struct {
 }
 
 // NewShares returns a scanner for shared budgets.
-func NewShares(cfg SharesConfig, source Budgets, store RegionStore, remote RegionCaller, exec Executor, log zerolog.Logger) (*Shares, error) {
+func NewShares(cfg SharesConfig, source Budgets, store *regions.Regions, remote RegionCaller, exec Executor, log zerolog.Logger) (*Shares, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("regions config: %w", err)
 	}
 
 	s := &Shares{
 		cfg:    cfg,
-		walker: budgetWalker{read: campaignsOf(source), limit: sharesPassLimit, rate: sharesRate},
+		walker: budgetWalker{read: source.Campaigns, limit: sharesPassLimit, rate: sharesRate},
 		store:  store,
 		remote: remote,
 		exec:   exec,
 		log:    log,
 		totals: map[ledger.BudgetID]region.Sum{},
-
-		settings:      optional[settingStore](store),
-		definitions:   optional[definitionStore](store),
-		demand:        optional[demandStore](store),
-		localHistory:  optional[historyStore](store),
-		remoteHistory: optional[RegionHistorian](remote),
-		syncer:        optional[RegionSyncer](remote),
 	}
 	s.loop = newLoop("shares", cfg.Interval, noStall, s.pass, log)
 	return s, nil
@@ -194,9 +180,7 @@ func (s *Shares) syncBudget(ctx context.Context, v *views.Budget, otherRegions m
 		cmds = s.planTransfers(v.ID, shares)
 	}
 	err = s.runTransfers(ctx, cmds)
-	if s.settings != nil {
-		err = errors.Join(err, s.settings.ReportOverspending(ctx, v.ID, shares))
-	}
+	err = errors.Join(err, s.store.ReportOverspending(ctx, v.ID, shares))
 
 	// This comes last, so that a code that cannot be copied holds up no funds.
 	return len(cmds), errors.Join(err, s.adoptDefinitions(ctx, v.ID, shares, polled.complete(shares)))

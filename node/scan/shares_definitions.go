@@ -8,19 +8,8 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
-
-// definitionStore is the part of a RegionStore that copies the codes and limits of other regions, and reports those that
-// differ. *regions.Regions implements it. A store without it has no copies, and so confirms none.
-type definitionStore interface {
-	CopyCode(ctx context.Context, req coupon.Request) error
-	// CopyLimit returns the command that makes the budget list the copy.
-	CopyLimit(ctx context.Context, id ledger.BudgetID, l *ledger.Limit) (ledger.Command, error)
-	AdoptUnlimited(ctx context.Context, id ledger.BudgetID, name string) error
-	ReportDifferences(ctx context.Context, id ledger.BudgetID, found region.Differences, comparedAll bool) error
-}
 
 // adoptPolled is adoptDefinitions for a poll of some regions.
 func (s *Shares) adoptPolled(ctx context.Context, id ledger.BudgetID, p poll) error {
@@ -36,10 +25,6 @@ func (s *Shares) adoptPolled(ctx context.Context, id ledger.BudgetID, p poll) er
 // adoptDefinitions copies what other regions have created for all, and opens a case for whatever differs or cannot be
 // copied. complete is set if every region that is not drained has just responded.
 func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, shares []region.Share, complete bool) error {
-	if s.definitions == nil {
-		return nil
-	}
-
 	found := region.Compare(shares)
 	var errs []error
 	note := func(name string, err error) {
@@ -55,23 +40,23 @@ func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, share
 
 	for _, name := range region.BecomeUnlimited(shares) {
 		found[name] = "" // its uses no longer differ, and the next pass compares the rest
-		note(name, s.definitions.AdoptUnlimited(ctx, id, name))
+		note(name, s.store.AdoptUnlimited(ctx, id, name))
 	}
 
 	copies := region.CopiesFor(id, shares)
 	for _, name := range slices.Sorted(maps.Keys(copies.Limits)) {
-		list, err := s.definitions.CopyLimit(ctx, id, copies.Limits[name])
+		list, err := s.store.CopyLimit(ctx, id, copies.Limits[name])
 		if err == nil {
 			err = s.exec.DoAll(ctx, []ledger.Command{list})[0].Err
 		}
 		note(name, err)
 	}
 	for _, name := range slices.Sorted(maps.Keys(copies.Codes)) {
-		note(name, s.definitions.CopyCode(ctx, copies.Codes[name]))
+		note(name, s.store.CopyCode(ctx, copies.Codes[name]))
 	}
 
 	comparedAll := complete && len(errs) == 0
-	return errors.Join(append(errs, s.definitions.ReportDifferences(ctx, id, found, comparedAll))...)
+	return errors.Join(append(errs, s.store.ReportDifferences(ctx, id, found, comparedAll))...)
 }
 
 // resolvesItself reports whether the rejection of a copy needs no case, because a later pass succeeds or an approval

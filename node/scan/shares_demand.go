@@ -8,12 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/region"
 )
 
-// demandStore is the part of a RegionStore that records how fast limits and codes are used. A store without it reports
-// no demand, and its limits follow the budget's rate.
-type demandStore interface {
-	UpdateDemand(ctx context.Context, id ledger.BudgetID, rates map[string]int64) error
-}
-
 // resumeRate returns an average that starts from a stored hourly rate, which an earlier leader may have measured.
 func resumeRate(hourly int64) *spendRate {
 	if hourly <= 0 {
@@ -30,7 +24,7 @@ func (p *spendRate) observeHourly(at time.Time, b ledger.Balances) int64 {
 
 // publishDemand measures and stores the rates of the local parts of a budget's limits and codes.
 func (s *Shares) publishDemand(ctx context.Context, id ledger.BudgetID, local *region.Share) error {
-	if s.demand == nil || local.Demand == nil {
+	if local.Demand == nil {
 		return nil
 	}
 
@@ -46,5 +40,5 @@ func (s *Shares) publishDemand(ctx context.Context, id ledger.BudgetID, local *r
 	}
 
 	s.limitRates.Put(id, averages, maxCachedBudgets)
-	return s.demand.UpdateDemand(ctx, id, rates)
+	return s.store.UpdateDemand(ctx, id, rates)
 }

@@ -10,32 +10,14 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/regions"
 )
 
-// RegionHistorian is the optional part of a RegionCaller that fetches a region's share of a budget at each of several
-// times. Without it, every other region is missing from reports.
-type RegionHistorian interface {
-	History(ctx context.Context, target region.Region, id ledger.BudgetID, times []time.Time) (region.History, error)
-}
-
-// historyStore is the part of a RegionStore that reads the local share at earlier times.
-type historyStore interface {
-	History(ctx context.Context, id ledger.BudgetID, times []time.Time) (region.History, error)
-}
-
-var _ historyStore = (*regions.Regions)(nil)
-
-var errNoHistory = errors.New("earlier shares cannot be read")
+var errNotAsked = errors.New("the region was not asked")
 
 // Histories returns the shares of all regions of a budget at the given times. A region that does not report them is listed
 // as missing, and so are those in skip, which are not asked. Any node may call it.
 func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time.Time, skip []string) (*region.Histories, error) {
-	if s.localHistory == nil {
-		return nil, errNoHistory
-	}
-
-	own, err := s.localHistory.History(ctx, id, times)
+	own, err := s.store.History(ctx, id, times)
 	if err != nil {
 		return nil, err
 	}
@@ -49,10 +31,10 @@ func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time
 	}
 
 	names := slices.Sorted(maps.Keys(peers))
-	histories, errs := make([]region.History, len(names)), slices.Repeat([]error{errNoHistory}, len(names))
+	histories, errs := make([]region.History, len(names)), slices.Repeat([]error{errNotAsked}, len(names))
 	var wg sync.WaitGroup
 	for i, name := range names {
-		if s.remoteHistory != nil && !slices.Contains(skip, name) {
+		if !slices.Contains(skip, name) {
 			wg.Go(func() {
 				timeout := regionCallTimeout
 				if peers[name].Error != "" { // a region that is known to be down must not outlast the caller's patience
@@ -61,7 +43,7 @@ func (s *Shares) Histories(ctx context.Context, id ledger.BudgetID, times []time
 
 				callCtx, cancel := context.WithTimeout(ctx, timeout)
 				defer cancel()
-				histories[i], errs[i] = s.remoteHistory.History(callCtx, peers[name], id, times)
+				histories[i], errs[i] = s.remote.History(callCtx, peers[name], id, times)
 			})
 		}
 	}

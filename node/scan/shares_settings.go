@@ -15,43 +15,12 @@ import (
 // attempt.
 const confirmTimeout = 3 * time.Second
 
-// errNoSettings keeps a freeze or a lower limit from seeming to apply in all regions when it cannot.
-var errNoSettings = errors.New("the region store cannot share settings")
-
-// settingStore is the part of a RegionStore that stores the settings shared between regions and records
-// takeovers of a lost region's funds. *regions.Regions implements it.
-type settingStore interface {
-	// MergeSettings merges the settings that other regions have reported into the local ones. complete is true
-	// if every region that is not drained has responded.
-	MergeSettings(ctx context.Context, id ledger.BudgetID, responses []region.Share, complete bool) error
-	// StateCommands returns the command, if any, that gives the local budget the state (open, frozen or closed) that
-	// its regions share.
-	StateCommands(ctx context.Context, id ledger.BudgetID) ([]ledger.Command, error)
-	// SharedBudget returns a shared budget that lists the given limit, or the zero ID if there is none.
-	SharedBudget(ctx context.Context, tenant, limit string) (ledger.BudgetID, error)
-	// ReportOverspending opens, updates or closes the budget's REGION_OVERSPENT case according to its shares.
-	ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error
-	// CompleteByTakeover completes a transfer to a lost region whose share this region has taken over.
-	CompleteByTakeover(ctx context.Context, m region.Pending) error
-}
-
-// RegionSyncer is the optional part of a RegionCaller that makes another region fetch changes at once. Without it,
-// the other region gets them with its next poll.
-type RegionSyncer interface {
-	// Sync is like RegionCaller.Share, but the other region first applies the changes made in the region that
-	// sourceRegion names.
-	Sync(ctx context.Context, target region.Region, id ledger.BudgetID, sourceRegion string) (region.Share, error)
-}
-
 // applySettings applies the changes that other regions reported in a poll.
 func (s *Shares) applySettings(ctx context.Context, id ledger.BudgetID, p poll, complete bool) error {
-	if s.settings == nil {
-		return errNoSettings
-	}
-	if err := s.settings.MergeSettings(ctx, id, p.responses, complete); err != nil {
+	if err := s.store.MergeSettings(ctx, id, p.responses, complete); err != nil {
 		return err
 	}
-	cmds, err := s.settings.StateCommands(ctx, id)
+	cmds, err := s.store.StateCommands(ctx, id)
 	if err != nil || len(cmds) == 0 {
 		return err
 	}
@@ -89,10 +58,7 @@ func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirme
 // ConfirmLimit makes the other regions fetch the changes to a limit, and reports which regions have every
 // change. Both lists are empty if no shared budget lists the limit.
 func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
-	if s.settings == nil {
-		return nil, nil, errNoSettings
-	}
-	id, err := s.settings.SharedBudget(ctx, tenant, name)
+	id, err := s.store.SharedBudget(ctx, tenant, name)
 	if err != nil || id.IsZero() {
 		return nil, nil, err
 	}
@@ -133,11 +99,9 @@ func (s *Shares) confirm(ctx context.Context, id ledger.BudgetID, applied func(o
 		s.log.Warn().Err(err).Str("tenant", id.Tenant).Str("budget", id.String()).Msg("cannot read the shares to confirm a change")
 		return nil, slices.Sorted(maps.Keys(otherRegions)), nil
 	}
-	own, fetch := &shares[0], s.remote.Share
-	if s.syncer != nil {
-		fetch = func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
-			return s.syncer.Sync(ctx, target, id, own.Region)
-		}
+	own := &shares[0]
+	fetch := func(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error) {
+		return s.remote.Sync(ctx, target, id, own.Region)
 	}
 	callCtx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()

@@ -93,6 +93,16 @@ func (l *testRegion) Share(ctx context.Context, target region.Region, id ledger.
 	return v, errors.Join(err, l.g.travel(ctx, target.Name, l.name))
 }
 
+// Sync implements RegionCaller. The other region applies the changes with its next poll.
+func (l *testRegion) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, _ string) (region.Share, error) {
+	return l.Share(ctx, target, id)
+}
+
+// History implements RegionCaller, and always fails.
+func (*testRegion) History(context.Context, region.Region, ledger.BudgetID, []time.Time) (region.History, error) {
+	return nil, errors.New("no history")
+}
+
 // start runs the region's scanners as its leader would.
 func (l *testRegion) start() {
 	l.t.Helper()

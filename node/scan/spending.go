@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -102,7 +103,7 @@ type Spending struct {
 	// Wallets have their own walker, so that each pass starts with the campaigns however many wallets have alerts.
 	walker, wallets budgetWalker
 	exec            Executor
-	regions         RegionStore // may be nil
+	regions         *regions.Regions // nil unless UseRegions was called
 	loop            loop
 
 	mu      sync.Mutex
@@ -123,11 +124,12 @@ func NewSpending(cfg SpendingConfig, source Budgets, exec Executor, log zerolog.
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("spending config: %w", err)
 	}
-	s := &Spending{cfg: cfg, walker: budgetWalker{read: campaignsOf(source), limit: cfg.PassLimit, rate: cfg.Rate}, exec: exec}
-	s.walker.concurrent = true
-	if indexed := optional[indexedBudgets](source); indexed != nil {
-		s.wallets = s.walker
-		s.wallets.read = indexed.WatchedWallets
+
+	s := &Spending{
+		cfg:     cfg,
+		walker:  budgetWalker{read: source.Campaigns, limit: cfg.PassLimit, rate: cfg.Rate, concurrent: true},
+		wallets: budgetWalker{read: source.WatchedWallets, limit: cfg.PassLimit, rate: cfg.Rate, concurrent: true},
+		exec:    exec,
 	}
 	s.loop = newLoop("spending", cfg.Interval, noStall, s.pass, log)
 	return s, nil
@@ -181,7 +183,7 @@ func isMonitored(b *ledger.Budget) bool {
 
 func (s *Spending) pass(ctx context.Context) (more bool, err error) {
 	err = s.walker.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {})
-	if s.wallets.read == nil || isFenced(err) {
+	if isFenced(err) {
 		return false, err
 	}
 	return false, errors.Join(err, s.wallets.pass(ctx, isMonitored, s.checkThresholds, func(int, bool) {}))
@@ -226,7 +228,7 @@ type alert struct {
 }
 
 // UseRegions makes the alerts of a shared budget fire for all regions together too. Call it before Run.
-func (s *Spending) UseRegions(regions RegionStore) { s.regions = regions }
+func (s *Spending) UseRegions(store *regions.Regions) { s.regions = store }
 
 // totalAlerts returns the alerts that all regions of a budget have reached together, as last reported.
 func (s *Spending) totalAlerts(ctx context.Context, v *views.Budget) (alerts []alert, err error) {

@@ -21,29 +21,10 @@ type RegionCaller interface {
 	Take(ctx context.Context, to region.Region, m *region.Pending) error
 	// Share returns a region's share of a budget.
 	Share(ctx context.Context, target region.Region, id ledger.BudgetID) (region.Share, error)
-}
-
-// RegionStore stores the other regions and the pending transfers to them. *regions.Regions implements it.
-type RegionStore interface {
-	// All returns the other regions by name.
-	All(ctx context.Context) (map[string]region.Region, error)
-	// Due returns up to n of a tenant's transfers that are due for delivery.
-	Due(ctx context.Context, tenant string, n int) ([]region.Pending, error)
-	// Arrived marks a transfer as delivered.
-	Arrived(ctx context.Context, m region.Pending) error
-	// Failed schedules a retry of a transfer.
-	Failed(ctx context.Context, m region.Pending, reason string) error
-	// Shares returns every region's share of a budget, the local share first.
-	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
-	// Heard stores the share that a region has reported.
-	Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error
-	// Answered records the result of a call to a region. reason is the error message, or empty on success.
-	Answered(ctx context.Context, name, reason string) error
-	// GiveLimit transfers capacity of a global limit to another region.
-	GiveLimit(ctx context.Context, tenant, name, to string, amount int64) error
-	// TakeLimit accepts capacity of a global limit from another region. totalSent is the total that the region has
-	// sent so far.
-	TakeLimit(ctx context.Context, tenant, name, from string, totalSent int64) error
+	// Sync is like Share, but the other region first applies the changes made in the region that sourceRegion names.
+	Sync(ctx context.Context, target region.Region, id ledger.BudgetID, sourceRegion string) (region.Share, error)
+	// History returns a region's share of a budget at each of several times.
+	History(ctx context.Context, target region.Region, id ledger.BudgetID, times []time.Time) (region.History, error)
 }
 
 const (
@@ -54,16 +35,15 @@ const (
 
 // NewTransfers returns a dedicated scanner that delivers transfers to other regions until they are confirmed. After a
 // crash, the next leader resends the pending ones.
-func NewTransfers(cfg WorkConfig, idx WorkIndex, store RegionStore, remote RegionCaller, log zerolog.Logger) (*Work, error) {
-	s := transferSender{store: store, settings: optional[settingStore](store), remote: remote}
+func NewTransfers(cfg WorkConfig, idx WorkIndex, store *regions.Regions, remote RegionCaller, log zerolog.Logger) (*Work, error) {
+	s := transferSender{store: store, remote: remote}
 	return newExternalWork("transfers", regions.LaneTransfer, s.sendDue, cfg, idx, log)
 }
 
 // transferSender delivers transfers to other regions.
 type transferSender struct {
-	store    RegionStore
-	settings settingStore // nil if store records no takeovers
-	remote   RegionCaller
+	store  *regions.Regions
+	remote RegionCaller
 }
 
 // sendDue attempts up to n of a tenant's transfers. It is a Handler.
@@ -108,8 +88,8 @@ func (s transferSender) send(ctx context.Context, otherRegions map[string]region
 		if errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget}) { // the receiver already has the funds
 			return s.store.Arrived(ctx, transfer)
 		}
-		if s.settings != nil && region.Drained(shares, transfer.To) {
-			return s.settings.CompleteByTakeover(ctx, transfer)
+		if region.Drained(shares, transfer.To) {
+			return s.store.CompleteByTakeover(ctx, transfer)
 		}
 	}
 	return errors.Join(sharesErr, s.store.Failed(ctx, transfer, err.Error()))

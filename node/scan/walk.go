@@ -13,32 +13,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Budgets pages through all budgets. *views.Views implements it.
+// Budgets pages through the budgets of all tenants. *views.Views implements it.
+//
+// Each method scans up to limit budgets, starting at cursor, and returns those that match filter.
 type Budgets interface {
-	// AllBudgets scans up to limit budgets of all tenants, starting at cursor, and returns those that match filter.
-	AllBudgets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
-}
-
-// indexedBudgets is a Budgets that need not read every wallet.
-type indexedBudgets interface {
+	// Campaigns scans the campaigns.
 	Campaigns(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
+	// WatchedWallets scans the wallets with alerts.
 	WatchedWallets(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
 }
 
-// pageReader is [Budgets.AllBudgets] or one of its indexed forms.
+// pageReader is a method of [Budgets], or [Verifier.AllBudgets].
 type pageReader func(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error)
-
-// campaignsOf returns a reader that has at least the campaigns of source.
-func campaignsOf(source Budgets) pageReader {
-	if indexed := optional[indexedBudgets](source); indexed != nil {
-		return indexed.Campaigns
-	}
-
-	// The method value source.AllBudgets would panic here if source is nil, which a scanner that never runs may pass.
-	return func(ctx context.Context, cursor []byte, limit int, filter func(*ledger.Budget) bool) (views.BudgetPage, error) {
-		return source.AllBudgets(ctx, cursor, limit, filter)
-	}
-}
 
 // budgetWalker iterates over budgets across successive passes.
 type budgetWalker struct {

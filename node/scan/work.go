@@ -50,6 +50,8 @@ func (c WorkConfig) Validate() error {
 // WorkIndex is the index of due tasks and facts. *due.Store implements it.
 type WorkIndex interface {
 	Now() time.Time
+	// OccupiedLanes returns those of the lanes that have work.
+	OccupiedLanes(ctx context.Context, lanes []due.Lane) ([]due.Lane, error)
 	// DueOwners returns the tenants or queues that have due work in a lane.
 	DueOwners(ctx context.Context, l due.Lane, after queue.Place, limit int) ([]due.Owner, error)
 	// LapseTasks reclaims up to n expired leases of a queue.
@@ -79,7 +81,6 @@ type Settler interface {
 type Work struct {
 	cfg     WorkConfig
 	idx     WorkIndex
-	skipper laneSkipper // nil if idx cannot tell which lanes have work
 	settler Settler
 	lanes   []due.Lane // built-in lanes
 	loop    loop
@@ -150,7 +151,6 @@ func newWork(name string, cfg WorkConfig, idx WorkIndex, settler Settler, log ze
 	w := &Work{
 		cfg:      cfg,
 		idx:      idx,
-		skipper:  optional[laneSkipper](idx),
 		settler:  settler,
 		lanes:    lanes,
 		after:    map[due.Lane]queue.Place{},
@@ -195,12 +195,12 @@ func (w *Work) pass(ctx context.Context) (more bool, err error) {
 	return more, errors.Join(errs...)
 }
 
-// lanesToScan returns the scanner's lanes, skipping empty ones if the index supports that check. If the check fails, it
-// returns every lane, and any error surfaces when the lane is scanned.
+// lanesToScan returns the scanner's lanes, without the empty ones. If that check fails, it returns every lane, and any
+// error surfaces when the lane is scanned.
 func (w *Work) lanesToScan(ctx context.Context) []due.Lane {
 	lanes := slices.Concat(w.lanes, slices.Sorted(maps.Keys(w.handlers)))
-	if w.skipper != nil && len(lanes) > 1 {
-		if occupied, err := w.skipper.OccupiedLanes(ctx, lanes); err == nil {
+	if len(lanes) > 1 {
+		if occupied, err := w.idx.OccupiedLanes(ctx, lanes); err == nil {
 			return occupied
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
@@ -60,7 +61,7 @@ func (b *busy) Audit(context.Context, func(string, uint64)) (*audit.Report, erro
 	return &audit.Report{}, nil
 }
 
-func (b *busy) Evidence(context.Context, ledger.BucketID, uint64, func([]audit.Row) error) error {
+func (b *busy) Evidence(context.Context, ledger.BucketID, uint64, func([]kv.KeyValue) error) error {
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
@@ -69,7 +70,7 @@ type Maintainer interface {
 	Audit(ctx context.Context, progress func(phase string, done uint64)) (*audit.Report, error)
 	RebuildExpiry(ctx context.Context, progress func(scanned, written uint64)) error
 	// Evidence passes a bucket's stored ledger rows to a callback, starting at entry seq.
-	Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []audit.Row) error) error
+	Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []kv.KeyValue) error) error
 }
 
 // Status is a node's status.

@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
@@ -229,8 +230,8 @@ func (f *fakeStore) Audit(ctx context.Context, progress func(string, uint64)) (*
 	}, nil
 }
 
-func (f *fakeStore) Evidence(_ context.Context, _ ledger.BucketID, _ uint64, see func([]audit.Row) error) error {
-	return errors.Join(f.err, see([]audit.Row{{Key: []byte("k"), Value: []byte("v")}}))
+func (f *fakeStore) Evidence(_ context.Context, _ ledger.BucketID, _ uint64, see func([]kv.KeyValue) error) error {
+	return errors.Join(f.err, see([]kv.KeyValue{{Key: []byte("k"), Value: []byte("v")}}))
 }
 
 func (f *fakeStore) RebuildExpiry(_ context.Context, progress func(scanned, written uint64)) error {

@@ -24,15 +24,12 @@ import (
 	"github.com/coffer-ledger/coffer/shard/record"
 )
 
-// Executor runs commands and returns one reply for each.
-type Executor = facts.Executor
-
 // Config configures a Chain.
 type Config struct {
 	Shard shard.Config
 	Facts facts.Config
 	// Meter, if not nil, wraps the innermost executor.
-	Meter func(Executor) Executor
+	Meter func(facts.Executor) facts.Executor
 }
 
 // DefaultConfig returns the default settings, without a meter.
@@ -43,9 +40,9 @@ func DefaultConfig() Config {
 // Chain holds the two entrances of the chain, and the components behind them.
 type Chain struct {
 	// Clients runs the commands of API calls.
-	Clients Executor
+	Clients facts.Executor
 	// Internal runs the commands of scanners, payments and sagas. Their duplicates are routine, so it records none.
-	Internal Executor
+	Internal facts.Executor
 
 	Record *record.Record
 	Facts  *facts.Intake
@@ -59,7 +56,7 @@ func New(cfg Config, st *store.Store, log zerolog.Logger) (c Chain, err error) {
 		return Chain{}, err
 	}
 
-	var metered Executor = c.Shard
+	var metered facts.Executor = c.Shard
 	if cfg.Meter != nil {
 		metered = cfg.Meter(c.Shard)
 	}

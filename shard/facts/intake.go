@@ -24,20 +24,18 @@ type Executor interface {
 
 // Store persists facts. It is implemented by *due.Store.
 type Store interface {
+	// UseSchedule sets the schedule of the facts that the store creates itself.
+	UseSchedule(sch fact.Schedule)
 	SubmitFacts(ctx context.Context, facts []fact.Fact, sch fact.Schedule) ([]factstore.Submitted, error)
 	// OrderFacts reads an order's facts together with the reservations, payments and budgets that fact.Plan needs.
 	OrderFacts(ctx context.Context, tenant, order string) (*fact.View, error)
 	// MarkFacts stores the verdicts of fact.Plan. It returns 0 if the facts were already up to date.
 	MarkFacts(ctx context.Context, order string, verdicts []fact.Verdict, sch fact.Schedule) (int, error)
+	// MarkOrder reads an order and updates the states of its facts in one call, which saves round trips. It returns the
+	// order's final view, or nil if the order needs more commands.
+	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)
 	Fact(ctx context.Context, id fact.ID) (*fact.Row, error)
 	ResolveFact(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
-}
-
-// orderMarker is an optional interface of a Store. It reads an order and updates the states of its facts in one call,
-// which saves round trips. It is implemented by *due.Store.
-type orderMarker interface {
-	// MarkOrder returns the order's final view, or nil if the order needs more commands.
-	MarkOrder(ctx context.Context, tenant, order string, refused map[fact.CommandKey]*ledger.Rejection, sch fact.Schedule) (settled *fact.View, err error)
 }
 
 // Config configures an Intake.
@@ -109,9 +107,7 @@ func New(cfg Config, st Store, exec Executor, log zerolog.Logger) (*Intake, erro
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("facts config: %w", err)
 	}
-	if scheduled, ok := st.(scheduledStore); ok {
-		scheduled.UseSchedule(cfg.schedule())
-	}
+	st.UseSchedule(cfg.schedule())
 	return &Intake{
 		cfg: cfg, store: st, exec: exec, log: log, watched: map[order]*admission.Share{},
 		watchLimit: admission.New(admission.Config{Name: "watched", Things: "orders", Slots: maxWatched}),
@@ -209,9 +205,9 @@ func (in *Intake) settle(ctx context.Context, o order) (view *fact.View, err err
 			if ctx.Err() != nil {
 				return view, context.Cause(ctx)
 			}
-			if marker, ok := in.store.(orderMarker); ok && round == 0 {
+			if round == 0 {
 				// Most orders need only one round of commands, so try to finish with a single call to the store.
-				settled, err := marker.MarkOrder(ctx, o.tenant, o.id, rejected, in.cfg.schedule())
+				settled, err := in.store.MarkOrder(ctx, o.tenant, o.id, rejected, in.cfg.schedule())
 				if err != nil {
 					return view, err
 				}

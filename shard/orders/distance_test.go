@@ -73,6 +73,8 @@ type nodePerBudget map[string]*shard.Executor
 
 func (nodePerBudget) Prefer(b ledger.BucketID) string { return b.Budget.Key }
 
+func (n nodePerBudget) PreferIndex(b ledger.BucketID) string { return n.Prefer(b) }
+
 func (n nodePerBudget) Forward(ctx context.Context, node string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return n[node].Local().DoAll(ctx, cmds), nil
 }

@@ -128,6 +128,8 @@ func (p peer) Prefer(b ledger.BucketID) string {
 	return "other"
 }
 
+func (p peer) PreferIndex(b ledger.BucketID) string { return p.Prefer(b) }
+
 func (p peer) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return p.other.Local().DoAll(ctx, cmds), nil
 }

@@ -61,8 +61,10 @@ type Store interface {
 	// yet to be applied.
 	HoldsAwaitingPayment(ctx context.Context, holds []schema.DueKey) ([]payments.PendingHold, error)
 
-	// BookPayment applies one booking from a channel's statement.
-	BookPayment(ctx context.Context, tenant, channel string, k payment.Booking) (payment.Change, error)
+	// BookPayments applies the bookings of one payment from a channel's statement, in one transaction.
+	BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) ([]payment.Change, []*ledger.Rejection, error)
+	// BookOnOrders records, on their orders, the bookings of payments that are not registered.
+	BookOnOrders(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) ([]payment.Change, []*ledger.Rejection, error)
 	// TryBookings returns the results that the bookings would have, without storing anything.
 	TryBookings(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error)
 	PutStatement(ctx context.Context, st payment.Statement) error
@@ -70,6 +72,8 @@ type Store interface {
 	MissingPayments(ctx context.Context, st *payment.Statement, token string) (missing []payments.Key, next string, err error)
 	// MarkPaymentMissing records that a payment is missing from the statements that should contain it.
 	MarkPaymentMissing(ctx context.Context, k payments.Key) (payment.Change, error)
+	// MarkMissingCommits does the same for one page of the payments that only commits have named.
+	MarkMissingCommits(ctx context.Context, st *payment.Statement, token string) (missing int, next string, err error)
 }
 
 // Settler applies the facts of an order. It is implemented by *facts.Intake.

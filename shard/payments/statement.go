@@ -7,9 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/due"
 )
 
 // Booked is the result of one booking.
@@ -17,13 +15,6 @@ type Booked struct {
 	payment.Change
 	Err error
 }
-
-// batchBooker is implemented by stores that can record several bookings of a payment in one transaction.
-type batchBooker interface {
-	BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) ([]payment.Change, []*ledger.Rejection, error)
-}
-
-var _ batchBooker = (*due.Store)(nil)
 
 // BookAll records the bookings of a channel statement, grouped by payment. If dryRun is set, nothing is written.
 func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
@@ -53,15 +44,12 @@ func (p *Payments) BookAll(ctx context.Context, tenant, channel string, bookings
 
 // book records the bookings of one payment.
 func (p *Payments) book(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
-	out, apply := make([]Booked, len(bookings)), p.store.TryBookings
-	if batch, ok := p.store.(batchBooker); ok && !dryRun {
-		apply = batch.BookPayments
-	} else if !dryRun {
-		for i, k := range bookings {
-			out[i].Change, out[i].Err = p.settleAfter(ctx)(p.store.BookPayment(ctx, tenant, channel, k))
-		}
-		return out
+	apply := p.store.BookPayments
+	if dryRun {
+		apply = p.store.TryBookings
 	}
+
+	out := make([]Booked, len(bookings))
 	changes, rejections, err := apply(ctx, tenant, channel, bookings)
 	for i := range bookings {
 		switch {

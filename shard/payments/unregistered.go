@@ -7,16 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/due"
 )
-
-// orderBooker is implemented by stores whose orders record the bookings of payments that are not registered.
-type orderBooker interface {
-	BookOnOrders(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) ([]payment.Change, []*ledger.Rejection, error)
-	MarkMissingCommits(ctx context.Context, st *payment.Statement, token string) (missing int, next string, err error)
-}
-
-var _ orderBooker = (*due.Store)(nil)
 
 // commitsToken starts the page tokens of CloseStatement once the registered payments are done.
 const commitsToken = "commits:"
@@ -24,12 +15,7 @@ const commitsToken = "commits:"
 // bookOnOrders records the bookings of payments that are not registered. The results of the others are zero.
 func (p *Payments) bookOnOrders(ctx context.Context, tenant, channel string, bookings []payment.Booking, dryRun bool) []Booked {
 	out := make([]Booked, len(bookings))
-	store, ok := p.store.(orderBooker)
-	if !ok {
-		return out
-	}
-
-	changes, rejections, err := store.BookOnOrders(ctx, tenant, channel, bookings, dryRun)
+	changes, rejections, err := p.store.BookOnOrders(ctx, tenant, channel, bookings, dryRun)
 
 	unsettled := map[string]ledger.Command{}
 	for i := range out {
@@ -55,12 +41,7 @@ func (p *Payments) bookOnOrders(ctx context.Context, tenant, channel string, boo
 
 // markMissingCommits checks one page of the payments whose commits have named the statement's channel.
 func (p *Payments) markMissingCommits(ctx context.Context, st *payment.Statement, token string) (missing int, next string, err error) {
-	store, ok := p.store.(orderBooker)
-	if !ok {
-		return 0, "", nil
-	}
-
-	missing, next, err = store.MarkMissingCommits(ctx, st, token)
+	missing, next, err = p.store.MarkMissingCommits(ctx, st, token)
 	if next != "" {
 		next = commitsToken + next
 	}

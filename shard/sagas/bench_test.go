@@ -39,7 +39,7 @@ func BenchmarkWaitingSagas(b *testing.B) {
 			}
 			more := resident() - before
 			for b.Loop() {
-				if err := n.work.Pass(b.Context()); err != nil {
+				if err := n.pass(b.Context()); err != nil {
 					b.Fatal(err)
 				}
 			}

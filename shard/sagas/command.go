@@ -69,10 +69,7 @@ func (r *Runner) runLedgerStep(ctx context.Context, c *saga.Call, reply *saga.Re
 // stillInEffect reports whether the effect of a replayed try is still in place. If the effect is gone or cannot be
 // read, it records the failure in reply.
 func (r *Runner) stillInEffect(ctx context.Context, c *saga.Call, cmd ledger.Command, reply *saga.Reply) bool {
-	if r.effects == nil {
-		return true
-	}
-	e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt)
+	e, err := r.store.StepEffect(ctx, cmd.Key, cmd.Attempt)
 	if err != nil { // only the read failed, so retry the step instead of rejecting it
 		reply.Answer, reply.Text = saga.NoResponse, err.Error()
 		return false
@@ -111,8 +108,8 @@ func (r *Runner) resolveStep(ctx context.Context, c *saga.Call, compensation led
 	if result, err = r.do(ctx, cmd); errors.Is(err, errConflict) {
 		return nil, nil
 	}
-	if err == nil && r.effects != nil {
-		if e, err := r.effects.StepEffect(ctx, cmd.Key, cmd.Attempt); err != nil || e.Foreign(c) {
+	if err == nil {
+		if e, err := r.store.StepEffect(ctx, cmd.Key, cmd.Attempt); err != nil || e.Foreign(c) {
 			return nil, err
 		}
 	}

@@ -1,6 +1,5 @@
 // Package sagas runs saga steps: it makes the calls that ledger/saga requests and stores the replies. It imports the
-// domain packages, the store and shard/admission. HTTP calls are delegated to package node/internal/outbound/participants. This package is not
-// public API.
+// domain packages, the store and shard/admission. Package node/internal/outbound/participants makes its HTTP calls.
 //
 // Start, Change and Due each run a transaction that advances the saga and marks its next calls as sent. The Runner then
 // makes those calls. Each reply is stored by another such transaction, which may produce further calls.

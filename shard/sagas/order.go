@@ -91,11 +91,11 @@ func (r *Runner) holdsOrder(ctx context.Context, c *saga.Call) (bool, error) {
 	if isDefinite(err) {
 		return false, nil // the revision was rejected, released or superseded
 	}
-	if err != nil || len(res.Order.Benefits) == 0 || r.effects == nil {
+	if err != nil || len(res.Order.Benefits) == 0 {
 		return err == nil, err
 	}
 	b := &res.Order.Benefits[0]
-	e, err := r.effects.StepEffect(ctx, ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, b.Attempt)
+	e, err := r.store.StepEffect(ctx, ledger.OrderKey{Tenant: c.Tenant, Order: cmd.Key.Order, Benefit: b.Key}, b.Attempt)
 	return err == nil && !e.Foreign(c), err
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/saga"
-	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/sagas"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
@@ -28,15 +27,9 @@ type Store interface {
 	// WakeSaga advances a saga that DueSagas returned. It returns the calls that the caller must now make.
 	WakeSaga(ctx context.Context, d sagas.DueSaga) ([]saga.Call, error)
 	DueSagas(ctx context.Context, tenant string, n int) ([]sagas.DueSaga, error)
-}
-
-// effectReader is the optional part of a Store that lets the runner check replayed commands.
-type effectReader interface {
 	// StepEffect returns an attempt of a reservation and the saga that created it, if any.
 	StepEffect(ctx context.Context, k ledger.OrderKey, attempt uint32) (saga.Effect, error)
 }
-
-var _ effectReader = (*due.Store)(nil)
 
 // Participants calls the HTTP services that take part in sagas. node/internal/outbound/participants implements it.
 type Participants interface {
@@ -59,13 +52,12 @@ const maxConcurrentWakes = 16
 
 // Runner runs sagas. It is safe for concurrent use. The owner must call Run, which handles shutdown.
 type Runner struct {
-	store   Store
-	effects effectReader // nil if the store does not implement it
-	exec    Executor
-	remote  Participants
-	log     zerolog.Logger
-	slots   *admission.Limit // sagas with calls in flight
-	calls   *admission.Limit // concurrent HTTP calls
+	store  Store
+	exec   Executor
+	remote Participants
+	log    zerolog.Logger
+	slots  *admission.Limit // sagas with calls in flight
+	calls  *admission.Limit // concurrent HTTP calls
 
 	ctx     context.Context // parent of all calls; canceled when Run returns
 	stop    context.CancelFunc
@@ -94,7 +86,6 @@ func New(store Store, exec Executor, remote Participants, log zerolog.Logger) *R
 		slots: admission.New(admission.Config{Name: "running", Things: "sagas", Slots: maxRunning, Retry: time.Second}),
 		calls: admission.New(admission.Config{Name: "open", Things: "calls to services", Slots: maxCalls, Retry: 100 * time.Millisecond}),
 	}
-	r.effects, _ = store.(effectReader)
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	return r
 }

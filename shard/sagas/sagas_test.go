@@ -18,7 +18,7 @@ import (
 	files "github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 // checkout has five steps, of which payment and stock run concurrently.
@@ -170,7 +170,7 @@ func TestCancellationsThatFail(t *testing.T) {
 	if s = n.finish(t, st, "stuck"); s.Status() != saga.Compensated || len(to.Standing()) != 0 {
 		t.Errorf("%s, %v\n%s", s.Status(), to.Standing(), story(s))
 	}
-	if got := n.Messages(); got[participants.Message{Message: saga.Cancel, Answer: saga.Rejected}] != 1 || got[participants.Message{Message: saga.Try, Answer: saga.Accepted}] != 6 {
+	if got := n.Messages(); got[sagas.Message{Message: saga.Cancel, Answer: saga.Rejected}] != 1 || got[sagas.Message{Message: saga.Try, Answer: saga.Accepted}] != 6 {
 		t.Errorf("sent %v", got)
 	}
 	if got, want := cases(t, st), []string{"SAGA_STUCK/stuck/payment CLOSED: payment is being undone"}; !slices.Equal(got, want) {

@@ -8,14 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
-	"unicode/utf8"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 // A message is sent only after it is recorded as sent. If storing the first step's reply has an unknown outcome, the
@@ -74,7 +73,7 @@ func TestOthersAreFaster(t *testing.T) {
 				}
 				return 0
 			}
-			n := newNode(t, st, to, func(next participants.Executor) participants.Executor { return &lossy{next, tc.lost} })
+			n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor { return &lossy{next, tc.lost} })
 			if _, _, err := n.Start(t.Context(), request(t, "o", `{"name":"x","steps":[`+tc.step+`,{"name":"shipment","url":"https://ship.example"}]}`)); err != nil {
 				t.Fatal(err)
 			}
@@ -89,7 +88,7 @@ func TestOthersAreFaster(t *testing.T) {
 
 // lossy drops the first replies.
 type lossy struct {
-	participants.Executor
+	sagas.Executor
 	left int
 }
 
@@ -102,7 +101,7 @@ func (l *lossy) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 
 // skips marks the first reserve as skipped, like a budget that lets orders proceed without the benefit.
 type skips struct {
-	participants.Executor
+	sagas.Executor
 	done bool
 }
 
@@ -118,24 +117,12 @@ func (s *skips) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply
 func TestSkippedBenefitIsAskedForAgain(t *testing.T) {
 	st := storetest.New(t)
 	budget(st)
-	n := newNode(t, st, &services{}, func(next participants.Executor) participants.Executor { return &skips{next, false} })
+	n := newNode(t, st, &services{}, func(next sagas.Executor) sagas.Executor { return &skips{next, false} })
 	if _, _, err := n.Start(t.Context(), request(t, "o", checkout)); err != nil {
 		t.Fatal(err)
 	}
 	if s := n.finish(t, st, "o"); s.Status() != saga.Completed || st.Totals(storetest.Budget("SPRING")).Committed != 1250 {
 		t.Errorf("%s\n%s", s.Status(), story(s))
-	}
-}
-
-// A response that is not valid UTF-8 can still be displayed and forwarded.
-func TestAnswersAreUTF8(t *testing.T) {
-	st := storetest.New(t)
-	n := newNode(t, st, &services{response: "{\"ref\":\"caf\xe9\"}"})
-	if _, _, err := n.Start(t.Context(), request(t, "o", `{"name":"x","steps":[{"name":"a","url":"https://a.example"}]}`)); err != nil {
-		t.Fatal(err)
-	}
-	if got := string(n.finish(t, st, "o").Steps[0].Result); !utf8.ValidString(got) || !strings.Contains(got, "caf") {
-		t.Errorf("%q", got)
 	}
 }
 
@@ -175,11 +162,11 @@ func TestDeadJobOfAStepIsNotRetried(t *testing.T) {
 		}
 	}
 	fail() // the try
-	if err := n.work.Pass(t.Context()); err != nil {
+	if err := n.pass(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	fail() // the cancel
-	if err := n.work.Pass(t.Context()); err != nil {
+	if err := n.pass(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s, err := st.Due.Saga(t.Context(), saga.Key{Tenant: tenant, ID: "o"})

@@ -98,8 +98,8 @@ func TestDirectoryThatIsNoStoreKeepsItsMode(t *testing.T) {
 	dir := t.TempDir()
 	openToAll(t, dir, filepath.Join(dir, "photos"))
 
-	if _, err := Open(Options{Dir: dir, CacheBytes: testCache}); !errors.Is(err, ErrNotAStore) {
-		t.Fatalf("Open returned %v, want ErrNotAStore", err)
+	if _, err := Open(Options{Dir: dir, CacheBytes: testCache}); !errors.Is(err, folder.ErrNotAStore) {
+		t.Fatalf("Open returned %v, want folder.ErrNotAStore", err)
 	}
 	wantMode(t, 0o755, dir)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 // request is a transaction in the commit pipeline. It owns the read and write sets, because the caller may stop
@@ -44,7 +45,7 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	}
 	s := t.store
 	if s.opt.ReadOnly {
-		return kv.Stamp{}, &kv.Error{Code: kv.CodeDatabaseLocked, Op: "commit", Cause: ErrReadOnly}
+		return kv.Stamp{}, &kv.Error{Code: kv.CodeDatabaseLocked, Op: "commit", Cause: folder.ErrReadOnly}
 	}
 	if ctx.Err() != nil {
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")

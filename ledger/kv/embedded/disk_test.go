@@ -20,6 +20,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 // failing returns a file system that fails the operations selected by pick.
@@ -265,7 +266,7 @@ func TestTableThatTheDiskDoesNotGive(t *testing.T) {
 	broken.Store(true)
 	for range 3 {
 		var ke *kv.Error
-		if err := read("k/050/0"); !errors.As(err, &ke) || ke.Code != kv.CodeIO || !errors.Is(err, syscall.EIO) || errors.Is(err, ErrCorrupt) {
+		if err := read("k/050/0"); !errors.As(err, &ke) || ke.Code != kv.CodeIO || !errors.Is(err, syscall.EIO) || errors.Is(err, kv.ErrDamaged) {
 			t.Errorf("a read ends with %v", err)
 		}
 	}
@@ -291,7 +292,7 @@ func TestOpenOnADiskThatDoesNotRead(t *testing.T) {
 		return op.Kind == errorfs.OpFileRead && strings.HasSuffix(op.Path, ".log")
 	})))
 	var oe *OpenError
-	if !errors.Is(err, syscall.EIO) || errors.Is(err, ErrCorrupt) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "check the disk of /s, then try again") {
+	if !errors.Is(err, syscall.EIO) || errors.Is(err, kv.ErrDamaged) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "check the disk of /s, then try again") {
 		t.Errorf("open: %v", err)
 	}
 }
@@ -357,7 +358,7 @@ func TestDamageWhileCommitsWaitForTheMerge(t *testing.T) {
 		}
 	})
 	within(t, "close", func() { _ = s.Close() })
-	if err := s.Failure(); !errors.Is(err, ErrCorrupt) {
+	if err := s.Failure(); !errors.Is(err, kv.ErrDamaged) {
 		t.Errorf("failure: %v", err)
 	}
 }
@@ -375,7 +376,7 @@ func TestOpenWhileAFailedStoreEnds(t *testing.T) {
 	}
 	_, err := Open(opt)
 	var oe *OpenError
-	if !errors.Is(err, ErrLocked) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "stop that process") {
+	if !errors.Is(err, folder.ErrLocked) || !errors.As(err, &oe) || !strings.HasPrefix(oe.Advice, "stop that process") {
 		t.Errorf("open: %v", err)
 	}
 }

@@ -101,7 +101,7 @@
 // retry the write in a tight loop. If Open cannot flush the replayed WAL, it returns an error and loses nothing.
 //
 // Some faults would make Pebble panic, so the store blocks the affected goroutine forever instead. Pebble then holds
-// its lock until the process exits, and Open fails with [ErrLocked] until then.
+// its lock until the process exits, and Open fails with [folder.ErrLocked] until then.
 //
 // An I/O error in a transaction's read fails only that read, because the error may be transient and other files are
 // unaffected. Such errors are counted and reported through [Store.ReadFaults]. If a compaction or a commit cannot read
@@ -110,7 +110,7 @@
 // # Damaged files
 //
 // A checksum mismatch or a truncated file also fails the store. The read or Open that detects it returns
-// [ErrCorrupt]; reads of other files continue. Open also rejects a store with missing files or without a WAL file.
+// [kv.ErrDamaged]; reads of other files continue. Open also rejects a store with missing files or without a WAL file.
 // Pebble itself can still be closed, unless a commit is waiting for a compaction.
 //
 // Each WAL record notes how much of the file had been synced when the record was written. A bad record is therefore

@@ -141,7 +141,7 @@ func (s *Store) onCorruption(info pebble.DataCorruptionInfo) {
 }
 
 func corruption(path string, err error) error {
-	return fmt.Errorf("%w: %s: %w", ErrCorrupt, path, err)
+	return fmt.Errorf("%w: %s: %w", kv.ErrDamaged, path, err)
 }
 
 // isCorruption reports whether a Pebble error indicates a damaged file. An early EOF counts as truncation, because a
@@ -151,7 +151,7 @@ func isCorruption(err error) bool {
 }
 
 // checkCorruption returns err unchanged unless it indicates a damaged file. In that case, it fails the store and
-// returns an ErrCorrupt that identifies the file.
+// returns a kv.ErrDamaged that identifies the file.
 func (s *Store) checkCorruption(err error) error {
 	if !isCorruption(err) {
 		return err
@@ -161,7 +161,7 @@ func (s *Store) checkCorruption(err error) error {
 	} else if path := corruptLogLocation(err); path != "" {
 		err = corruption(path, err)
 	} else {
-		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+		err = fmt.Errorf("%w: %w", kv.ErrDamaged, err)
 	}
 	s.fail(err)
 	return err

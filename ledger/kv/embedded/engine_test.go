@@ -17,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 func within(t *testing.T, what string, f func()) {
@@ -109,7 +110,7 @@ func TestDamagedTables(t *testing.T) {
 				within(t, "open", func() { s, err = Open(opt) })
 				if err != nil {
 					var oe *OpenError
-					if !errors.Is(err, ErrCorrupt) || !errors.As(err, &oe) || oe.Advice == "" {
+					if !errors.Is(err, kv.ErrDamaged) || !errors.As(err, &oe) || oe.Advice == "" {
 						t.Fatalf("open: %v", err)
 					}
 					return
@@ -120,10 +121,10 @@ func TestDamagedTables(t *testing.T) {
 					_, _, err = tx.Range(kv.Range{Begin: []byte{}, End: []byte("\xff")}, kv.RangeOptions{}).Wait()
 				})
 				var ke *kv.Error
-				if !errors.Is(err, ErrCorrupt) || !errors.As(err, &ke) || ke.Code != kv.CodeIO || !strings.Contains(err.Error(), ".sst") {
+				if !errors.Is(err, kv.ErrDamaged) || !errors.As(err, &ke) || ke.Code != kv.CodeIO || !strings.Contains(err.Error(), ".sst") {
 					t.Errorf("read: %v", err)
 				}
-				if !errors.Is(s.Failure(), ErrFailed) || !errors.Is(s.Failure(), ErrCorrupt) {
+				if !errors.Is(s.Failure(), ErrFailed) || !errors.Is(s.Failure(), kv.ErrDamaged) {
 					t.Errorf("failure: %v", s.Failure())
 				}
 				if !ro {
@@ -162,7 +163,7 @@ func TestDamagedTableMeetsCompaction(t *testing.T) {
 		}
 		<-s.Failed()
 	})
-	if !errors.Is(s.Failure(), ErrCorrupt) {
+	if !errors.Is(s.Failure(), kv.ErrDamaged) {
 		t.Errorf("failure: %v", s.Failure())
 	}
 	within(t, "close", func() { _ = s.Close() })
@@ -204,7 +205,7 @@ func TestDataMissing(t *testing.T) {
 				for range 2 { // a rejected Open must not make the next one succeed
 					_, err := Open(opt)
 					var oe *OpenError
-					if !errors.Is(err, ErrDataMissing) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "restore /s/data from") {
+					if !errors.Is(err, folder.ErrDataMissing) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "restore /s/data from") {
 						t.Fatalf("got %v", err)
 					}
 				}
@@ -219,7 +220,7 @@ func TestDataWithoutMarkerIsForeign(t *testing.T) {
 	if err := fs.Remove("/s/STORE"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(memOptions(fs)); !errors.Is(err, ErrNotAStore) {
+	if _, err := Open(memOptions(fs)); !errors.Is(err, folder.ErrNotAStore) {
 		t.Fatalf("got %v", err)
 	}
 }

@@ -55,7 +55,7 @@ func (s *Store) replay(source func(kv.Version, func([]byte) error) error) error 
 		return err
 	}
 	if len(versions) != 1 {
-		return fmt.Errorf("%w: the snapshot records %d versions, want 1", ErrCorrupt, len(versions))
+		return fmt.Errorf("%w: the snapshot records %d versions, want 1", kv.ErrDamaged, len(versions))
 	}
 
 	err = source(versions[0], func(writes []byte) error {

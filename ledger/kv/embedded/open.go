@@ -194,7 +194,7 @@ func (s *Store) openPebble(data string, readOnly bool) (*pebble.DB, error) {
 	}
 	db, err := pebble.Open(data, po)
 	if errors.Is(err, pebble.ErrDBDoesNotExist) || errors.Is(err, pebble.ErrDBNotPristine) { // a Pebble marker file is missing
-		return nil, fmt.Errorf("%w: %w", ErrDataMissing, err)
+		return nil, fmt.Errorf("%w: %w", folder.ErrDataMissing, err)
 	}
 	if err != nil {
 		if err = s.checkCorruption(err); !readOnly {
@@ -232,7 +232,7 @@ func requireLog(fs vfs.FS, data string) error {
 		return err
 	}
 	if !slices.ContainsFunc(names, isLogFile) {
-		return fmt.Errorf("%w: %s has no *.log file", ErrDataMissing, data)
+		return fmt.Errorf("%w: %s has no *.log file", folder.ErrDataMissing, data)
 	}
 	return nil
 }

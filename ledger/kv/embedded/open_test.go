@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 // slowClock runs at a twentieth of real time, so that a busy machine does not make a transaction too old.
@@ -79,29 +80,29 @@ func TestOpenRefusals(t *testing.T) {
 		want    error
 		names   string // expected directory contents afterwards
 	}{
-		"locked": {want: ErrLocked, names: "LOCK STORE data", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
+		"locked": {want: folder.ErrLocked, names: "LOCK STORE data", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			mustOpen(t, memOptions(fs))
 			return fs
 		}},
-		"foreign": {want: ErrNotAStore, names: "notes.txt", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
+		"foreign": {want: folder.ErrNotAStore, names: "notes.txt", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			fs.MkdirAll("/s", 0o755)
 			writeFile(t, fs, "/s/notes.txt", "dear diary")
 			return fs
 		}},
-		"strange marker": {want: ErrNotAStore, names: "STORE", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
+		"strange marker": {want: folder.ErrNotAStore, names: "STORE", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			fs.MkdirAll("/s", 0o755)
 			writeFile(t, fs, "/s/STORE", "open 9 to 5\n")
 			return fs
 		}},
-		"newer": {want: ErrNewerFormat, names: "STORE", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
+		"newer": {want: folder.ErrNewerFormat, names: "STORE", prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			fs.MkdirAll("/s", 0o755)
 			writeFile(t, fs, "/s/STORE", "coffer store\nformat 2\n")
 			return fs
 		}},
-		"read-only medium": {want: ErrReadOnly, prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
+		"read-only medium": {want: folder.ErrReadOnly, prepare: func(t *testing.T, fs vfs.FS) vfs.FS {
 			return readOnlyMedium{readOnlyFS{fs}}
 		}},
-		"absent, to read": {want: ErrNotAStore, ro: true, prepare: func(t *testing.T, fs vfs.FS) vfs.FS { return fs }},
+		"absent, to read": {want: folder.ErrNotAStore, ro: true, prepare: func(t *testing.T, fs vfs.FS) vfs.FS { return fs }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -158,7 +159,7 @@ func TestReadOnlyStore(t *testing.T) {
 		tx.Cancel()
 		err = put(t, s, "b")
 		var ke *kv.Error
-		if !errors.Is(err, ErrReadOnly) || !errors.As(err, &ke) || ke.CommitOutcome() != kv.NotCommitted || ke.Retryable() {
+		if !errors.Is(err, folder.ErrReadOnly) || !errors.As(err, &ke) || ke.CommitOutcome() != kv.NotCommitted || ke.Retryable() {
 			t.Fatalf("write to a read-only store: %v", err)
 		}
 		if err := s.Close(); err != nil {
@@ -335,7 +336,7 @@ func TestDamagedLog(t *testing.T) {
 			}
 			writeFile(t, mem, path, string(log))
 			_, err = Open(memOptions(mem))
-			if want := "open store /s: store is damaged: " + path + fmt.Sprintf(", record at byte %d: ", record); !errors.Is(err, ErrCorrupt) || !strings.HasPrefix(err.Error(), want) || !strings.HasSuffix(err.Error(), "restore /s from a backup") {
+			if want := "open store /s: store is damaged: " + path + fmt.Sprintf(", record at byte %d: ", record); !errors.Is(err, kv.ErrDamaged) || !strings.HasPrefix(err.Error(), want) || !strings.HasSuffix(err.Error(), "restore /s from a backup") {
 				t.Fatalf("open: %v, want %s", err, want)
 			}
 		})

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 // othersFS simulates a user with read-only permissions.
@@ -49,7 +51,7 @@ func TestReadersOfOthersFiles(t *testing.T) {
 	if said != "open\n" {
 		t.Fatal(said)
 	}
-	if _, err := Open(opt); !errors.Is(err, ErrLocked) || errors.Is(err, ErrReadOnly) {
+	if _, err := Open(opt); !errors.Is(err, folder.ErrLocked) || errors.Is(err, folder.ErrReadOnly) {
 		t.Errorf("while another process has it open: %v", err)
 	}
 	end()
@@ -57,7 +59,7 @@ func TestReadersOfOthersFiles(t *testing.T) {
 	s = mustOpen(t, opt)
 	said, end = hold(t, opt.Dir)
 	end()
-	if want := "refused: open store " + opt.Dir + ": " + ErrLocked.Error(); len(said) < len(want) || said[:len(want)] != want {
+	if want := "refused: open store " + opt.Dir + ": " + folder.ErrLocked.Error(); len(said) < len(want) || said[:len(want)] != want {
 		t.Errorf("another process, while this one reads: %q", said)
 	}
 	if !holds(t, s, "a") {

@@ -172,7 +172,7 @@ func TestSnapshotThatIsNotWhole(t *testing.T) {
 	}
 	opt := memOptions(fs)
 	opt.Dir = path
-	if _, err := Open(opt); !errors.Is(err, ErrSnapshot) {
+	if _, err := Open(opt); !errors.Is(err, folder.ErrSnapshot) {
 		t.Errorf("a snapshot was opened for writing: %v", err)
 	}
 	opt.ReadOnly = true

@@ -18,6 +18,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 // logsOf lists the WAL files of the store in /s, oldest first.
@@ -211,7 +212,7 @@ func TestUnreadableLog(t *testing.T) {
 			return op.Kind == errorfs.OpOpen && strings.HasSuffix(op.Path, ".log")
 		})))
 		var oe *OpenError
-		if !errors.Is(err, os.ErrPermission) || errors.Is(err, ErrReadOnly) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "may read all files") {
+		if !errors.Is(err, os.ErrPermission) || errors.Is(err, folder.ErrReadOnly) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "may read all files") {
 			t.Errorf("marked %v: %v", marked, err)
 		}
 	}

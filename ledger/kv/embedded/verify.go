@@ -15,7 +15,7 @@ import (
 // WAL was already checked by Open. Tables are read sequentially, bypassing the cache. If progress is not nil, it is
 // called after each table with the number of bytes read so far and the total.
 //
-// Verify returns [ErrCorrupt] for the first damaged file. It checks ctx between tables.
+// Verify returns [kv.ErrDamaged] for the first damaged file. It checks ctx between tables.
 func (s *Store) Verify(ctx context.Context, progress func(done, total int64)) error {
 	if !s.opt.ReadOnly {
 		return errors.New("verify: the store is open for writing, and its tables change")

@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 )
 
 func TestVerify(t *testing.T) {
@@ -71,13 +72,13 @@ func TestVerifyFindsDamage(t *testing.T) {
 		opt.ReadOnly = true
 		s, err := Open(opt)
 		if err != nil {
-			if !errors.Is(err, ErrCorrupt) {
+			if !errors.Is(err, kv.ErrDamaged) {
 				t.Errorf("byte %d of %d: open: %v", at, len(content), err)
 			}
 			continue
 		}
 		opened++
-		if err := s.Verify(t.Context(), nil); errors.Is(err, ErrCorrupt) && strings.Contains(err.Error(), path) {
+		if err := s.Verify(t.Context(), nil); errors.Is(err, kv.ErrDamaged) && strings.Contains(err.Error(), path) {
 			found++
 		} else {
 			t.Errorf("byte %d of %d: %v", at, len(content), err)
@@ -122,11 +123,11 @@ func TestTablesGoneOrCut(t *testing.T) {
 		harm func(fs vfs.FS, path, content string) error
 		want error
 	}{
-		{func(fs vfs.FS, path, _ string) error { return fs.Remove(path) }, ErrDataMissing},
+		{func(fs vfs.FS, path, _ string) error { return fs.Remove(path) }, folder.ErrDataMissing},
 		{func(fs vfs.FS, path, content string) error {
 			writeFile(t, fs, path, content[:len(content)-10])
 			return nil
-		}, ErrCorrupt},
+		}, kv.ErrDamaged},
 	} {
 		fs := vfs.NewMem()
 		writeTables(t, fs, 1)
@@ -167,10 +168,10 @@ func TestSmallFilesGoneOrDamaged(t *testing.T) {
 		harm func(t *testing.T, fs vfs.FS)
 		want error
 	}{
-		"no log":           {remove(".log", ""), ErrDataMissing},
-		"no format marker": {remove("", "marker.format"), ErrDataMissing},
-		"a bad marker":     {func(t *testing.T, fs vfs.FS) { writeFile(t, fs, "/s/STORE", "coffer stork\nformat 1\n") }, ErrCorrupt},
-		"an empty marker":  {func(t *testing.T, fs vfs.FS) { writeFile(t, fs, "/s/STORE", "") }, ErrCorrupt},
+		"no log":           {remove(".log", ""), folder.ErrDataMissing},
+		"no format marker": {remove("", "marker.format"), folder.ErrDataMissing},
+		"a bad marker":     {func(t *testing.T, fs vfs.FS) { writeFile(t, fs, "/s/STORE", "coffer stork\nformat 1\n") }, kv.ErrDamaged},
+		"an empty marker":  {func(t *testing.T, fs vfs.FS) { writeFile(t, fs, "/s/STORE", "") }, kv.ErrDamaged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
@@ -181,7 +182,7 @@ func TestSmallFilesGoneOrDamaged(t *testing.T) {
 				opt.ReadOnly = ro
 				_, err := Open(opt)
 				var oe *OpenError
-				if !errors.Is(err, tc.want) || errors.Is(err, ErrNotAStore) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "backup") {
+				if !errors.Is(err, tc.want) || errors.Is(err, folder.ErrNotAStore) || !errors.As(err, &oe) || !strings.Contains(oe.Advice, "backup") {
 					t.Errorf("read-only %v: %v, want %v and what to do", ro, err, tc.want)
 				}
 			}
@@ -212,15 +213,15 @@ func TestTableCutOffUnderTheStore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := tx.Get([]byte("fill/10/0")).Wait(); !errors.Is(err, ErrCorrupt) {
+		if _, _, err := tx.Get([]byte("fill/10/0")).Wait(); !errors.Is(err, kv.ErrDamaged) {
 			t.Errorf("read-only %v: a read ends with %v", ro, err)
 		}
 		tx.Cancel()
-		if err := s.Failure(); !errors.Is(err, ErrCorrupt) {
+		if err := s.Failure(); !errors.Is(err, kv.ErrDamaged) {
 			t.Errorf("read-only %v: the store's failure is %v", ro, err)
 		}
 		if ro {
-			if err := s.Verify(t.Context(), nil); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), ".sst") {
+			if err := s.Verify(t.Context(), nil); !errors.Is(err, kv.ErrDamaged) || !strings.Contains(err.Error(), ".sst") {
 				t.Errorf("verify: %v", err)
 			}
 		}
@@ -249,7 +250,7 @@ func TestTableCutOffMeetsCompaction(t *testing.T) {
 		}
 		<-s.Failed()
 	})
-	if err := s.Failure(); !errors.Is(err, ErrCorrupt) {
+	if err := s.Failure(); !errors.Is(err, kv.ErrDamaged) {
 		t.Errorf("failure: %v", err)
 	}
 	within(t, "close", func() { _ = s.Close() })

@@ -14,14 +14,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Row is a stored row whose key omits the store prefix.
-type Row = kv.KeyValue
-
 // Evidence exports a bucket's raw ledger for VerifyEvidence: first the bucket's row, then its blocks from the one that
 // contains seq up to the head. Keys omit the store prefix, as in block hashes. visit must not retain the rows.
-func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []Row) error) error {
+func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, visit func(rows []kv.KeyValue) error) error {
 	blocks := s.keys.BlocksUpTo(id, math.MaxUint64)
-	bucket := Row{Key: s.keys.Bucket(id)}
+	bucket := kv.KeyValue{Key: s.keys.Bucket(id)}
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		firstBlockRead := s.LastBlock(r, id, seq)
 		raw, ok, err := r.Get(bucket.Key).Wait()
@@ -44,14 +41,14 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 	if err != nil {
 		return err
 	}
-	stripPrefix := func(rows []Row) error {
+	stripPrefix := func(rows []kv.KeyValue) error {
 		rows = slices.Clone(rows)
 		for i := range rows {
 			rows[i].Key = s.keys.Relative(rows[i].Key)
 		}
 		return visit(rows)
 	}
-	if err := stripPrefix([]Row{bucket}); err != nil {
+	if err := stripPrefix([]kv.KeyValue{bucket}); err != nil {
 		return err
 	}
 	return s.db.Scan(ctx, blocks, stripPrefix)
@@ -61,10 +58,10 @@ func (s *Auditor) Evidence(ctx context.Context, id ledger.BucketID, seq uint64, 
 // starting state is trusted. The function block, if not nil, is called for each readable block. VerifyEvidence returns
 // an error if reading fails or the rows are not a valid export; ledger inconsistencies are reported in the result's
 // Problem.
-func VerifyEvidence(rows iter.Seq2[Row, error], block func(*ledger.Block)) (out BucketReplay, err error) {
+func VerifyEvidence(rows iter.Seq2[kv.KeyValue, error], block func(*ledger.Block)) (out BucketReplay, err error) {
 	var keys schema.Keys
 	var w *walker
-	var bucketRow Row
+	var bucketRow kv.KeyValue
 	for row, err := range rows {
 		if err != nil {
 			return out, err

@@ -13,7 +13,7 @@ import (
 const (
 	// SignalToAll changes instead of the partitions' own signals if a batch reaches many of them.
 	SignalToAll = schema.Partitions + iota
-	// SignalOfSinks is the signal of [Outbox.WaitSinks].
+	// SignalOfSinks changes with the sinks and their parked events.
 	SignalOfSinks
 )
 
@@ -69,13 +69,8 @@ func (s *Outbox) WaitEvents(ctx context.Context, partition, lastSeen uint64, tim
 	return s.waitChange(ctx, []schema.Key{s.keys.Signal(partition), s.keys.SignalToAll()}, lastSeen, timeout, watch)
 }
 
-// WaitSinks is like WaitEvents for changes to sinks and their parked events.
-func (s *Outbox) WaitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
-	return s.waitChange(ctx, []schema.Key{s.keys.SinkChanges()}, lastSeen, timeout, watch)
-}
-
 // Quiet reports whether delivery is suspended because the store is a restored copy in standby; see [db.DB.InStandby].
-// WaitSinks returns when standby ends.
+// [SignalOfSinks] changes when standby ends.
 func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
 		standby, err = s.db.InStandby(r)
@@ -84,7 +79,7 @@ func (s *Outbox) Quiet(ctx context.Context) (standby bool, err error) {
 	return standby, err
 }
 
-// waitChange implements WaitEvents and WaitSinks for the sum of the numbers at one or two keys. It sets the watches before
+// waitChange implements WaitEvents for the sum of the numbers at one or two keys. It sets the watches before
 // it reads the numbers, so that it misses no change.
 func (s *Outbox) waitChange(ctx context.Context, keys []schema.Key, lastSeen uint64, timeout time.Duration, watch bool) (uint64, error) {
 	watching, cancel := context.WithCancel(ctx)

@@ -15,33 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// attributeFiles is an archive that keeps attributes apart. *blobstore.Files implements it.
-type attributeFiles interface {
-	EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (edited int, err error)
-}
-
-// droppingFiles is what release 0.4.0 required of an archive. A program's wrapper may have only this method.
-type droppingFiles interface {
-	DropAttributes(ctx context.Context, name string, drop func(*ledger.Reservation) bool) (dropped int, err error)
-}
-
-// editByDropping removes the kept attributes too.
-type editByDropping struct{ droppingFiles }
-
-func (f editByDropping) EditAttributes(ctx context.Context, name string, edit func(*ledger.Reservation) bool) (int, error) {
-	return f.DropAttributes(ctx, name, edit)
-}
-
-func editorOf(location archive.Files) (attributeFiles, error) {
-	switch files := location.(type) {
-	case attributeFiles:
-		return files, nil
-	case droppingFiles:
-		return editByDropping{files}, nil
-	}
-	return nil, errKeepsAttributes
-}
-
 // errKeepsAttributes stops an erasure, which must not count as complete while an archive may keep the data.
 var errKeepsAttributes = errors.New("the archive cannot remove attributes")
 
@@ -50,9 +23,9 @@ var errKeepsAttributes = errors.New("the archive cannot remove attributes")
 // The file and the store cannot change together. Once the file has changed, nothing tells which hints it had, so an
 // erasure deletes them first. The subject's own go last, because they lead an interrupted erasure back to the file.
 func (r *run) editFile(ctx context.Context, f hints.File, among filter) error {
-	location, err := editorOf(r.views.Archive())
-	if err != nil {
-		return err
+	location := r.views.Archive()
+	if location == nil {
+		return errKeepsAttributes
 	}
 
 	// gone collects the hints of the orders that change. The dry run of forgetTotals fills it.
@@ -102,7 +75,7 @@ func (r *run) anonymizeArchived(f hints.File, res *ledger.Reservation, gone hint
 }
 
 // forgetTotals makes a dry run of an edit, and deletes the totals of wallets that the edit will outdate.
-func (r *run) forgetTotals(ctx context.Context, location attributeFiles, f hints.File, anonymize filter) error {
+func (r *run) forgetTotals(ctx context.Context, location archive.Files, f hints.File, anonymize filter) error {
 	outdated := map[charges.Leaf]bool{}
 	_, err := location.EditAttributes(ctx, f.Name(), func(res *ledger.Reservation) bool {
 		if anonymize(res) {

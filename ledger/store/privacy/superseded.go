@@ -16,11 +16,6 @@ import (
 // maxSuperseded bounds the superseded files that an erasure names.
 const maxSuperseded = 50
 
-// listedFiles is an archive that can list its files. *blobstore.Files implements it.
-type listedFiles interface {
-	Names(ctx context.Context) ([]string, error)
-}
-
 // noteSuperseded lists the files that name the subject, and that the store does not know because they were written after
 // its backup. It changes none: if this store is a rehearsal, the original still uses them.
 func (r *run) noteSuperseded(ctx context.Context) error {
@@ -51,11 +46,8 @@ func (r *run) unknownFiles(ctx context.Context) (names []string, err error) {
 	}
 
 	// The listing comes first, because a new file has its record before it is written.
-	location, canList := r.views.Archive().(listedFiles)
-	if canList {
-		names, err = location.Names(ctx)
-	}
-	if !canList || err != nil && !errors.Is(err, fs.ErrNotExist) {
+	names, err = r.views.Archive().Names(ctx)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		note(&r.task.Remaining, "any archive files that a restore has superseded, because the archive cannot be listed")
 	}
 

@@ -3,7 +3,6 @@ package regions
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -20,27 +18,6 @@ import (
 // The maximum uses of a shared coupon code are divided among regions in the same way as a global limit, and are
 // reported with the budget's limits. Code IDs differ between regions, so reports identify a code by its canonical text.
 // The text of a shared code is not secret.
-
-// CodeSecrets provides the key from which code IDs are derived. *coupons.Store implements it.
-type CodeSecrets interface {
-	SecretIn(r kv.Reader) (*coupon.Secret, error)
-}
-
-// codeAdopter is the optional part of CodeSecrets that applies the changes of other regions.
-// *coupons.Store implements it.
-type codeAdopter interface {
-	AdoptRevocation(ctx context.Context, tenant, text, region string) error
-	AdoptSettings(ctx context.Context, b ledger.BudgetID, name string, others region.Settings) error
-}
-
-var _ codeAdopter = (*coupons.Store)(nil)
-
-// errNoAdopter keeps a code that another region has revoked or changed from staying usable here unnoticed.
-var errNoAdopter = errors.New("the store of codes cannot adopt the changes of other regions")
-
-// UseCodes enables sharing codes among regions: their uses, updates and revocation. It must be called before any other
-// method.
-func (s *Regions) UseCodes(secrets CodeSecrets) { s.secrets = secrets }
 
 // addCodes adds the budget's shared codes to v, with this region's share of their uses.
 func (s *Regions) addCodes(r kv.Reader, id ledger.BudgetID, v *region.Share) error {
@@ -91,13 +68,9 @@ func (s *Regions) addCodes(r kv.Reader, id ledger.BudgetID, v *region.Share) err
 
 // adoptRevocations revokes the codes in own that one of the polled regions has revoked.
 func (s *Regions) adoptRevocations(ctx context.Context, tenant string, own *region.Codes, polled []region.Share) error {
-	revoker, ok := s.secrets.(codeAdopter)
 	for i := range polled {
 		for _, text := range own.RevokedIn(polled[i].Codes) {
-			if !ok {
-				return errNoAdopter
-			}
-			if err := revoker.AdoptRevocation(ctx, tenant, text, polled[i].Region); err != nil {
+			if err := s.codes.AdoptRevocation(ctx, tenant, text, polled[i].Region); err != nil {
 				return err
 			}
 		}
@@ -113,10 +86,6 @@ func (s *Regions) adoptCodeSettings(
 	if own.Codes == nil {
 		return nil
 	}
-	adopter, ok := s.secrets.(codeAdopter)
-	if !ok {
-		return errNoAdopter
-	}
 
 	resize := false
 	for _, text := range slices.Concat(own.Codes.Usable, own.Codes.Expired) {
@@ -128,7 +97,7 @@ func (s *Regions) adoptCodeSettings(
 		}
 		resize = resize || merged.Find(region.SettingMax) != nil
 		if len(local.Missing(merged)) > 0 {
-			if err := adopter.AdoptSettings(ctx, id, name, merged); err != nil {
+			if err := s.codes.AdoptSettings(ctx, id, name, merged); err != nil {
 				return err
 			}
 		}
@@ -173,7 +142,7 @@ func (s *Regions) resizeCodes(tx kv.Tx, id ledger.BudgetID, polled []region.Shar
 
 // dividedCode reads the shared code with the given share name.
 func (s *Regions) dividedCode(r kv.Reader, tenant, name string) (code *coupon.Code, err error) {
-	secret, err := s.secrets.SecretIn(r)
+	secret, err := s.codes.SecretIn(r)
 	if secret != nil {
 		code, err = schema.LatestCode(s.keys, r, tenant, secret.ID(tenant, strings.TrimPrefix(name, region.CodePrefix)))
 	}

@@ -12,36 +12,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// codeCopier is the optional part of CodeSecrets that creates and completes codes from the definitions of other regions.
-type codeCopier interface {
-	Create(ctx context.Context, req coupon.Request) (v *coupons.View, replayed bool, err error)
-	AdoptUnlimited(ctx context.Context, b ledger.BudgetID, name string) error
-}
-
-var _ codeCopier = (*coupons.Store)(nil)
-
 // CopyCode creates the copy of another region's code.
 func (s *Regions) CopyCode(ctx context.Context, req coupon.Request) error {
-	copier, ok := s.secrets.(codeCopier)
-	if !ok {
-		return errNoAdopter
-	}
-
-	_, _, err := copier.Create(ctx, req)
+	_, _, err := s.codes.Create(ctx, req)
 	return err
 }
 
 // AdoptUnlimited removes the maximum of the named code if that is still 0; see [region.BecomeUnlimited].
 func (s *Regions) AdoptUnlimited(ctx context.Context, id ledger.BudgetID, name string) error {
-	copier, ok := s.secrets.(codeCopier)
-	if !ok {
-		return errNoAdopter
-	}
-	return copier.AdoptUnlimited(ctx, id, name)
+	return s.codes.AdoptUnlimited(ctx, id, name)
 }
 
 // CopyLimit creates the copy of another region's limit unless it exists, and returns the command that adds it to the

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -23,18 +24,18 @@ import (
 
 // Regions is a store's registry of other regions. It is safe for concurrent use.
 type Regions struct {
-	db      *db.DB
-	keys    *schema.Keys
-	cases   *cases.Cases
-	views   *views.Views
-	limits  *limits.Limits
-	secrets CodeSecrets
+	db     *db.DB
+	keys   *schema.Keys
+	cases  *cases.Cases
+	views  *views.Views
+	limits *limits.Limits
+	codes  *coupons.Store
 }
 
 // New returns the region registry of a store. It also installs the registry in l as the [limits.Sharing]
 // implementation.
-func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits) *Regions {
-	s := &Regions{db: d, keys: &d.Keys, cases: c, views: v, limits: l}
+func New(d *db.DB, c *cases.Cases, v *views.Views, l *limits.Limits, codes *coupons.Store) *Regions {
+	s := &Regions{db: d, keys: &d.Keys, cases: c, views: v, limits: l, codes: codes}
 	l.SetSharing(s)
 	return s
 }

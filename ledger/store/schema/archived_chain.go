@@ -28,10 +28,10 @@ func ArchivedBlocks(ctx context.Context, f archive.File, id ledger.BucketID, ent
 	return BlocksByKey(ctx, f, id, entry)
 }
 
-// BlocksByKey is like [ArchivedBlocks] for an [archive.SharedFile].
+// BlocksByKey is like [ArchivedBlocks] for a file that wallets share.
 func BlocksByKey(ctx context.Context, f archive.File, id ledger.BucketID, entry uint64) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
-		for b, err := range archive.BlocksUnder(ctx, f, new(Keys).Table(TableBlock).Bucket(id)) {
+		for b, err := range f.BlocksUnder(ctx, new(Keys).Table(TableBlock).Bucket(id)) {
 			if err == nil && endsBefore(b, entry) {
 				continue
 			}

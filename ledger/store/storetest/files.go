@@ -30,8 +30,8 @@ type file struct {
 	sealed    archive.Sealed
 }
 
-// Names returns the sorted names of all files.
-func (s *Files) Names() (names []string) {
+// List returns the sorted names of all files.
+func (s *Files) List() (names []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name := range s.byName {
@@ -40,6 +40,9 @@ func (s *Files) Names() (names []string) {
 	slices.Sort(names)
 	return names
 }
+
+// Names implements archive.Files.
+func (s *Files) Names(context.Context) ([]string, error) { return s.List(), nil }
 
 // Lose simulates the loss of a file by removing it, and returns a function that restores it.
 func (s *Files) Lose(name string) (restore func()) {
@@ -137,7 +140,7 @@ func (f *file) Blocks(_ context.Context, bucket uint16, entry uint64) iter.Seq2[
 	}
 }
 
-// BlocksUnder implements archive.SharedFile.
+// BlocksUnder implements archive.File.
 func (f *file) BlocksUnder(_ context.Context, prefix []byte) iter.Seq2[*archive.Block, error] {
 	return func(yield func(*archive.Block, error) bool) {
 		for _, b := range f.BlockRows {

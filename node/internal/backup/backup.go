@@ -13,22 +13,20 @@ import (
 	"github.com/coffer-ledger/coffer/internal/pause"
 )
 
-// Files holds the uploaded snapshots of stores, by the stores' IDs.
+// Files holds the uploaded snapshots and commits of stores, by the stores' IDs.
 type Files interface {
 	// Newest returns the time of the newest complete snapshot, or the zero time.
 	Newest(ctx context.Context, store string) (time.Time, error)
 	// Add uploads the snapshot in dir.
 	Add(ctx context.Context, store string, taken time.Time, dir string) error
-	// Prune deletes all but the newest keep complete snapshots.
+	// Prune deletes all but the newest keep complete snapshots, and the commits that no snapshot needs.
 	Prune(ctx context.Context, store string, keep int) error
-}
-
-// ContinuousFiles also holds the commits between snapshots. Its Prune deletes those that no snapshot needs.
-type ContinuousFiles interface {
-	Files
-	Commits(store string) Commits
 	// PruneExtra deletes snapshots that were taken ahead of the interval, while there are more than keep.
 	PruneExtra(ctx context.Context, store string, keep int, interval time.Duration) error
+	// Commits returns a store's commits between its snapshots.
+	Commits(store string) Commits
+	// Location returns a reader of the records that say which store owns the files.
+	Location() *Location
 }
 
 // Engine takes a snapshot in a new subdirectory of dir.
@@ -51,7 +49,7 @@ type Schedule struct {
 	Interval time.Duration
 	Keep     int
 	Log      zerolog.Logger
-	// Stream, if not nil, gets a snapshot whenever its chain breaks. Files must then be a ContinuousFiles.
+	// Stream, if not nil, gets a snapshot whenever its chain breaks.
 	Stream *Stream
 
 	newest   atomic.Pointer[time.Time] // nil until Files has answered
@@ -148,8 +146,8 @@ func (s *Schedule) recheck(ctx context.Context) error {
 }
 
 func (s *Schedule) prune(ctx context.Context) error {
-	if files, ok := s.Files.(ContinuousFiles); ok && s.Stream != nil {
-		if err := files.PruneExtra(ctx, s.Store, s.Keep, s.Interval); err != nil {
+	if s.Stream != nil {
+		if err := s.Files.PruneExtra(ctx, s.Store, s.Keep, s.Interval); err != nil {
 			return err
 		}
 	}

@@ -14,11 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// SharedFiles also holds the records that say which store owns the files.
-type SharedFiles interface {
-	Location() *Location
-}
-
 // Location reads what the stores have uploaded to one directory or bucket. It is not safe for concurrent use.
 type Location struct {
 	// Prepare creates the location. It fails where the location only seems to be empty, as on a disk that is not mounted.

@@ -188,14 +188,12 @@ type searchedFiles struct {
 
 type searchedFile struct {
 	archive.File
-	archive.SharedFile
 	searches *int
 }
 
 func (f searchedFiles) Open(ctx context.Context, name string) (archive.File, error) {
 	file, err := f.Files.Open(ctx, name)
-	shared, _ := file.(archive.SharedFile)
-	return searchedFile{file, shared, f.searches}, err
+	return searchedFile{file, f.searches}, err
 }
 
 func (f searchedFile) Orders(ctx context.Context, prefix []byte) iter.Seq2[*archive.Order, error] {

@@ -313,7 +313,7 @@ func TestArchiveDoubtsTheClock(t *testing.T) {
 		if err := old.Pass(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if n := len(files.Names()); n != want {
+		if n := len(files.List()); n != want {
 			t.Errorf("there are %d files, want %d", n, want)
 		}
 	}

@@ -2,21 +2,16 @@ package blackbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/node/internal/outbound/regions"
-	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -257,89 +252,4 @@ func TestCopyOpensNoWayAroundARule(t *testing.T) {
 
 	us.requireApproval(ledger.OpLimit)
 	us.refused(lastError(us.client.UpdateCode(t.Context(), raiseCode)), ledger.ApprovalRequired)
-}
-
-// earlierLink is a connection with release 0.5.0 at one end, which drops the fields that it does not know.
-type earlierLink struct{ regionLink }
-
-func withoutNewFields(s region.Share, err error) (region.Share, error) {
-	s.Demand, s.Definitions = nil, nil
-	for name, part := range s.Limits {
-		part.Demand, part.Rate = nil, 0
-		s.Limits[name] = part
-	}
-	return s, err
-}
-
-func (r earlierLink) Share(ctx context.Context, of region.Region, id ledger.BudgetID) (region.Share, error) {
-	return withoutNewFields(r.regionLink.Share(ctx, of, id))
-}
-
-func (r earlierLink) Sync(ctx context.Context, of region.Region, id ledger.BudgetID, from string) (region.Share, error) {
-	return withoutNewFields(r.regionLink.Sync(ctx, of, id, from))
-}
-
-func (earlierLink) History(context.Context, region.Region, ledger.BudgetID, []time.Time) (region.History, error) {
-	return nil, errors.New("no history")
-}
-
-// earlierStore has none of the optional methods that release 0.6.0 has added.
-type earlierStore struct{ scan.RegionStore }
-
-func (s earlierStore) Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error) {
-	shares, err := s.RegionStore.Shares(ctx, id)
-	if err == nil {
-		shares[0], _ = withoutNewFields(shares[0], nil)
-	}
-	return shares, err
-}
-
-func TestRegionOfAnEarlierReleaseWorksBesideANewOne(t *testing.T) {
-	t.Parallel()
-	all := openRegions(t, 100_000, "eu", "us")
-	eu, old := all[0], all[1]
-	for l, store := range map[*testRegion]scan.RegionStore{eu: eu.store.Regions, old: earlierStore{old.store.Regions}} {
-		link := earlierLink{regionLink{regions.New("", nil, false), l.cut}}
-		l.shares = answered(scan.NewShares(scan.DefaultSharesConfig(), l.store, store, link, l.exec, zerolog.Nop()))(l.world)
-	}
-	passes(eu, old)
-
-	old.offer("OPEN", nil)
-	eu.offer("OPEN", &cofferv1.CodeTerms{Uses: new(int64(0))})
-	pollOnce(eu, old)
-	eu.mustRedeem("OPEN", "unlimited", "home", "eu")
-
-	eu.confirmedBy(eu.offerEverywhere("SAVE20", &cofferv1.CodeTerms{Uses: new(int64(100))}), "", "us")
-	old.offer("SAVE20", &cofferv1.CodeTerms{Uses: new(int64(0))})
-	passes(eu, old)
-
-	// One region spends the funds and the other the uses. They must plan with the same rates, or the uses never settle.
-	old.mustRedeem("SAVE20", "o", "home", "us")
-	old.mustBuy("large", 5000)
-	for i := range 5 {
-		eu.mustRedeem("SAVE20", fmt.Sprint("o", i), "home", "eu")
-	}
-	given := func() int64 {
-		_, shares, _ := eu.all()
-		return shares["eu"].GetLimits()[0].GetGiven()["us"] + shares["us"].GetLimits()[0].GetGiven()["eu"]
-	}
-	for range 4 {
-		pollOnce(eu, old)
-	}
-	settled := given()
-	for range 6 {
-		pollOnce(eu, old)
-	}
-	if got := given(); got != settled {
-		t.Errorf("the uses keep moving: %d, then %d", settled, got)
-	}
-
-	if total := eu.coupon("SAVE20").GetTerms().GetUses() + old.coupon("SAVE20").GetTerms().GetUses(); total != 100 {
-		t.Errorf("the regions have %d uses, want 100", total)
-	}
-	if got := eu.wholeReport().GetMissingRegions(); !slices.Equal(got, []string{"us"}) {
-		t.Errorf("the report lacks %v, want us", got)
-	}
-	eu.expectDifference("")
-	eu.audit()
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/participant/participanttest"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 const (
@@ -42,8 +43,8 @@ func (w *world) service(s *participanttest.Service) string {
 }
 
 // runner returns a saga runner.
-func (w *world) runner() *participants.Runner {
-	return participants.New(w.store.Due, w.exec, outbound.NewCaller(outbound.Deps{Private: true}), zerolog.Nop())
+func (w *world) runner() *sagas.Runner {
+	return sagas.New(w.store.Due, w.exec, participants.New(outbound.NewCaller(outbound.Deps{Private: true})), zerolog.Nop())
 }
 
 // begin starts a saga from abbreviated step definitions, in which URL stands for the service's URL.

@@ -18,7 +18,6 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/locate"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/internal/outbound/channels"
-	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
 	"github.com/coffer-ledger/coffer/node/internal/outbound/regions"
 	"github.com/coffer-ledger/coffer/node/relay"
 	"github.com/coffer-ledger/coffer/node/scan"
@@ -29,6 +28,7 @@ import (
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
+	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
 // world is a node's components behind the public API, with a fake clock and scanners that run only when the test
@@ -41,7 +41,7 @@ type world struct {
 	facts  *facts.Intake
 	work   *scan.Work
 	pays   *scan.Work // the payment scanner
-	sagas  *participants.Runner
+	sagas  *sagas.Runner
 	client *client.Client
 	url    string
 	// signals wakes event subscribers, and drivers opens sinks for the relay method.

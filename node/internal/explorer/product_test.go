@@ -49,7 +49,7 @@ type product struct {
 	engine   *engine
 	now      atomic.Int64 // since storetest.Start
 	store    *store.Store
-	exec     executors.Executor
+	exec     facts.Executor
 	facts    *facts.Intake
 	payments *payments.Payments
 	expiry   *scan.Expiry
@@ -95,6 +95,8 @@ func (secondNode) Prefer(b ledger.BucketID) string {
 	}
 	return ""
 }
+
+func (n secondNode) PreferIndex(b ledger.BucketID) string { return n.Prefer(b) }
 
 func (n secondNode) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return n.exec.Local().DoAll(ctx, cmds), nil

@@ -22,7 +22,7 @@ const (
 	awaitReturn = 10 * time.Minute
 )
 
-// archiveReport is the part of a report that is about archive files. Releases up to 0.6.0 ignore it.
+// archiveReport is the part of a report that is about archive files.
 type archiveReport struct {
 	// File is the name of a file that the peers should open. Question changes with each such request.
 	File     string `json:"file,omitempty"`
@@ -126,7 +126,7 @@ func (a *ArchiveReaders) findObstacle(question uint32, isNew bool) (obstacle str
 		return obstacle, true
 	}
 	silent := slices.Sorted(maps.Keys(a.awaited))[0]
-	return fmt.Sprintf("node %s does not answer; it may be down, lack archive.files or run an earlier release", silent), false
+	return fmt.Sprintf("node %s does not answer; it may be down or lack archive.files", silent), false
 }
 
 // Err returns the result of [Monitor.ArchiveErr].

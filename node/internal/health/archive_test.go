@@ -26,10 +26,10 @@ type archivePair struct {
 	writer, reader *Monitor
 	readers        *ArchiveReaders
 
-	run                         uint64 // of the reader
-	left, released, rosterStale bool
-	unmounted, deaf             atomic.Bool
-	opened                      atomic.Int64
+	run                       uint64 // of the reader
+	left, silent, rosterStale bool
+	unmounted, deaf           atomic.Bool
+	opened                    atomic.Int64
 }
 
 func onArchivePair(t *testing.T, test func(*archivePair)) {
@@ -66,7 +66,7 @@ func (p *archivePair) registered() ([]schema.Member, bool) {
 	}
 
 	report := p.reader.Report(p.run)
-	if p.released {
+	if p.silent {
 		report = `{"run":1,"latency_ns":0}`
 	}
 	return []schema.Member{{Node: "reader", Run: p.run, Health: report}}, true
@@ -127,8 +127,8 @@ func TestArchiveReaders(t *testing.T) {
 			time.Sleep(awaitReturn)
 			p.confirm(false, "")
 		},
-		"a node of 0.6.0 is awaited": func(p *archivePair) {
-			p.released = true
+		"a node that never answers is awaited": func(p *archivePair) {
+			p.silent = true
 			p.confirm(true, noAnswer)
 		},
 		"a node without a roster is not alone": func(p *archivePair) {

@@ -22,8 +22,7 @@ type cluster struct {
 	t       *testing.T
 	a, b, c *node
 
-	mu        sync.Mutex // also guards the nodes
-	delivered uint64
+	mu sync.Mutex // also guards the nodes
 }
 
 type node struct {
@@ -34,7 +33,6 @@ type node struct {
 
 	commit   time.Duration
 	outcome  error
-	released bool // it runs 0.5.0
 	reach    Reach
 	pings    int
 	absences int
@@ -79,10 +77,7 @@ func (n *node) beat(ctx context.Context) {
 		c.mu.Lock()
 		row, took, outcome := n.row, n.commit, n.outcome
 		row.Beat++
-		row.Health = ""
-		if !n.released {
-			row.Health, row.Draining = n.Report(row.Run), n.Withdrawn()
-		}
+		row.Health, row.Draining = n.Report(row.Run), n.Withdrawn()
 		c.mu.Unlock()
 
 		pause.For(ctx, took)
@@ -106,12 +101,6 @@ func (n *node) Ping(context.Context) (Reach, time.Duration) {
 	return n.reach, 0
 }
 
-func (n *node) Delivered(context.Context) (uint64, error) {
-	n.cluster.mu.Lock()
-	defer n.cluster.mu.Unlock()
-	return n.cluster.delivered, nil
-}
-
 // expect compares the IDs of the nodes for which a verdict holds.
 func (c *cluster) expect(verdict func(*node) bool, want string) {
 	c.t.Helper()
@@ -131,9 +120,8 @@ func everWithdrew(n *node) bool { return n.absences > 0 }
 func TestWhoWithdraws(t *testing.T) {
 	const slow = 800 * time.Millisecond
 	for name, test := range map[string]struct {
-		a, b, c  time.Duration
-		released bool // b and c
-		want     string
+		a, b, c time.Duration
+		want    string
 	}{
 		"one is slow":               {a: slow, b: quick, c: quick, want: "a"},
 		"one is slow, all are busy": {a: 300 * time.Millisecond, b: 120 * time.Millisecond, c: 120 * time.Millisecond, want: "a"},
@@ -141,13 +129,9 @@ func TestWhoWithdraws(t *testing.T) {
 		"all are slow":              {a: slow, b: slow / 2, c: slow / 3},
 		"all stall":                 {a: 10 * time.Second, b: 10 * time.Second, c: 10 * time.Second},
 		"one is far away":           {a: 150 * time.Millisecond, b: quick, c: quick},
-		"one is slow beside 0.5.0":  {a: slow, b: quick, c: quick, released: true, want: "a"},
-		"all are slow beside 0.5.0": {a: slow, b: slow, c: slow, released: true},
-		"all stall beside 0.5.0":    {a: 10 * time.Second, b: 10 * time.Second, c: 10 * time.Second, released: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inCluster(t, func(c *cluster) {
-				c.b.released, c.c.released = test.released, test.released
 				c.a.commit, c.b.commit, c.c.commit = test.a, test.b, test.c
 				c.pass(time.Minute)
 				c.expect(func(n *node) bool { return n.row.Draining }, test.want)
@@ -253,22 +237,6 @@ func TestWhoLeavesEvents(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestEventsGoToAReleasedPeerThatDelivers(t *testing.T) {
-	inCluster(t, func(c *cluster) {
-		c.b.released, c.c.released, c.delivered = true, true, 7
-		c.a.reach = Unanswered
-		c.a.receiver.Await()
-		c.pass(20 * time.Second)
-		c.expect((*node).LeavesEvents, "")
-
-		for range 15 {
-			c.delivered++
-			c.pass(time.Second)
-		}
-		c.expect((*node).LeavesEvents, "a")
-	})
 }
 
 func TestLastRelayDelivers(t *testing.T) {

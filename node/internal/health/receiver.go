@@ -39,8 +39,6 @@ const (
 type Target interface {
 	// Ping tests the receiver. wait is the pause that it asks for, if any.
 	Ping(ctx context.Context) (reach Reach, wait time.Duration)
-	// Delivered returns the number of events that all nodes together have delivered to it.
-	Delivered(ctx context.Context) (uint64, error)
 }
 
 // Receiver finds out whether only this node fails to reach a Target.
@@ -161,7 +159,6 @@ func (r *Receiver) ping(ctx context.Context) time.Duration {
 	if reach == Accepted {
 		r.Reached()
 	}
-	theirs := r.peerPings(ctx)
 
 	r.m.mu.Lock()
 	defer r.m.mu.Unlock()
@@ -175,29 +172,15 @@ func (r *Receiver) ping(ctx context.Context) time.Duration {
 		r.report.Reach = reach
 	}
 
-	r.judge(theirs)
+	r.judge(r.peerPings())
 	return wait
 }
 
-// peerPings returns the latest ping of each peer. An earlier release sends none, so further deliveries stand in for them.
-// They prove that the receiver answers, but not that it accepts pings.
-func (r *Receiver) peerPings(ctx context.Context) map[string]pingReport {
-	r.m.mu.Lock()
-	peers, inDoubt := r.m.peers, r.inDoubt()
-	r.m.mu.Unlock()
-
+// peerPings returns the latest ping of each peer. The caller holds r.m.mu.
+func (r *Receiver) peerPings() map[string]pingReport {
 	pings := map[string]pingReport{}
-	for node, p := range peers {
-		if p.reports() {
-			pings[node] = p.report.Pings[r.id]
-		}
-	}
-
-	if inDoubt && len(pings) < len(peers) {
-		delivered, err := r.target.Delivered(ctx)
-		if err == nil {
-			pings[""] = pingReport{Number: delivered, Reach: Failed}
-		}
+	for node, p := range r.m.peers {
+		pings[node] = p.report.Pings[r.id]
 	}
 	return pings
 }

@@ -85,7 +85,7 @@ type peer struct {
 	lead int
 }
 
-// reports is false for a node of release 0.5.0.
+// reports is false if the heartbeat has no readable report.
 func (p peer) reports() bool { return p.report.Run != 0 }
 
 // beatsSince returns the number of heartbeats since an earlier one, or 0 if that is not from the same process.

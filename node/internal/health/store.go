@@ -147,19 +147,10 @@ func (m *Monitor) evidenceBeside(p peer, limit time.Duration) (sum time.Duration
 
 // limitBeside returns the latency from which this node fares clearly worse than a peer.
 func (m *Monitor) limitBeside(p peer) time.Duration {
-	if p.reports() {
-		jitter := min(p.report.Latency, busyJitter)
-		return jitter + slowFactor*(p.report.Latency-jitter)
+	if !p.reports() { // nothing shows that the peer fares better
+		return slowFactor * maxLatency
 	}
 
-	// An earlier release reports nothing. But had it shared this node's slow samples, each would have delayed its
-	// heartbeats, so they would be late by more than two of them.
-	for _, s := range m.samples {
-		then := s.peers[p.Node]
-		if beats := p.beatsSince(then); beats > 1 {
-			delay := p.read.Sub(then.read) - time.Duration(beats-1)*m.cfg.Heartbeat
-			return delay / 2
-		}
-	}
-	return slowFactor * maxLatency
+	jitter := min(p.report.Latency, busyJitter)
+	return jitter + slowFactor*(p.report.Latency-jitter)
 }

@@ -246,7 +246,7 @@ func caseIDs(cases []*cofferv1.Case) (ids []string) {
 
 func (a *agent) countSharedFiles() {
 	for _, s := range a.sites {
-		for _, name := range s.files.Names() {
+		for _, name := range s.files.List() {
 			f, err := s.files.Open(context.Background(), name)
 			if err == nil && f.Header().Shared != nil && f.Header().Shared.Wallets > 1 {
 				a.counts["files with several wallets"]++

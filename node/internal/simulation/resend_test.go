@@ -301,7 +301,7 @@ func TestErasureAfterARestoreListsTheLostArchive(t *testing.T) {
 
 		a.sendAll(s.keptReserve(source{campaign: couponBudget}, 600), keep((*api).Commit, s.commitRequest("", 0)))
 		a.awaitArchivedCoupon()
-		lost := a.site.files.Names()[0]
+		lost := a.site.files.List()[0]
 		a.loseStore(backup, time.Minute)
 		a.goLive()
 

@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -84,11 +83,6 @@ func (a *agent) goLive() {
 		return c.GoLive(ctx)
 	}, &cofferv1.GoLiveRequest{})
 }
-
-// listedFiles lets an erasure find the files that a restore has superseded.
-type listedFiles struct{ *storetest.Files }
-
-func (f listedFiles) Names(context.Context) ([]string, error) { return f.Files.Names(), nil }
 
 // endBackup returns a store that lacks all later writes.
 func (a *agent) endBackup() (restored *embedded.Store) {

@@ -283,7 +283,7 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 	deps := node.Deps{
 		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(&s.wallError),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
-		OpenArchive: func(context.Context, string) (archive.Files, error) { return listedFiles{&s.files}, nil },
+		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
 			p.listener.Store(s.net.listenTLS(address, clientTLS))
 			return p.listener.Load(), nil

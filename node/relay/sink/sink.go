@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/node/internal/outbound"
 )
 
 // Sink delivers events to one receiver. It is safe for concurrent use. It does not order events: the caller must wait
@@ -42,11 +41,3 @@ type Limits struct {
 	// applies.
 	Rest time.Duration
 }
-
-// Types shared with the node's other outbound calls.
-type (
-	// Deps holds the dependencies that the node supplies to sinks.
-	Deps = outbound.Deps
-	// RejectedError is a permanent delivery error: the receiver rejects the event.
-	RejectedError = outbound.RejectedError
-)

@@ -87,10 +87,13 @@ func (n *siteNode) connect(target string) {
 	n.check(errors.Join(os.RemoveAll(n.link), os.Symlink(target, n.link)))
 }
 
-// withoutRecords hides the method by which a node finds the stores' records.
-type withoutRecords struct {
-	*blobstore.Snapshots
-	Location struct{}
+// withoutRecords gives a node no location for its record. L is the location's type, which is internal to the node.
+type withoutRecords[L any] struct{ *blobstore.Snapshots }
+
+func (withoutRecords[L]) Location() *L { return nil }
+
+func hideLocation[L any](s *blobstore.Snapshots, _ func() *L) withoutRecords[L] {
+	return withoutRecords[L]{s}
 }
 
 func (n *siteNode) start() {
@@ -112,7 +115,7 @@ func (n *siteNode) start() {
 		},
 	}
 	if n.unrecorded {
-		deps.Backups = withoutRecords{Snapshots: backups}
+		deps.Backups = hideLocation(backups, backups.Location)
 	}
 	server, err := node.New(cfg, deps)
 	n.check(err)

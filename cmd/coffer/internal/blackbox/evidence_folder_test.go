@@ -12,7 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/evidence"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/audit"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -44,7 +44,7 @@ func exportEvidence(t *testing.T, s *storetest.Store) (folder, fingerprint strin
 		t.Fatal(err)
 	}
 	first := expected.Timeline[0].Entry
-	err = s.Auditor().Evidence(ctx, first.Bucket, first.Seq, func(rows []audit.Row) error {
+	err = s.Auditor().Evidence(ctx, first.Bucket, first.Seq, func(rows []kv.KeyValue) error {
 		part := &cofferv1.ExportCaseResponse{}
 		for _, r := range rows {
 			part.Rows = append(part.Rows, &cofferv1.StoredRow{Key: r.Key, Value: r.Value})

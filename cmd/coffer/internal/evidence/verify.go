@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -163,18 +164,18 @@ func (r *Report) replay(dir string) error {
 }
 
 // readRows iterates over the rows of a ledger file.
-func readRows(path string) iter.Seq2[audit.Row, error] {
-	return func(yield func(audit.Row, error) bool) {
+func readRows(path string) iter.Seq2[kv.KeyValue, error] {
+	return func(yield func(kv.KeyValue, error) bool) {
 		f, err := os.Open(path)
 		if err != nil {
-			yield(audit.Row{}, err)
+			yield(kv.KeyValue{}, err)
 			return
 		}
 		defer func() { _ = f.Close() }()
 		for d := json.NewDecoder(f); ; {
 			var r row
 			err := d.Decode(&r)
-			if errors.Is(err, io.EOF) || !yield(audit.Row{Key: r.Key, Value: r.Value}, err) || err != nil {
+			if errors.Is(err, io.EOF) || !yield(kv.KeyValue{Key: r.Key, Value: r.Value}, err) || err != nil {
 				return
 			}
 		}

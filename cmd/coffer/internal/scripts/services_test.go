@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard/executors"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
@@ -77,7 +78,7 @@ func (s *services) open(format uint64) (err error) {
 	}
 
 	config := executors.DefaultConfig()
-	config.Meter = func(executors.Executor) executors.Executor { return s }
+	config.Meter = func(facts.Executor) facts.Executor { return s }
 	s.chain, err = executors.New(config, s.store, zerolog.Nop())
 	if err != nil {
 		return err

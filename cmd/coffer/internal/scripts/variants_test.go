@@ -241,6 +241,8 @@ type nodePerBucket struct{ exec *shard.Executor }
 
 func (nodePerBucket) Prefer(b ledger.BucketID) string { return b.String() }
 
+func (p nodePerBucket) PreferIndex(b ledger.BucketID) string { return p.Prefer(b) }
+
 func (p nodePerBucket) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return p.exec.Local().DoAll(ctx, cmds), nil
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
+	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -49,15 +49,15 @@ var storeProblems = []problem{
 	{"UNAVAILABLE", pgkv.ErrUnavailable, "check the server's load and locks, then try again"},
 	{"NOT_A_STORE", pgkv.ErrUnsuitable, ""},
 	{"FORMAT", pgkv.ErrNewerLayout, ""},
-	{"IN_USE", embedded.ErrLocked, "while a node is running, use coffer audit and coffer expiry rebuild without --store"},
-	{"NOT_A_STORE", embedded.ErrNotAStore, ""},
-	{"FORMAT", embedded.ErrNewerFormat, ""},
-	{"DAMAGED", embedded.ErrDataMissing, ""},
+	{"IN_USE", folder.ErrLocked, "while a node is running, use coffer audit and coffer expiry rebuild without --store"},
+	{"NOT_A_STORE", folder.ErrNotAStore, ""},
+	{"FORMAT", folder.ErrNewerFormat, ""},
+	{"DAMAGED", folder.ErrDataMissing, ""},
 	{"DAMAGED", kv.ErrDamaged, hintRestore},
 	{"DISK_FULL", syscall.ENOSPC, hintDiskFull},
 	{"DISK_FULL", syscall.EDQUOT, hintDiskFull},
 	{"DISK", syscall.EIO, hintDisk},
-	{"READ_ONLY", embedded.ErrReadOnly, ""},
+	{"READ_ONLY", folder.ErrReadOnly, ""},
 	{"PERMISSION", fs.ErrPermission, "run as a user who may read all files in DIR"},
 	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which creates it, or specify another store"},
 	{"SEALED", schema.ErrSealed, "use the new store, or see coffer store copy --help"},

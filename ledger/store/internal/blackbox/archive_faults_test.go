@@ -60,7 +60,7 @@ func TestArchiveLeavesEvidence(t *testing.T) {
 			t.Errorf("with another %s order the archive begins: %s", changed, storetest.Causes(err))
 		}
 		s.ArchiveBudget("summer", time.Minute)
-		if names := s.files.Names(); len(names) != 1 || !strings.Contains(names[0], "summer") {
+		if names := s.files.List(); len(names) != 1 || !strings.Contains(names[0], "summer") {
 			t.Errorf("files are %q", names)
 		}
 	}
@@ -99,8 +99,8 @@ func TestArchiveByTwoLeaders(t *testing.T) {
 		}
 	})
 	all.Wait()
-	if got := s.Totals(budgetID("spring")); got.Committed != 100*orders || got.Reversed != refunded.Load() || len(s.files.Names()) != 1 {
-		t.Errorf("%d refunds were taken, the budget has %+v, files are %q", refunded.Load(), got, s.files.Names())
+	if got := s.Totals(budgetID("spring")); got.Committed != 100*orders || got.Reversed != refunded.Load() || len(s.files.List()) != 1 {
+		t.Errorf("%d refunds were taken, the budget has %+v, files are %q", refunded.Load(), got, s.files.List())
 	}
 	s.Audit()
 }
@@ -118,7 +118,7 @@ func TestArchiveWritesLostFileAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	s.files.Lose(s.files.Names()[0])
+	s.files.Lose(s.files.List()[0])
 	s.Must(on(ledger.OpReverse, "a", "r-1", 10)) // changes the file's content
 	if _, err := s.step(t.Context()); err == nil {
 		t.Error("blocks are taken away without a file")
@@ -126,8 +126,8 @@ func TestArchiveWritesLostFileAgain(t *testing.T) {
 	if err := s.finish(); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	if rep := s.Audit(); len(rep.Missing) != 0 || len(s.files.Names()) != 1 {
-		t.Errorf("files %q, missing %q", s.files.Names(), rep.Missing)
+	if rep := s.Audit(); len(rep.Missing) != 0 || len(s.files.List()) != 1 {
+		t.Errorf("files %q, missing %q", s.files.List(), rep.Missing)
 	}
 	s.Must(on(ledger.OpReverse, "a", "r-2", 10))
 }
@@ -139,14 +139,14 @@ func TestArchiveNeedsThePlaceOfTheOthers(t *testing.T) {
 	s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	s.Clock.Advance(time.Hour)
 	s.archive("spring", time.Minute)
-	mounted := s.files.Lose(s.files.Names()[0])
+	mounted := s.files.Lose(s.files.List()[0])
 	s.Must(onBudget(ledger.OpFund, "spring", "f2", 1000))
 	s.Clock.Advance(time.Hour)
 	if _, err := s.begin("spring", time.Minute); err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	if _, err := s.step(t.Context()); !errors.Is(err, fs.ErrNotExist) || len(s.files.Names()) != 0 {
-		t.Errorf("files %q are written where the one before is missing: %v", s.files.Names(), err)
+	if _, err := s.step(t.Context()); !errors.Is(err, fs.ErrNotExist) || len(s.files.List()) != 0 {
+		t.Errorf("files %q are written where the one before is missing: %v", s.files.List(), err)
 	}
 	mounted()
 	if err := s.finish(); err != nil {
@@ -185,7 +185,7 @@ func TestArchiveOfACopy(t *testing.T) {
 		}
 	}
 	copied.Audit()
-	if names := live.files.Names(); len(names) != 2 {
+	if names := live.files.List(); len(names) != 2 {
 		t.Errorf("files are %q", names)
 	}
 }

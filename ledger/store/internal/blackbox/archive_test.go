@@ -173,7 +173,7 @@ func TestArchive(t *testing.T) {
 	}
 
 	// A missing file is reported as missing.
-	found := s.files.Lose(s.files.Names()[0])
+	found := s.files.Lose(s.files.List()[0])
 	if rep := s.Audit(); len(rep.Missing) != 1 || !strings.Contains(rep.Missing[0], "file 1 of the archive (t1/spring/00000001-1) is missing") {
 		t.Errorf("missing are %q", rep.Missing)
 	}
@@ -191,7 +191,7 @@ func TestArchive(t *testing.T) {
 	s.Clock.Advance(20 * time.Minute)
 	s.archive("spring", 10*time.Minute)
 	s.Refused(ledger.Gone, on(ledger.OpReverse, "young", "r-2", 1))
-	if names := s.files.Names(); len(names) != 2 {
+	if names := s.files.List(); len(names) != 2 {
 		t.Errorf("files are %q", names)
 	}
 	if got := s.replay("spring", middle); got.Total != then.Total {
@@ -278,7 +278,7 @@ func TestArchiveKilled(t *testing.T) {
 				checkpoints++
 			}
 		}
-		if names := s.files.Names(); len(names) != 1 || checkpoints != 1 || s.Totals(budgetID("spring")) != want {
+		if names := s.files.List(); len(names) != 1 || checkpoints != 1 || s.Totals(budgetID("spring")) != want {
 			t.Errorf("killed at commit %d, and run again: files %q, %d checkpoints, %+v", n, names, checkpoints, s.Totals(budgetID("spring")))
 		}
 	}
@@ -297,7 +297,7 @@ func TestArchiveNeedsItsFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(storetest.Causes(err))
 	}
-	found := s.files.Lose(s.files.Names()[0])
+	found := s.files.Lose(s.files.List()[0])
 	if _, err := s.step(t.Context()); !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "nothing was deleted") {
 		t.Errorf("without its file: %v", err)
 	}

@@ -150,7 +150,7 @@ func TestRollForward(t *testing.T) {
 			t.Errorf("with entries older than %s archived:\n%+v\nwant\n%+v", keep, got, want)
 		}
 	}
-	names := b.files.Names()
+	names := b.files.List()
 	if len(names) != 4 {
 		t.Fatalf("files are %q", names)
 	}

@@ -134,7 +134,7 @@ func TestStatementIsTheSameInEitherOrderAndFromTheArchive(t *testing.T) {
 			compare("in the store")
 			for _, at := range []time.Time{times[12], times[27], end.Add(-time.Minute)} {
 				b.ArchiveBudget("acme", end.Sub(at.Truncate(time.Second)))
-				compare(fmt.Sprint("with ", len(b.files.Names()), " files"))
+				compare(fmt.Sprint("with ", len(b.files.List()), " files"))
 			}
 		})
 	}
@@ -198,7 +198,7 @@ func TestArchivedChargesKeepTheirAttributes(t *testing.T) {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 
-	b.files.Lose(b.files.Names()[0])
+	b.files.Lose(b.files.List()[0])
 	_, _, err = b.QueryStatement(t.Context(), q, db.Page{})
 	wantCode(t, ledger.Gone, err)
 }

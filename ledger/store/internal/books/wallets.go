@@ -51,7 +51,7 @@ func (w *Wallets) Wallet(name string) (*ledger.Budget, *ledger.Bucket, bool) {
 	return nil, nil, false
 }
 
-var _ ledger.BookKeeper = (*Wallets)(nil)
+var _ ledger.Wallets = (*Wallets)(nil)
 
 // KeepsBooks implements ledger.BookKeeper.
 func (w *Wallets) KeepsBooks() bool { return w.books.Format >= schema.Format7 }

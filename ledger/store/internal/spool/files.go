@@ -62,8 +62,6 @@ type file struct {
 	blocks, orders *table
 }
 
-var _ archive.SharedFile = (*file)(nil)
-
 func (f *file) Header() *archive.Header { return f.header }
 
 func (f *file) Close() error {
@@ -152,7 +150,7 @@ func copyOrders(ctx context.Context, from archive.File, to *table) error {
 // AllBlocks iterates over all blocks of a file, in key order.
 func AllBlocks(ctx context.Context, file archive.File) iter.Seq2[*archive.Block, error] {
 	if file.Header().Shared != nil {
-		return archive.BlocksUnder(ctx, file, nil)
+		return file.BlocksUnder(ctx, nil)
 	}
 	return func(yield func(*archive.Block, error) bool) {
 		for _, c := range file.Header().Cuts {

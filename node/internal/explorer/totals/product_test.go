@@ -26,6 +26,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
+	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
 )
 
@@ -96,7 +97,7 @@ func (p *product) open() *connect.Client {
 	p.store = st
 
 	config := executors.DefaultConfig()
-	config.Meter = func(executors.Executor) executors.Executor { return p }
+	config.Meter = func(facts.Executor) facts.Executor { return p }
 	p.chain, err = executors.New(config, st, log)
 	p.must(err)
 	registered := payments.New(st.Due, p.chain.Facts, p.chain.Internal, nil, log)
@@ -128,6 +129,8 @@ func (p *product) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Rep
 type nodePerBudget struct{ exec *shard.Executor }
 
 func (nodePerBudget) Prefer(b ledger.BucketID) string { return b.Budget.Key }
+
+func (n nodePerBudget) PreferIndex(b ledger.BucketID) string { return n.Prefer(b) }
 
 func (n nodePerBudget) Forward(ctx context.Context, _ string, cmds []ledger.Command) ([]ledger.Reply, error) {
 	return n.exec.Local().DoAll(ctx, cmds), nil

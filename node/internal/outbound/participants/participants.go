@@ -8,34 +8,20 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/rs/zerolog"
-
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 	"github.com/coffer-ledger/coffer/shard/sagas"
 )
 
-// Aliases for the types of shard/sagas.
-//
-//nolint:revive // documented in shard/sagas
-type (
-	Runner   = sagas.Runner
-	Message  = sagas.Message
-	Store    = sagas.Store
-	Executor = sagas.Executor
-)
-
-// Caller calls HTTP services. *sink.Caller implements it.
+// Caller calls HTTP services. *outbound.Caller implements it.
 type Caller interface {
 	// Call posts body to url as a message with the given ID, signed with key. It returns the response body.
 	Call(ctx context.Context, url string, key receiver.Key, id string, body []byte) (string, error)
 }
 
-// New returns a Runner that calls participants through caller.
-func New(store Store, exec Executor, caller Caller, log zerolog.Logger) *Runner {
-	return sagas.New(store, exec, participants{caller}, log)
-}
+// New returns the transport of a sagas.Runner, which calls participants through caller.
+func New(caller Caller) sagas.Participants { return participants{caller} }
 
 // participants implements sagas.Participants.
 type participants struct{ caller Caller }

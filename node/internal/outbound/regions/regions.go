@@ -105,7 +105,7 @@ func (r *Regions) Take(ctx context.Context, to region.Region, transfer *region.P
 	return redact.Error(err)
 }
 
-// History fetches a region's share of a budget at each of the given times. It implements scan.RegionHistorian.
+// History fetches a region's share of a budget at each of the given times. It implements scan.RegionCaller.
 func (r *Regions) History(ctx context.Context, target region.Region, id ledger.BudgetID, times []time.Time) (region.History, error) {
 	c, err := r.clientFor(target)
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *Regions) Share(ctx context.Context, target region.Region, id ledger.Bud
 }
 
 // Sync is like Share, but the target first applies the changes made in the region that sourceRegion names. It
-// implements scan.RegionSyncer.
+// implements scan.RegionCaller.
 func (r *Regions) Sync(ctx context.Context, target region.Region, id ledger.BudgetID, sourceRegion string) (region.Share, error) {
 	c, err := r.clientFor(target)
 	if err != nil {
