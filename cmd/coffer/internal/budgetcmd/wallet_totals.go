@@ -34,8 +34,7 @@ func (w *walletStatement) showTotals(c *cli.Context, req *cofferv1.StatementRequ
 		c.Printf("wallet %s, %s\n\n", res.GetWallet(), res.GetCurrency())
 		w.printTotals(c, res)
 
-		// A server of an earlier release sets only the time.
-		if startsLater := w.From.IsZero() && res.GetFromTime() != nil; startsLater {
+		if res.GetArchiveOmitted() {
 			c.Printf("these totals begin at %s; earlier charges are archived, and could not be read\n", terminal.Timestamp(res.GetFromTime()))
 		}
 	})
