@@ -52,6 +52,7 @@ func TestClusterConfig(t *testing.T) {
 		}, `cluster.ca_file is "" (allowed:`},
 		"for nodes": {func(c *Config) {
 			c.Listen, c.TLS, c.Cluster.Advertise, c.Cluster.CAFile = "10.0.0.1:7420", TLS{certFile, keyFile}, advertiseAuto, certFile
+			c.Tokens = "t.yaml"
 		}, ""},
 		"not a url":    {func(c *Config) { c.Cluster.Advertise = "10.0.0.1:7420" }, `cluster.advertise is "10.0.0.1:7420" (allowed: http://HOST:PORT, auto, or empty)`},
 		"tokens alone": {func(c *Config) { c.Tokens = "t.yaml" }, ""},

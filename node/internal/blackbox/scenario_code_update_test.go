@@ -196,7 +196,7 @@ func TestCodeChangesInEveryRegion(t *testing.T) {
 	us.audit()
 }
 
-func TestCheckCodeOffersOnlyWhatARevokedCardHolds(t *testing.T) {
+func TestCheckCodeOffersOnlyWhatAPausedCardHolds(t *testing.T) {
 	t.Parallel()
 	onCarts(t, func(w *world) {
 		ctx := w.Context()
@@ -209,7 +209,14 @@ func TestCheckCodeOffersOnlyWhatARevokedCardHolds(t *testing.T) {
 			if res := answered(w.client.CheckCode(ctx, req))(w); res.GetBalanceMinor() != want {
 				w.Errorf("want a balance of %d: %v", want, res)
 			}
-			answered(w.client.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{Code: secretCode}))(w)
+			w.updateCode(&cofferv1.UpdateCodeRequest{Code: secretCode, Paused: new(true)})
+		}
+
+		// A revoked card does not even keep its hold.
+		answered(w.client.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{Code: secretCode}))(w)
+		req := &cofferv1.CheckCodeRequest{Code: secretCode, OrderId: "o", Attributes: map[string]string{"customer": "c"}}
+		if res := answered(w.client.CheckCode(ctx, req))(w); res.GetRejection().GetCodeReason() != "REVOKED" {
+			w.Errorf("want a refusal: %v", res)
 		}
 	})
 }

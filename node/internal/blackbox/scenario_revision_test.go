@@ -243,8 +243,8 @@ func TestRefundsOfARevision(t *testing.T) {
 func TestCodesOfARevision(t *testing.T) {
 	playStories(t, map[string]revisionStory{
 		"a revoked card is raised while held": {
-			steps: `hold g:GIFT-BIG=1; revoke GIFT-BIG; hold g:GIFT-BIG=500 -> CODE_REFUSED; hold g:GIFT-BIG<=500 -> #3 g=1/1/0; commit p`,
-			books: "big spent 1",
+			steps: `hold g:GIFT-BIG=1; revoke GIFT-BIG; hold g:GIFT-BIG=500 -> CODE_REFUSED; hold g:GIFT-BIG<=500 -> CODE_REFUSED;
+				commit p -> LIMIT_REACHED`,
 		},
 		"a revoked card is raised once paid": {
 			steps: `hold g:GIFT-BIG=1; commit p; revoke GIFT-BIG; hold g:GIFT-BIG=500 -> CODE_REFUSED; commit q`,
