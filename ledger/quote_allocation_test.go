@@ -366,7 +366,7 @@ func TestRetraceOfOlderRefunds(t *testing.T) {
 	if last := w.ok(Command{Op: OpReverse, ID: "r3", Lines: []RefundLine{{"A", 1}}}); split.Amount() != 24 || last.Result.Outcome.Amount != 16 {
 		t.Errorf("3 units gave %d back and one more %d, want 24 and the 16 that were left", split.Amount(), last.Result.Outcome.Amount)
 	}
-	a, splits, err := Retrace(w.attempt(), q, w.splits, false)
+	a, splits, err := (&Allocation{Quote: *q}).Retrace(w.attempt(), w.splits, false)
 	if err != nil || a.Lines[0].Returned != 4 || a.Reversed() != 100 || !splits["r2"].Equal(split) {
 		t.Errorf("retraced to %+v, %v", a, err)
 	}
@@ -399,7 +399,7 @@ func TestRetraceOfOlderShares(t *testing.T) {
 			Command{Op: OpReverse, ID: "r1", Amount: 1}, Command{Op: OpReclaim})
 		w.alloc.legacyGrowth = older
 		w.ok(Command{Op: OpReverse, ID: "r2", Amount: 10})
-		a, splits, err := Retrace(w.attempt(), q, w.splits, older)
+		a, splits, err := (&Allocation{Quote: *q}).Retrace(w.attempt(), w.splits, older)
 		if err != nil || !slices.EqualFunc(a.Lines, w.alloc.Lines, func(x, y LineAllocation) bool { return slices.Equal(x.Cells, y.Cells) }) || !splits["r2"].Equal(w.splits["r2"]) {
 			t.Errorf("older %v: %+v is retraced to %+v, %v", older, w.alloc.Lines, a, err)
 		}

@@ -6,16 +6,13 @@ import (
 	"slices"
 )
 
-// Retrace recomputes the allocation and splits of a quoted attempt from its quote and receipts, for auditing. The
+// Retrace recomputes the allocation and splits of a quoted attempt from a's quote and the receipts, for auditing. The
 // stored splits, keyed by refund ID, supply the lines and quantities of each refund. Retrace returns an error if the
 // stored splits or the quote do not match the receipts. If legacyGrowth is set, commits that follow a refund are
 // allocated as in older releases.
-func Retrace(attempt *Attempt, q *Quote, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
-	return (&Allocation{Quote: *q}).Retrace(attempt, stored, legacyGrowth)
-}
-
-// Retrace is like the function [Retrace] for the quote of a stored allocation. If that quote has replaced another after a
-// refund, the earlier refunds are taken as given, and so is the quote, which then differs from the requested one.
+//
+// If the quote has replaced another after a refund, the earlier refunds are taken as given, and so is the quote, which
+// then differs from the requested one.
 func (a *Allocation) Retrace(attempt *Attempt, stored map[string]*Split, legacyGrowth bool) (*Allocation, map[string]*Split, error) {
 	q, rc := &a.Quote, attempt.QuotedBy()
 	if rc == nil || a.Earlier == nil && !rc.hasAddedValues(q.canonical()...) {

@@ -17,8 +17,6 @@ const (
 	MaxPerOrder = 256
 	// MaxBatch is the maximum number of facts per call.
 	MaxBatch = 100
-	// MaxReason is the maximum length in bytes of an operator's reason for resolving a fact.
-	MaxReason = 512
 )
 
 // Kind is the type of event that a fact reports.

@@ -7,10 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// View returns the order's benefits: those of its current revision, with that revision's amounts, and those that are
-// paid or were refunded.
-func (o *Order) View() *ledger.Order { return viewOf(o, o.standing()) }
-
 func viewOf(o *Order, standing revision.Standing) *ledger.Order {
 	view := viewOfBenefits(o, standing.Shown())
 	if o.History != nil && o.History.Format6 {

@@ -20,8 +20,6 @@ const (
 	// same for the reason why a task is discarded; a longer one is rejected.
 	MaxError  = 1024
 	MaxReason = 512
-	// MaxToken is the maximum length of a lease token.
-	MaxToken = 64
 )
 
 // Bounds and defaults of policies and leases. Names that start with Min are lower bounds, and names that start with

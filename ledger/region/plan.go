@@ -42,11 +42,6 @@ type Part struct {
 
 func (p *Part) receives() bool { return !p.Away && !p.Drained }
 
-// Plan is like [Sizing.PlanDemand], and serves the latest refusal first.
-func (z Sizing) Plan(sender string, parts []Part) (moves []Move) {
-	return z.PlanDemand(sender, parts, 0)
-}
-
 // PlanDemand returns the transfers that the given sender region should make now, usually none. Each region plans only
 // its own transfers. Unreachable regions and their funds are ignored.
 //

@@ -109,7 +109,7 @@ func TestGive(t *testing.T) {
 		"drained, and nobody else": {[]Part{{Region: "a", Left: 1000, Drained: true}, {Region: "b", Away: true}}, nil},
 		"nothing left":             {[]Part{{Region: "a"}, {Region: "b", Rate: 3}}, nil},
 	} {
-		if got := z.Plan("a", tc.parts); !slices.Equal(got, tc.want) {
+		if got := z.PlanDemand("a", tc.parts, 0); !slices.Equal(got, tc.want) {
 			t.Errorf("%s: %v, want %v", name, got, tc.want)
 		}
 	}
@@ -121,7 +121,7 @@ func TestPlansEnd(t *testing.T) {
 	for round := range 3 {
 		var all []Move
 		for _, p := range parts {
-			all = append(all, DefaultSizing().Plan(p.Region, parts)...)
+			all = append(all, DefaultSizing().PlanDemand(p.Region, parts, 0)...)
 		}
 		if round > 0 && all != nil {
 			t.Errorf("round %d moves %v", round, all)

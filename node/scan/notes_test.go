@@ -36,7 +36,7 @@ func TestNotes(t *testing.T) {
 	}
 	if _, err := kv.Transact(t.Context(), b.store.Engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
 		for i := range notes {
-			due.QueueNote(tx, b.store.Keys, &notes[i])
+			tx.Set(b.store.Keys.Note(&notes[i]), nil)
 		}
 		return nil
 	}); err != nil {

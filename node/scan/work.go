@@ -289,9 +289,6 @@ func (w *Work) add(change func(*WorkCounters)) {
 	change(&w.counters)
 }
 
-// Ready returns an error if the scanner is running but has stalled.
-func (w *Work) Ready() error { return w.loop.ready() }
-
 // Status returns the scanner's state. The fact gauges are zero if the store is unavailable.
 func (w *Work) Status(ctx context.Context) WorkStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)

@@ -95,9 +95,6 @@ type storedLot struct {
 // Begin starts a transaction at the given time.
 func Begin(source Source, now time.Time) *Tx { return &Tx{source: source, now: now} }
 
-// Incomplete reports whether a row was yet to be read, in which case all results are meaningless.
-func (t *Tx) Incomplete() bool { return t.incomplete }
-
 // Damage returns the first contradiction that was found in the stored rows, or nil.
 func (t *Tx) Damage() error { return t.damage }
 

@@ -58,7 +58,7 @@ func restoreTo(t *testing.T, snapshot, dir string) error {
 	if err != nil {
 		return err
 	}
-	return s.Restore(t.Context(), dir, nil)
+	return s.Restore(t.Context(), dir, nil, func() error { return nil })
 }
 
 func TestNewStoreAndSnapshotArePrivate(t *testing.T) {

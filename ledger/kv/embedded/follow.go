@@ -28,7 +28,7 @@ func (s *Store) Follow(visit func(previous, version kv.Version, writes []byte)) 
 }
 
 // Replay brings the snapshot in opt.Dir forward, and makes the result durable. It changes the snapshot, so use it only on
-// the copy of [folder.Snapshot.RestoreWith]. source gets the snapshot's version, and applies the writes that
+// the copy of [folder.Snapshot.Restore]. source gets the snapshot's version, and applies the writes that
 // [Store.Follow] has reported since, in order and without a gap.
 func Replay(opt Options, source func(version kv.Version, apply func(writes []byte) error) error) (err error) {
 	s := newStore(opt)

@@ -67,7 +67,7 @@ func replayAfterSnapshot(t *testing.T, traces []kv.Range) {
 	opt.Dir = "restored"
 	snapshot, err := folder.OpenSnapshot(fs, path)
 	if err == nil {
-		err = snapshot.RestoreWith(t.Context(), opt.Dir, nil, func() error { return Replay(opt, source) })
+		err = snapshot.Restore(t.Context(), opt.Dir, nil, func() error { return Replay(opt, source) })
 	}
 	if err != nil {
 		t.Fatal(err)

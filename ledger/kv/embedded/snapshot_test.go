@@ -26,7 +26,7 @@ func restored(t *testing.T, fs vfs.FS, path, dir string) *Store {
 	t.Helper()
 	snap, err := folder.OpenSnapshot(fs, path)
 	if err == nil {
-		err = snap.Restore(t.Context(), dir, nil)
+		err = snap.Restore(t.Context(), dir, nil, func() error { return nil })
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestSnapshotThatIsNotWhole(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return snap.Restore(t.Context(), "/r", nil)
+		return snap.Restore(t.Context(), "/r", nil, func() error { return nil })
 	}
 	refused := func(want error, file string) {
 		t.Helper()

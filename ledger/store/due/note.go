@@ -16,10 +16,6 @@ const LaneNotes Lane = schema.LaneNote
 // LaneApprovals holds open approval requests, by expiry time.
 const LaneApprovals Lane = schema.LaneApproval
 
-// QueueNote queues a note for a budget's ledger. The work scanner appends it after tx commits, so tx does not contend
-// for the budget. Identical notes with the same timestamp are recorded once.
-func QueueNote(tx kv.Tx, keys *schema.Keys, n *ledger.Noted) { tx.Set(keys.Note(n), nil) }
-
 // Notes returns up to n of a tenant's due notes, oldest first.
 func (s *Store) Notes(ctx context.Context, tenant string, n int) (notes []ledger.Noted, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {

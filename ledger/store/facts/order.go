@@ -116,11 +116,6 @@ func (s *Store) readView(r kv.Reader, tenant, order string, reservationsRead kv.
 	}
 }
 
-// LoadBudgets fills v.Budgets with the budgets of v's reservations.
-func (s *Store) LoadBudgets(r kv.Reader, v *fact.View) error {
-	return s.loadBudgets(r, v, func(*ledger.Attempt) bool { return true })
-}
-
 // loadBudgets fills v.Budgets with the budgets of the attempts for which wanted is true.
 func (s *Store) loadBudgets(r kv.Reader, v *fact.View, wanted func(*ledger.Attempt) bool) error {
 	v.Budgets = map[ledger.BudgetID]*ledger.Budget{}

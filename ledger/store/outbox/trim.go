@@ -231,21 +231,3 @@ func (s *Outbox) ParkedBlocks(ctx context.Context, tenant string) (map[ledger.Bu
 	}
 	return out, err
 }
-
-// TrimmedBlocks returns, per bucket, the last block whose pointer was trimmed.
-func (s *Outbox) TrimmedBlocks(ctx context.Context) (map[ledger.BucketID]uint64, error) {
-	out := map[ledger.BucketID]uint64{}
-	err := s.db.Scan(ctx, s.keys.TrimmedBlocksAll().All(), func(rows []kv.KeyValue) error {
-		for _, row := range rows {
-			b, err := s.keys.ReadTrimmedBlock(row.Key)
-			if err != nil {
-				return schema.Corrupt("trim key", err)
-			}
-			if out[b], err = schema.DecodeTrimmedBlock(row.Value); err != nil {
-				return schema.Corrupt("trim mark of "+b.String(), err)
-			}
-		}
-		return nil
-	})
-	return out, err
-}

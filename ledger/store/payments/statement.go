@@ -19,13 +19,6 @@ const (
 	missingPageSize = 200
 )
 
-// BookPayment applies one booking from a channel's statement.
-func (s *Store) BookPayment(ctx context.Context, tenant, channel string, booking payment.Booking) (payment.Change, error) {
-	return s.changePayment(ctx, Key{tenant, booking.Payment}, func(view *payment.View, p *payment.Payment) (payment.Change, *ledger.Rejection) {
-		return view.Booking(p, channel, booking)
-	})
-}
-
 // BookPayments applies, in one transaction, several bookings that all belong to the same payment; see
 // [payment.View.Bookings]. Each booking is accepted or rejected individually.
 func (s *Store) BookPayments(ctx context.Context, tenant, channel string, bookings []payment.Booking) (changes []payment.Change, rejections []*ledger.Rejection, err error) {

@@ -143,12 +143,6 @@ func (w *BlockWriter) AddEnded(ended lots.Endings) {
 	})
 }
 
-// WalletTotals decodes what follows the last entry. It leaves invalid bytes for [Reader.End] to report.
-func (c *Reader) WalletTotals() ledger.WalletTotals {
-	t, _ := c.TotalsAndFlows()
-	return t
-}
-
 // TotalsAndFlows is like WalletTotals, and also returns the changes of the wallet's books.
 func (c *Reader) TotalsAndFlows() (t ledger.WalletTotals, f lots.Flows) {
 	t, f, _ = c.trailer()

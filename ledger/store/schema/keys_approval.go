@@ -82,19 +82,8 @@ func (s *Keys) ApprovalsOf(tenant, order string) Key {
 	return approvalsByOrder.Prefix(s, tenant, order)
 }
 
-// ApprovalPlaces returns a request's keys in the indexes by state and order.
-func (s *Keys) ApprovalPlaces(r *approval.Request) []Key {
-	return indexKeys(s, r, approvalsByState, approvalsByOrder)
-}
-
 // ApprovalDue returns the key of an open request in the due index.
 func (s *Keys) ApprovalDue(r *approval.Request) Key { return approvalsDue.Key(s, r) }
-
-// ReadApprovalDue returns the request ID in a key built by ApprovalDue.
-func (s *Keys) ReadApprovalDue(k []byte) (id string, err error) {
-	r, err := approvalsDue.Parse(s, k)
-	return r.ID, err
-}
 
 // OpenApprovals returns a range of the requests whose stored state is open. The expired flag selects either those that
 // have expired by now or those that have not.

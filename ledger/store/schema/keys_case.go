@@ -77,14 +77,6 @@ var caseID = element[casefile.Case]{
 	},
 }
 
-// CaseFile returns the key of a case.
-func (s *Keys) CaseFile(c *casefile.Case) Key { return Cases.Key(s, c) }
-
-// CaseFileAt returns the key of the case with the given ID and opening time.
-func (s *Keys) CaseFileAt(tenant, id string, opened time.Time) Key {
-	return Cases.Prefix(s, tenant, opened, id)
-}
-
 // CaseName returns the key of a case in the ID index.
 func (s *Keys) CaseName(tenant, id string) Key { return casesByID.Prefix(s, tenant, id) }
 
@@ -115,25 +107,6 @@ func (s *Keys) CasesOfOrder(tenant, order string) kv.Range {
 
 // OpenCases returns the range of all tenants' open cases of a kind, oldest first.
 func (s *Keys) OpenCases(k casefile.Kind) kv.Range { return openCases.Prefix(s, uint64(k)).All() }
-
-// CasePlaces returns a case's keys in the indexes that list cases.
-func (s *Keys) CasePlaces(c *casefile.Case) []Key {
-	return indexKeys(s, c, casesByKind, casesByOrder, openCases)
-}
-
-// ReadCasePlace returns the key of the case that a key under CaseLists points to.
-func (s *Keys) ReadCasePlace(k []byte) (Key, error) {
-	r := s.Read(k, tableCaseList)
-	tenant := r.Str()
-	if r.Uint() == caseByKind {
-		r.Uint() // state
-		r.Uint() // kind
-	} else {
-		r.Str() // order
-	}
-	opened, id := r.Uint(), r.Str()
-	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
-}
 
 // ReadOpenCase returns the opening time in a key under OpenCases.
 func (s *Keys) ReadOpenCase(k []byte) (opened time.Time, err error) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // Facts is the table of facts.
@@ -42,7 +41,7 @@ var (
 		Name: "collection index", Layout: layout[fact.Row](TableFact, factTenant, factCollections, factReceived, factOrder, factSource, factEvent),
 		When: func(f *fact.Row) bool { return f.Kind == fact.OrderToCollect && f.State.Open() },
 	})
-	factsDue = Facts.index(Index[fact.Row]{
+	FactsDue = Facts.index(Index[fact.Row]{
 		Name: dueIndex, Effect: "it will not be retried",
 		Layout: lane[fact.Row](LaneFact, factTenant, "", spreadFact, factDue, factOrder, factSource, factEvent),
 		When:   func(f *fact.Row) bool { return !f.Due.IsZero() },
@@ -101,14 +100,6 @@ func (s *Keys) ReadInbox(k []byte) (id fact.ID, ok bool, err error) {
 	return id, ok, r.End()
 }
 
-// InFactTable parses a key of the fact table and returns its tenant and sub-table. The tenant is empty for the
-// store-wide counters (FactGauge).
-func (s *Keys) InFactTable(k []byte) (tenant string, sub uint64, err error) {
-	r := s.Read(k, TableFact)
-	tenant, sub = r.Str(), r.Uint()
-	return tenant, sub, r.Err
-}
-
 // FactLists returns the key prefix of a tenant's index of facts by state.
 func (s *Keys) FactLists(tenant string) Key { return FactsByState.Prefix(s, tenant) }
 
@@ -119,9 +110,6 @@ func (s *Keys) AllFacts(tenant string) kv.Range { return Facts.Prefix(s, tenant)
 func (s *Keys) FactsIn(tenant string, st fact.State) Key {
 	return FactsByState.Prefix(s, tenant, uint64(st))
 }
-
-// FactState returns the key of a fact in the state index.
-func (s *Keys) FactState(f *fact.Row) Key { return FactsByState.Key(s, f) }
 
 // ReadFactState parses a key built by FactState.
 func (s *Keys) ReadFactState(k []byte) (order string, id fact.ID, received time.Time, err error) {
@@ -141,15 +129,8 @@ func (s *Keys) ListState(k []byte) (st fact.State, ok bool) {
 // FactGauge returns the key that counts facts in a state.
 func (s *Keys) FactGauge(st fact.State) Key { return factCounts.Prefix(s, uint64(st)) }
 
-// FactPlace returns the tenant's section of the due index for pending facts. Facts are not in a queue, so the Queue
-// field is empty.
-func FactPlace(tenant string) queue.Place { return queue.Place{Tenant: tenant} }
-
-// FactDue returns the key of a pending fact in the due index.
-func (s *Keys) FactDue(f *fact.Row) Key { return factsDue.Key(s, f) }
-
-// ReadFactDue parses a key built by FactDue.
+// ReadFactDue parses a key of FactsDue.
 func (s *Keys) ReadFactDue(k []byte) (order string, id fact.ID, due time.Time, err error) {
-	f, err := factsDue.Parse(s, k)
+	f, err := FactsDue.Parse(s, k)
 	return f.Order, f.ID, f.Due, err
 }

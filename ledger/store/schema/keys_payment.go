@@ -7,7 +7,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/queue"
 )
 
 // TablePayment holds the table [Payments] and:
@@ -59,21 +58,21 @@ var (
 	PaymentsByStatus = Payments.index(Index[payment.Payment]{
 		Name: "status index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByStatus, paymentStatus, spreadPayment, paymentStarted, paymentOrder, paymentID),
 	})
-	paymentsByChannel = Payments.index(Index[payment.Payment]{
+	PaymentsByChannel = Payments.index(Index[payment.Payment]{
 		Name: "channel index", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentByChannel, paymentChannel, spreadPayment, paymentStarted, paymentOrder, paymentID),
 	})
-	// paymentHistory holds the final outcomes of payments that were once unknown.
-	paymentHistory = Payments.index(Index[payment.Payment]{
+	// PaymentHistory holds the final outcomes of payments that were once unknown.
+	PaymentHistory = Payments.index(Index[payment.Payment]{
 		Name: "channel history", Layout: layout[payment.Payment](TablePayment, paymentTenant, PaymentPasts, paymentChannel, spreadPayment, paymentSettled, paymentOrder, paymentID),
 		When:  func(p *payment.Payment) bool { _, ended := p.Past(); return ended },
 		Value: func(p *payment.Payment) []byte { past, _ := p.Past(); return EncodePast(past) },
 	})
-	paymentsDue = Payments.index(Index[payment.Payment]{
+	PaymentsDue = Payments.index(Index[payment.Payment]{
 		Name: dueIndex, Effect: "its outcome will not be queried",
 		Layout: lane[payment.Payment](LanePayment, paymentTenant, "", spreadPayment, paymentDue, paymentOrder, paymentID),
 		When:   func(p *payment.Payment) bool { return !p.Due.IsZero() },
 	})
-	paymentCounts = Payments.counter(Index[payment.Payment]{
+	PaymentCounter = Payments.counter(Index[payment.Payment]{
 		Layout: layout[payment.Payment](TablePayment, "", PaymentCounts, paymentTenant, paymentChannel, paymentStatus),
 	})
 )
@@ -116,33 +115,15 @@ func (s *Keys) Payment(tenant, order, id string) Key { return s.PaymentsOf(tenan
 // PaymentName returns the key that maps a payment ID to its order.
 func (s *Keys) PaymentName(tenant, id string) Key { return paymentsByID.Prefix(s, tenant, id) }
 
-// ReadPaymentName parses a key built by PaymentName.
-func (s *Keys) ReadPaymentName(k []byte) (tenant, id string, err error) {
-	p, err := paymentsByID.Parse(s, k)
-	return p.Tenant, p.ID, err
-}
-
 // PaymentsIn returns the key prefix of the payments with a status, for [ReadSpread].
 func (s *Keys) PaymentsIn(tenant string, st payment.State) Key {
 	return PaymentsByStatus.Prefix(s, tenant, uint64(st))
 }
 
-// PaymentStatus returns the key of a payment in the status index.
-func (s *Keys) PaymentStatus(p *payment.Payment) Key { return PaymentsByStatus.Key(s, p) }
-
-// ReadPaymentStatus parses a key built by PaymentStatus.
-func (s *Keys) ReadPaymentStatus(k []byte) (tenant, order, id string, err error) {
-	p, err := PaymentsByStatus.Parse(s, k)
-	return p.Tenant, p.Order, p.ID, err
-}
-
 // PaymentGauges returns the key prefix of the payment counters.
-func (s *Keys) PaymentGauges() Key { return paymentCounts.Prefix(s) }
+func (s *Keys) PaymentGauges() Key { return PaymentCounter.Prefix(s) }
 
-// PaymentGauge returns the key of the counter for p's channel and status.
-func (s *Keys) PaymentGauge(p *payment.Payment) Key { return paymentCounts.Key(s, p) }
-
-// ReadPaymentGauge parses a key built by PaymentGauge.
+// ReadPaymentGauge parses a key of PaymentCounter.
 func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.State, err error) {
 	r := s.Read(k, TablePayment)
 	r.Str() // empty in place of a tenant, because the counters are store-wide
@@ -153,16 +134,7 @@ func (s *Keys) ReadPaymentGauge(k []byte) (tenant, channel string, st payment.St
 
 // PaymentPastsOf returns the key prefix of a channel's outcome history, for [ReadSpread].
 func (s *Keys) PaymentPastsOf(tenant, channel string) Key {
-	return paymentHistory.Prefix(s, tenant, channel)
-}
-
-// PaymentPast returns the key of a payment in its channel's outcome history.
-func (s *Keys) PaymentPast(p *payment.Payment) Key { return paymentHistory.Key(s, p) }
-
-// ReadPaymentPast parses a key built by PaymentPast.
-func (s *Keys) ReadPaymentPast(k []byte) (tenant, order, id string, err error) {
-	p, err := paymentHistory.Parse(s, k)
-	return p.Tenant, p.Order, p.ID, err
+	return PaymentHistory.Prefix(s, tenant, channel)
 }
 
 // Channels returns the key prefix of a tenant's channels.
@@ -171,23 +143,14 @@ func (s *Keys) Channels(tenant string) Key { return s.payments(tenant, channelRo
 // Channel returns the key of a channel.
 func (s *Keys) Channel(tenant, name string) Key { return s.Channels(tenant).Str(name) }
 
-// PaymentVia returns the key of a payment in the channel index.
-func (s *Keys) PaymentVia(p *payment.Payment) Key { return paymentsByChannel.Key(s, p) }
-
 // PaymentsOfChannel returns the key prefix of a channel's payments in the channel index.
 func (s *Keys) PaymentsOfChannel(tenant, channel string) Key {
-	return paymentsByChannel.Prefix(s, tenant, channel)
+	return PaymentsByChannel.Prefix(s, tenant, channel)
 }
 
 // PaymentsVia returns the range of a channel's payments that started in [from, to), for [ReadSpread].
 func (s *Keys) PaymentsVia(tenant, channel string, from, to time.Time) kv.Range {
-	return kv.Range{Begin: paymentsByChannel.Prefix(s, tenant, channel, from), End: paymentsByChannel.Prefix(s, tenant, channel, to)}
-}
-
-// ReadPaymentVia parses a key built by PaymentVia.
-func (s *Keys) ReadPaymentVia(k []byte) (tenant, order, id string, err error) {
-	p, err := paymentsByChannel.Parse(s, k)
-	return p.Tenant, p.Order, p.ID, err
+	return kv.Range{Begin: PaymentsByChannel.Prefix(s, tenant, channel, from), End: PaymentsByChannel.Prefix(s, tenant, channel, to)}
 }
 
 // TenantStatements returns the ranges of the statements of all of a tenant's channels.
@@ -205,16 +168,9 @@ func (s *Keys) Statement(st *payment.Statement) Key {
 	return s.StatementsOf(st.Tenant, st.Channel).Uint(keyMillis(st.From)).Str(st.ID)
 }
 
-// PaymentPlace returns the tenant's section of the due index for open payments. Payments are not in a queue, so the
-// Queue field is empty.
-func PaymentPlace(tenant string) queue.Place { return queue.Place{Tenant: tenant} }
-
-// PaymentDue returns the key of an open payment in the due index.
-func (s *Keys) PaymentDue(p *payment.Payment) Key { return paymentsDue.Key(s, p) }
-
-// ReadPaymentDue parses a key built by PaymentDue.
+// ReadPaymentDue parses a key of PaymentsDue.
 func (s *Keys) ReadPaymentDue(k []byte) (tenant, order, id string, due time.Time, err error) {
-	p, err := paymentsDue.Parse(s, k)
+	p, err := PaymentsDue.Parse(s, k)
 	return p.Tenant, p.Order, p.ID, p.Due, err
 }
 

@@ -108,15 +108,6 @@ func (s *Keys) SeenEvents(b ledger.BucketID) Key {
 	return s.Table(tableReconcile).Uint(reconcileSeen).Bucket(b)
 }
 
-// OpenCaseFile returns the key of the case that a key under OpenCases points to.
-func (s *Keys) OpenCaseFile(k []byte) (Key, error) {
-	r := s.Read(k, tableCaseList)
-	r.Str()  // empty in place of a tenant, because the index is store-wide
-	r.Uint() // kind
-	opened, tenant, id := r.Uint(), r.Str(), r.Str()
-	return s.Table(TableCase).Str(tenant).Uint(opened).Str("").Str(id), r.End()
-}
-
 // Tags of a line that was compared with an order's account (format 7).
 const (
 	orderFileAccount tag = 1

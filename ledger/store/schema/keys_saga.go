@@ -55,33 +55,12 @@ func (s *Keys) SagasOf(tenant string) Key { return Sagas.Prefix(s, tenant) }
 // Saga returns the key of a saga.
 func (s *Keys) Saga(k saga.Key) Key { return s.SagasOf(k.Tenant).Str(k.ID) }
 
-// ReadSaga parses the key of a saga's row or of its entry in the status index. The result sub tells which: it is
-// SagaRows or SagaByStatus.
-func (s *Keys) ReadSaga(b []byte) (k saga.Key, sub uint64, err error) {
-	if sg, err := SagasByStatus.Parse(s, b); err == nil {
-		return sg.Key, SagaByStatus, nil
-	}
-	sg, err := Sagas.Parse(s, b)
-	return sg.Key, SagaRows, err
-}
-
 // SagaGauge returns the key that counts sagas with a status.
 func (s *Keys) SagaGauge(st saga.Status) Key { return sagaCounts.Prefix(s, uint64(st)) }
-
-// IsSagaGauge reports whether b is the key of a saga counter.
-func (s *Keys) IsSagaGauge(b []byte) bool {
-	r := s.Read(b, TableSaga)
-	return r.Str() == "" && r.Err == nil
-}
 
 // SagasIn returns the key prefix of the sagas with a status, for [ReadSpread].
 func (s *Keys) SagasIn(tenant string, st saga.Status) Key {
 	return SagasByStatus.Prefix(s, tenant, uint64(st))
-}
-
-// SagaStatus returns the plain key of a saga in the status index.
-func (s *Keys) SagaStatus(k saga.Key, st saga.Status, created time.Time) Key {
-	return SagasByStatus.Prefix(s, k.Tenant, uint64(st), created, k.ID)
 }
 
 // SagaDue returns the plain key of a saga in the due index.

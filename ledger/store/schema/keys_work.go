@@ -68,7 +68,7 @@ var (
 	_         = Tasks.index(taskLane(LaneReady))
 	_         = Tasks.index(taskLane(LaneLeased))
 	_         = Tasks.index(taskLane(LaneFinished))
-	deadTasks = Tasks.index(Index[queue.Task]{
+	DeadTasks = Tasks.index(Index[queue.Task]{
 		Name: "dead-letter index", Layout: layout[queue.Task](TableDead, taskTenant, taskQueue, taskEnded, taskID),
 		When: func(j *queue.Task) bool { return j.State == queue.Dead },
 	})
@@ -120,11 +120,6 @@ func (s *Keys) LanePlace(lane uint64, p queue.Place) Key {
 // WorkSignal returns the key of the counter that workers watch for a queue's new tasks.
 func (s *Keys) WorkSignal(p queue.Place) Key { return s.LanePlace(LaneSignal, p) }
 
-// Due returns the key of a task in the due index.
-func (s *Keys) Due(lane uint64, due time.Time, k queue.Key) Key {
-	return s.LanePlace(lane, k.Place()).Uint(keyMillis(due)).Str(k.ID)
-}
-
 // DueBy returns the range of a queue's rows in a lane that are due by now. For a spread lane, use DueEntries.
 func (s *Keys) DueBy(lane uint64, p queue.Place, now time.Time) kv.Range {
 	k := s.LanePlace(lane, p)
@@ -153,25 +148,12 @@ func (s *Keys) TasksOf(p queue.Place) Key { return Tasks.Prefix(s, p.Tenant, p.Q
 // Task returns the key of a task.
 func (s *Keys) Task(k queue.Key) Key { return s.TasksOf(k.Place()).Str(k.ID) }
 
-// ReadTask parses a key built by Task.
-func (s *Keys) ReadTask(k []byte) (queue.Key, error) {
-	j, err := Tasks.Parse(s, k)
-	return j.Key, err
-}
-
 // TaskCountsOf returns the key prefix of a tenant's task counters.
 func (s *Keys) TaskCountsOf(tenant string) Key { return tasksByState.Prefix(s, tenant) }
 
 // TaskCount returns the key that counts a queue's tasks in a state.
 func (s *Keys) TaskCount(p queue.Place, st queue.State) Key {
 	return tasksByState.Prefix(s, p.Tenant, p.Queue, uint64(st))
-}
-
-// InTaskTable returns the tenant and sub-table of a key in the task table.
-func (s *Keys) InTaskTable(k []byte) (tenant string, sub uint64, err error) {
-	r := s.Read(k, TableTask)
-	tenant, sub = r.Str(), r.Uint()
-	return tenant, sub, r.Err
 }
 
 // ReadTaskCount parses a key built by TaskCount.
@@ -188,15 +170,10 @@ func (s *Keys) ReadTaskCount(k []byte) (queue.Place, queue.State, error) {
 func (s *Keys) OpenTasks(tenant string) Key { return openTasks.Prefix(s, tenant) }
 
 // DeadOf returns the key prefix of a queue's dead letters.
-func (s *Keys) DeadOf(p queue.Place) Key { return deadTasks.Prefix(s, p.Tenant, p.Queue) }
+func (s *Keys) DeadOf(p queue.Place) Key { return DeadTasks.Prefix(s, p.Tenant, p.Queue) }
 
-// Dead returns the key of a dead letter.
-func (s *Keys) Dead(died time.Time, k queue.Key) Key {
-	return deadTasks.Prefix(s, k.Tenant, k.Queue, died, k.ID)
-}
-
-// ReadDead parses a key built by Dead.
+// ReadDead parses a key of DeadTasks.
 func (s *Keys) ReadDead(k []byte) (queue.Key, error) {
-	j, err := deadTasks.Parse(s, k)
+	j, err := DeadTasks.Parse(s, k)
 	return j.Key, err
 }

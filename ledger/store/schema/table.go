@@ -271,16 +271,6 @@ func (t *Table[R]) resolve(s *Keys, r kv.Reader, row kv.KeyValue) func() (*R, er
 	}
 }
 
-// indexKeys returns the keys of r's entries in the given indexes.
-func indexKeys[R any](s *Keys, r *R, indexes ...*Index[R]) (keys []Key) {
-	for _, x := range indexes {
-		if k := x.Entry(s, r); k != nil {
-			keys = append(keys, k)
-		}
-	}
-	return keys
-}
-
 // pointerTo and valueOf convert a decoder's result between a value and a pointer.
 func pointerTo[R any](r R, err error) (*R, error) { return &r, err }
 

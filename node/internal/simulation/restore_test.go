@@ -56,7 +56,7 @@ func (b *continuousBackup) restore(ctx context.Context) (*embedded.Store, error)
 	opt := embedded.Options{Dir: "restored", FS: b.disk, CacheBytes: 1 << 20, MemTableBytes: 4 << 20}
 	snapshot, err := folder.OpenSnapshot(b.disk, b.snapshot)
 	if err == nil {
-		err = snapshot.RestoreWith(ctx, opt.Dir, nil, func() error { return embedded.Replay(opt, source) })
+		err = snapshot.Restore(ctx, opt.Dir, nil, func() error { return embedded.Replay(opt, source) })
 	}
 	if err != nil {
 		return nil, err

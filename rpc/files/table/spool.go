@@ -13,10 +13,7 @@ import (
 
 // Spool returns the path of a regular file that holds the named input, so that the input can be read more than once.
 // If the name is a pipe, or "-" for standard input, Spool copies the input to a temporary file. A workbook is slow to
-// read, so its lines are copied too. The returned function deletes the copy.
-func Spool(name string) (regularPath string, remove func(), err error) { return Format{}.Spool(name) }
-
-// Spool is like the function Spool, for the format's sheet.
+// read, so the lines of its sheet are copied too. The returned function deletes the copy.
 func (f Format) Spool(name string) (regularPath string, remove func(), err error) {
 	regularPath, remove, err = spoolPipe(name)
 	if err != nil {

@@ -172,7 +172,7 @@ func (s *storeRestore) restore(c *cli.Context, loc storage.Location) (r restored
 	progress, clearProgress := checksumProgress(c)
 	defer clearProgress()
 
-	r.Restored, err = loc.RestoreWith(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
+	r.Restored, err = loc.Restore(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
 		clearProgress()
 		if r.replayResult, err = s.replay(c, loc.Path, copied.Taken); err != nil {
 			return err

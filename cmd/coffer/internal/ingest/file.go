@@ -69,9 +69,6 @@ type File struct {
 	attributes map[string]int // column index by attribute name
 }
 
-// Open calls FileLayout.Open with the default layout.
-func Open(r io.Reader) (*File, error) { return FileLayout{}.Open(r) }
-
 // Open reads the header. It returns an error if the file is empty, has an unsupported format, or has a missing or
 // duplicate column.
 func (l FileLayout) Open(r io.Reader) (*File, error) {

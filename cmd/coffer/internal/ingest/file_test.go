@@ -15,7 +15,7 @@ import (
 // readAll returns one string per row: "line order benefit amount currency" or "line code field: reason".
 func readAll(t *testing.T, text string) ([]string, error) {
 	t.Helper()
-	src, err := Open(strings.NewReader(text))
+	src, err := FileLayout{}.Open(strings.NewReader(text))
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func FuzzRows(f *testing.F) {
 	f.Add("order_id,benefit_key,amount_minor,currency\n\"o,1\",b,5,BRL\r\n\"x\n")
 	f.Add("\ufefforder_id,benefit_key,amount_minor,currency\n\n\"\",\"\"\"\",1,X\n")
 	f.Fuzz(func(t *testing.T, text string) {
-		src, err := Open(strings.NewReader(text))
+		src, err := FileLayout{}.Open(strings.NewReader(text))
 		if err != nil {
 			return
 		}

@@ -64,12 +64,9 @@ type Restored struct {
 
 // Restore restores a snapshot to l, which must be empty or absent. It verifies all files of the snapshot before
 // writing any. The restored store has a new incarnation and is in standby.
-func (l Location) Restore(ctx context.Context, snapshot string, progress func(done, total int64)) (r Restored, err error) {
-	return l.RestoreWith(ctx, snapshot, progress, func(Snapshot) error { return nil })
-}
-
-// RestoreWith is like Restore, and calls prepare while l is still a copy of the snapshot. If that fails, l is left empty.
-func (l Location) RestoreWith(
+//
+// It calls prepare while l is still a copy of the snapshot. If that fails, l is left empty.
+func (l Location) Restore(
 	ctx context.Context, snapshot string, progress func(done, total int64), prepare func(Snapshot) error,
 ) (r Restored, err error) {
 	s, err := folder.OpenSnapshot(vfs.Default, snapshot)
@@ -84,7 +81,7 @@ func (l Location) RestoreWith(
 	} else if err == nil {
 		_ = engine.Close() // a read-only store has nothing to flush
 	}
-	if err := s.RestoreWith(ctx, l.Path, progress, func() error { return prepare(r.Snapshot) }); err != nil {
+	if err := s.Restore(ctx, l.Path, progress, func() error { return prepare(r.Snapshot) }); err != nil {
 		return r, err
 	}
 	// The restored store is marked as a copy. Increment its incarnation number, as a node would when starting on a

@@ -15,12 +15,9 @@ import (
 //
 // Until the last step, the directory contains SNAPSHOT instead of STORE, so an interrupted restore cannot be mistaken
 // for a store.
-func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64)) error {
-	return s.RestoreWith(ctx, dir, progress, func() error { return nil })
-}
-
-// RestoreWith is like Restore, and calls prepare before the last step. If prepare fails, dir is left empty.
-func (s *Snapshot) RestoreWith(ctx context.Context, dir string, progress func(done, total int64), prepare func() error) (err error) {
+//
+// It calls prepare before that step. If prepare fails, dir is left empty.
+func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, total int64), prepare func() error) (err error) {
 	names, err := s.fs.List(dir)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err

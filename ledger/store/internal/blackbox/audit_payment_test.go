@@ -82,10 +82,10 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		plant              func(b *bench)
 	}{
 		{"payments", "a payment that would be new again", "payment paid of tenant t1 is REVOKED and missing from the id index", func(b *bench) { b.Drop(b.Keys.PaymentName("t1", "paid")) }},
-		{"payments", "a payment in no list", "payment open of tenant t1 is PROCESSING and missing from the status index", func(b *bench) { b.Drop(b.Keys.PaymentStatus(row(b, "open"))) }},
-		{"payments", "a payment that nobody asks about", "payment open of tenant t1 is PROCESSING and missing from the due-index", func(b *bench) { b.Drop(b.Keys.PaymentDue(row(b, "open"))) }},
-		{"payments", "a payment without its past", "payment paid of tenant t1 is REVOKED and missing from the channel history", func(b *bench) { b.Drop(b.Keys.PaymentPast(row(b, "paid"))) }},
-		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(b.Keys.PaymentVia(row(b, "paid"))) }},
+		{"payments", "a payment in no list", "payment open of tenant t1 is PROCESSING and missing from the status index", func(b *bench) { b.Drop(schema.PaymentsByStatus.Key(b.Keys, row(b, "open"))) }},
+		{"payments", "a payment that nobody asks about", "payment open of tenant t1 is PROCESSING and missing from the due-index", func(b *bench) { b.Drop(schema.PaymentsDue.Key(b.Keys, row(b, "open"))) }},
+		{"payments", "a payment without its past", "payment paid of tenant t1 is REVOKED and missing from the channel history", func(b *bench) { b.Drop(schema.PaymentHistory.Key(b.Keys, row(b, "paid"))) }},
+		{"payments", "a payment that statements would not miss", "payment paid of tenant t1 is REVOKED and missing from the channel index", func(b *bench) { b.Drop(schema.PaymentsByChannel.Key(b.Keys, row(b, "paid"))) }},
 		{"cases_match", "a statement whose unknown bookings nobody hears of", "has no open case MISSING_HERE, though 2 of 3 bookings", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "MISSING_HERE/acme/s-1")) }},
 		{"payments", "a refund that was not told", "payment paid of tenant t1 has reported REFUND_SUCCEEDED, but the fact is missing", func(b *bench) { b.Drop(b.Keys.Inbox(row(b, "paid").Facts()[0].ID)) }},
 		{"payments", "a payment that is gone", "the status index refers to payment open of tenant t1, which does not exist", func(b *bench) { b.Drop(b.Keys.Payment("t1", "o", "open")) }},
@@ -98,18 +98,18 @@ func TestAuditFindsPlantedFaultsOfPayments(t *testing.T) {
 		{"cases_match", "a difference without its case", "late of tenant t1 has no open case PAID_AFTER_ALL", func(b *bench) { b.Drop(b.Keys.CaseName("t1", "PAID_AFTER_ALL/late")) }},
 		{"cases_match", "a case that was closed by itself", "late of tenant t1 has no open case PAID_AFTER_ALL", func(b *bench) {
 			c := file(b, "late").Close(storetest.Start, "so")
-			b.Set(b.Keys.CaseFile(&c), schema.EncodeCaseFile(&c))
+			b.Set(schema.Cases.Key(b.Keys, &c), schema.EncodeCaseFile(&c))
 		}},
 		{"cases_match", "a case about nothing", "case PAID_AFTER_ALL/closed of tenant t1 is open, but its subject no longer exists", func(b *bench) {
 			c := file(b, "closed")
 			c, _, _ = c.Find(storetest.Start, &c)
-			b.Set(b.Keys.CaseFile(&c), schema.EncodeCaseFile(&c))
+			b.Set(schema.Cases.Key(b.Keys, &c), schema.EncodeCaseFile(&c))
 		}},
 		{"cases_match", "a case about a statement that is gone", "case MISSING_HERE/acme/s-1 of tenant t1 is open, but its subject no longer exists", func(b *bench) {
 			b.Drop(b.Keys.Statement(&payment.Statement{Tenant: "t1", Channel: "acme", ID: "s-1", From: storetest.Start}))
 		}},
 		{"work_counters", "a payment that was counted twice", "of payments is 2, but the actual count is 1", func(b *bench) {
-			b.Set(b.Keys.PaymentGauge(row(b, "open")), schema.Plus(2))
+			b.Set(schema.PaymentCounter.Key(b.Keys, row(b, "open")), schema.Plus(2))
 		}},
 		{"rows_readable", "a payment of another form", "payment paid of tenant t1 cannot be read", func(b *bench) { b.Set(b.Keys.Payment("t1", "o", "paid"), []byte{9}) }},
 	} {
@@ -174,7 +174,7 @@ func TestPaymentCodecs(t *testing.T) {
 			return keys.DecodeStatement(kv.KeyValue{Key: keys.Statement(&st), Value: v})
 		}},
 		{"case", schema.EncodeCaseFile(&f), f, func(v []byte) (any, error) {
-			return keys.DecodeCaseFile(kv.KeyValue{Key: keys.CaseFile(&f), Value: v})
+			return keys.DecodeCaseFile(kv.KeyValue{Key: schema.Cases.Key(keys, &f), Value: v})
 		}},
 	} {
 		got, err := tc.read(tc.v)

@@ -311,7 +311,7 @@ func TestAuditFindsPlantedCorruption(t *testing.T) {
 		{"cases_match", "a case that is gone", func(b *bench) { b.Drop(b.Rows(b.Keys.Table(schema.TableCase).All())[0].Key) }},
 		{"cases_match", "a case of nobody", func(b *bench) {
 			c := &casefile.Case{Tenant: "t1", Kind: casefile.LateCommit, Subject: "paid/coupon", Order: "paid", Evidence: "e", State: casefile.Open, Opened: storetest.Start}
-			b.Set(b.Keys.CaseFile(c), schema.EncodeCaseFile(c))
+			b.Set(schema.Cases.Key(b.Keys, c), schema.EncodeCaseFile(c))
 		}},
 		{"expiry_index_complete", "the index is lost", func(b *bench) { b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.Table(schema.TableExpiry).All()) }) }},
 	} {

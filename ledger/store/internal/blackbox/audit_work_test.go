@@ -121,10 +121,10 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 		{"queue_jobs", "a dead letter in no list", `job mail/dead of tenant t1 is DEAD and missing from the dead-letter index`, func(b *bench) { b.Drop(b.Rows(b.Keys.DeadOf(mail).All())[0].Key) }},
 		{"queue_jobs", "a job that is gone", `refers to job mail/ready of tenant t1, which does not exist`, func(b *bench) { b.Drop(b.Keys.Task(taskKey("ready"))) }},
 		{"queue_jobs", "a second place", `job mail/held of tenant t1 is LEASED and has a stale row in the due-index`, func(b *bench) {
-			b.Set(b.Keys.Due(schema.LaneReady, storetest.Start, taskKey("held")), nil)
+			b.Set(b.taskDueKey(schema.LaneReady, storetest.Start, taskKey("held")), nil)
 		}},
 		{"queue_jobs", "a dead letter twice", `job mail/dead of tenant t1 is DEAD and has a stale row in the dead-letter index`, func(b *bench) {
-			b.Set(b.Keys.Dead(storetest.Start.Add(time.Hour), taskKey("dead")), nil)
+			b.Set(b.deadLetterKey(storetest.Start.Add(time.Hour), taskKey("dead")), nil)
 		}},
 		{"queue_jobs", "a lease that somebody holds of a ready job", `it is READY, with a lease "x"`, func(b *bench) {
 			editTask(b, "ready", func(j *queue.Task) { j.Token = "x" })
@@ -158,20 +158,20 @@ func TestAuditFindsPlantedFaultsOfWork(t *testing.T) {
 			b.Set(b.Keys.Inbox(factID("paid")), schema.EncodeInbox("p"))
 		}},
 		{"facts_kept", "an exception that no list shows", `fact shop/wrong of tenant t1 is EXCEPTION and missing from the state index`, func(b *bench) {
-			b.Drop(b.Keys.FactState(row(b, "wrong")))
+			b.Drop(schema.FactsByState.Key(b.Keys, row(b, "wrong")))
 		}},
 		{"facts_kept", "a fact in two lists", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the state index`, func(b *bench) {
 			r := row(b, "paid")
 			r.State = fact.Pending
-			b.Set(b.Keys.FactState(r), nil)
+			b.Set(schema.FactsByState.Key(b.Keys, r), nil)
 		}},
 		{"facts_kept", "a fact that nobody looks at again", `fact shop/waits of tenant t1 is PENDING and missing from the due-index`, func(b *bench) {
-			b.Drop(b.Keys.FactDue(row(b, "waits")))
+			b.Drop(schema.FactsDue.Key(b.Keys, row(b, "waits")))
 		}},
 		{"facts_kept", "a settled fact that is due", `fact shop/paid of tenant t1 is APPLIED and has a stale row in the due-index`, func(b *bench) {
 			r := row(b, "paid")
 			r.Due = storetest.Start
-			b.Set(b.Keys.FactDue(r), nil)
+			b.Set(schema.FactsDue.Key(b.Keys, r), nil)
 		}},
 		{"facts_kept", "a fact that waits for nothing", `fact shop/waits of tenant t1: it is PENDING without a reason`, func(b *bench) {
 			edit(b, "waits", func(r *fact.Row) { r.Reason = "" })

@@ -370,7 +370,7 @@ func FuzzDecodePointer(f *testing.F) {
 
 func FuzzDecodeCase(f *testing.F) {
 	s := bare()
-	k := s.CaseFileAt("t1", "LATE_COMMIT/case/coupon", storetest.Start)
+	k := schema.Cases.Prefix(s, "t1", storetest.Start, "LATE_COMMIT/case/coupon")
 	fuzz(f, seeds(f, schema.TableCase), func(v []byte) (casefile.Case, error) { return s.DecodeCaseFile(kv.KeyValue{Key: k, Value: v}) }, func(c casefile.Case) []byte { return schema.EncodeCaseFile(&c) })
 }
 

@@ -56,8 +56,12 @@ func TestCaseFollowsTheMoney(t *testing.T) {
 	book := func(n uint32) {
 		t.Helper()
 		k := payment.Booking{Payment: "p", Amount: 10000, Currency: "BRL", Day: payment.Day(b.Clock.Now()), Occurrence: n}
-		if _, err := b.Due.BookPayment(context.Background(), "t1", "acme", k); err != nil {
+		_, rejections, err := b.Due.BookPayments(context.Background(), "t1", "acme", []payment.Booking{k})
+		if err != nil {
 			t.Fatal(storetest.Causes(err))
+		}
+		if rejections[0] != nil {
+			t.Fatal(rejections[0])
 		}
 	}
 	book(1)
@@ -146,7 +150,7 @@ func TestPaymentGauges(t *testing.T) {
 		}
 	}
 	check()
-	b.Set(b.Keys.PaymentGauge(&payment.Payment{Request: payment.Request{Tenant: "t1", Channel: "acme"}, Transfer: payment.Transfer{State: payment.Unknown}}), schema.Plus(9))
+	b.Set(schema.PaymentCounter.Key(b.Keys, &payment.Payment{Request: payment.Request{Tenant: "t1", Channel: "acme"}, Transfer: payment.Transfer{State: payment.Unknown}}), schema.Plus(9))
 	if n, err := b.Auditor().Recount(t.Context(), nil); err != nil || n.Wrong != 1 {
 		t.Errorf("%+v, %v", n, storetest.Causes(err))
 	}

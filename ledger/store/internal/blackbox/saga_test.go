@@ -57,13 +57,18 @@ func TestSagaCodec(t *testing.T) {
 		want string
 	}{
 		"saga":   {k.Saga(s.Key), "636f66666572026700027431001402" + "6f2d3100"},
-		"status": {k.SagaStatus(s.Key, saga.Running, s.Created), "636f66666572026700027431001501" + "15011a019ca9450a0002" + "6f2d3100"},
+		"status": {schema.SagasByStatus.Prefix(k, s.Key.Tenant, uint64(saga.Running), s.Created, s.Key.ID), "636f66666572026700027431001501" + "15011a019ca9450a0002" + "6f2d3100"},
 	} {
 		if got := hex.EncodeToString(tc.key); got != tc.want {
 			t.Errorf("%s key is %s, want %s", name, got, tc.want)
 		}
-		if got, _, err := k.ReadSaga(tc.key); err != nil || got != s.Key {
-			t.Errorf("%s key is read as %v, %v", name, got, err)
+
+		got, err := schema.SagasByStatus.Parse(k, tc.key)
+		if err != nil {
+			got, err = schema.Sagas.Parse(k, tc.key)
+		}
+		if err != nil || got.Key != s.Key {
+			t.Errorf("%s key is read as %v, %v", name, got.Key, err)
 		}
 	}
 }

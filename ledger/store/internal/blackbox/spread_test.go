@@ -137,7 +137,7 @@ func TestReadSpread(t *testing.T) {
 		for i := range entries {
 			f := fact.Row{State: fact.Pending, Received: time.UnixMilli(int64(i)), Spread: random.IntN(5) > 0}
 			f.Tenant, f.Event = tenant, fmt.Sprint(random.IntN(events))
-			keys = append(keys, s.Keys.FactState(&f))
+			keys = append(keys, schema.FactsByState.Key(s.Keys, &f))
 		}
 		s.Tamper(func(tx kv.Tx) {
 			for _, k := range keys {

@@ -65,7 +65,8 @@ func (b *bench) checkWork() {
 	want := map[string]string{}
 	counts := map[string]int64{}
 	for _, row := range b.Rows(b.Keys.Table(schema.TableTask).All()) {
-		k, err := b.Keys.ReadTask(row.Key)
+		stored, err := schema.Tasks.Parse(b.Keys, row.Key)
+		k := stored.Key
 		if err != nil {
 			counts[string(row.Key)] -= schema.DecodeCount(row.Value)
 			continue
@@ -75,10 +76,10 @@ func (b *bench) checkWork() {
 			b.Fatal(err)
 		}
 		if l, ok := schema.LaneFor(j.State); ok {
-			want[string(b.Keys.Due(l, j.Due, k))] = j.State.String()
+			want[string(b.taskDueKey(l, j.Due, k))] = j.State.String()
 		}
 		if j.State == queue.Dead {
-			want[string(b.Keys.Dead(j.Ended, k))] = "dead letter"
+			want[string(b.deadLetterKey(j.Ended, k))] = "dead letter"
 		}
 		counts[string(b.Keys.TaskCount(k.Place(), j.State))]++
 		if j.State.Open() {
@@ -279,4 +280,13 @@ func TestDeadLetters(t *testing.T) {
 	if err != nil || !slices.Equal(ids(list), []string{"m"}) {
 		t.Errorf("jobs that are dead: %v %v", ids(list), err)
 	}
+}
+
+// taskDueKey returns the key of a task in a lane of the due index.
+func (b *bench) taskDueKey(lane uint64, due time.Time, k queue.Key) schema.Key {
+	return b.Keys.LanePlace(lane, k.Place()).Uint(uint64(due.UnixMilli())).Str(k.ID)
+}
+
+func (b *bench) deadLetterKey(died time.Time, k queue.Key) schema.Key {
+	return schema.DeadTasks.Prefix(b.Keys, k.Tenant, k.Queue, died, k.ID)
 }
