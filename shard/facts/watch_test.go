@@ -9,13 +9,14 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
 // A tenant with a huge backlog of pending facts neither prevents other tenants' orders from being watched nor delays
 // them.
 func TestWatchedOrdersTakeTurns(t *testing.T) {
-	in, err := New(DefaultConfig(), nil, nil, zerolog.Nop())
+	in, err := New(DefaultConfig(), storetest.New(t).Due, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func TestWatchedOrdersTakeTurns(t *testing.T) {
 
 // Orders settled by another node stay watched here. Only new orders of the same tenant evict them.
 func TestWatchedOrdersMakeRoom(t *testing.T) {
-	in, err := New(DefaultConfig(), nil, nil, zerolog.Nop())
+	in, err := New(DefaultConfig(), storetest.New(t).Due, nil, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
