@@ -48,7 +48,16 @@ func tempDir(cfg Config) (dir string, remove func() error, err error) {
 	return dir, func() error { return os.RemoveAll(dir) }, nil
 }
 
-func openExecutor(ctx context.Context, cfg Config, deps Deps) (_ Target, err error) {
+func openExecutor(ctx context.Context, cfg Config, deps Deps) (Target, error) {
+	e, err := newExecutor(ctx, cfg, deps)
+	if err != nil {
+		return nil, err
+	}
+	return e, nil
+}
+
+// newExecutor opens an empty store with its executors.
+func newExecutor(ctx context.Context, cfg Config, deps Deps) (_ *executor, err error) {
 	if deps.OpenEngine == nil {
 		return nil, errors.New("Deps.OpenEngine is not set")
 	}

@@ -194,3 +194,6 @@ func clearAll(engine kv.Store, prefix []byte) error {
 	}
 	return nil
 }
+
+// errNoReads is returned by the read methods of targets that store no ledger.
+var errNoReads = errors.New("this target stores no data")

@@ -6,44 +6,48 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
-// noop is an executor and reader that accepts every command and stores nothing. It measures the RPC stack alone, with
+// noop is an executor that accepts every command and stores nothing. It measures the RPC stack alone, with
 // a node's limits and timeouts.
 type noop struct{}
 
-// openNoop serves the API over loopback as a node does.
+// openNoop serves the API over loopback as a node does. The server's store stays empty.
 func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 	if deps.ServeAPI == nil {
 		return nil, errors.New("Deps.ServeAPI is not set")
 	}
-	api, err := server.NewServer(server.DefaultConfig(), server.Deps{
-		Executor: noop{}, Reader: noop{}, Lists: noop{}, Previewer: struct{ server.Previewer }{}, Maintainer: struct{ server.Maintainer }{}, Log: zerolog.Nop(),
-		Status: func(context.Context) server.Status { return server.Status{} },
-	})
+
+	deps.Expire = nil // the scanner would take processor time
+	empty, err := newExecutor(ctx, cfg, deps)
 	if err != nil {
 		return nil, err
 	}
-	mux := http.NewServeMux()
-	api.Mount(mux)
-	url, stop, err := deps.ServeAPI(ctx, mux)
+
+	url, stop, err := serveNoop(ctx, deps, empty.store)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, empty.Close())
 	}
+
 	r := newRemote(url, cfg, nil, "")
-	r.engine, r.stop, r.hasLedger = "none: every command is accepted and discarded", stop, false
+	r.engine, r.hasLedger = "none: every command is accepted and discarded", false
+	r.stop = func() error { return errors.Join(stop(), empty.Close()) }
 	return r, nil
 }
 
-// Now implements server.Reader.
-func (noop) Now() time.Time { return time.Now() }
+func serveNoop(ctx context.Context, deps Deps, st *store.Store) (url string, stop func() error, err error) {
+	api, err := server.NewServer(server.DefaultConfig(), server.BareDeps(st, noop{}))
+	if err != nil {
+		return "", nil, err
+	}
+
+	mux := http.NewServeMux()
+	api.Mount(mux)
+	return deps.ServeAPI(ctx, mux)
+}
 
 // accepted returns a successful result of typical size.
 func accepted(c *ledger.Command) ledger.Result {
@@ -65,42 +69,4 @@ func (noop) DoAll(_ context.Context, cs []ledger.Command) []ledger.Reply {
 		out[i].Result = accepted(&cs[i])
 	}
 	return out
-}
-
-// errNoReads is returned by the read methods of targets that store no ledger.
-var errNoReads = errors.New("this target stores no data")
-
-// Budget implements server.Reader.
-func (noop) Budget(context.Context, ledger.BudgetID) (*views.Budget, error) {
-	return nil, errNoReads
-}
-
-// Budgets implements server.Reader.
-func (noop) Budgets(context.Context, string, db.Page) ([]views.Budget, string, error) {
-	return nil, "", errNoReads
-}
-
-// Reservation implements server.Reader.
-func (noop) Reservation(context.Context, ledger.OrderKey) (*ledger.Reservation, error) {
-	return nil, errNoReads
-}
-
-// Entries implements server.Reader.
-func (noop) Entries(context.Context, ledger.BudgetID, *uint16, db.Page) ([]views.Entry, string, error) {
-	return nil, "", errNoReads
-}
-
-// Replay implements server.Reader.
-func (noop) Replay(context.Context, ledger.BudgetID, time.Time) (*audit.Replay, error) {
-	return nil, errNoReads
-}
-
-// VerifyChain implements server.Reader.
-func (noop) VerifyChain(context.Context, ledger.BudgetID) (*audit.Replay, error) {
-	return nil, errNoReads
-}
-
-// Explain implements server.Reader.
-func (noop) Explain(context.Context, string, string, string) (*views.Explanation, error) {
-	return nil, errNoReads
 }

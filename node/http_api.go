@@ -46,76 +46,37 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, er
 		return server.Deps{}, err
 	}
 
-	database := p.ledger.DB()
 	deps := server.Deps{
-		Executor:  p.clients,
-		Reader:    p.ledger.Auditor(),
-		Lists:     p.ledger.Lists,
-		Previewer: p.ledger,
+		Store:        p.ledger,
+		Executor:     p.clients,
+		Shard:        p.exec,
+		CallLog:      p.record,
+		WaitsForLive: n.cfg.Restore.Wait,
 
-		Limits:        p.ledger.Limits,
-		Coupons:       p.ledger.Coupons,
-		CodeChecker:   p.ledger,
-		RefusedCheck:  p.record.RefusedCheck,
-		RefusedInCart: p.record.RefusedInCart,
-		Imports:       p.ledger,
-		Loads:         p.exec,
-
-		Distance:         p.ledger.Distance,
-		MaybeSkipBenefit: p.exec.MaybeSkipBenefit,
-
-		Queue:        p.ledger.Due,
 		Facts:        p.facts,
-		FactLists:    p.ledger.Due,
 		Payments:     p.payments,
-		PaymentStore: p.ledger.Due,
 		Sagas:        p.sagas,
-		SagaLists:    p.ledger.Due,
+		EventSignals: p.signals,
+		SinkDrivers:  p.drivers,
 
-		Events:          p.ledger.Outbox,
-		EventSignals:    p.signals,
-		Sinks:           p.ledger.Outbox,
-		SinkDrivers:     p.drivers,
-		EventAttributes: p.ledger.Outbox.AddAttributes,
-
-		Cases:      p.ledger.Cases,
-		Orders:     p.ledger.Reconciler,
-		Approvals:  p.ledger.Approvals,
-		Reports:    p.ledger.Reports(),
-		Privacy:    p.ledger.Privacy,
-		Refusals:   p.ledger.Calls,
-		FlushCalls: p.record.FlushOrder,
-
-		Regions: p.ledger.Regions,
-		Hear:    p.shares.Refresh,
 		Sharing: p.shares,
 		Locator: p.locator,
 
-		RecordsResent: database.RecordsResent,
-
 		Tokens:   p.tokenSource(),
-		Keys:     database,
 		Provider: provider,
-		Sessions: p.ledger.Cluster,
 		Called:   recordAuth,
 
-		Status:     func(ctx context.Context) server.Status { return n.status(ctx, p) },
-		Ready:      func() bool { return n.ready(context.Background(), p) == nil },
-		Leaving:    n.drainStarted,
-		Maintainer: drainableMaintainer{Maintainer: p.ledger.Auditor(), drainStarted: n.drainStarted},
-		Archive:    p.archive,
-		Snapshot:   n.snapshot(p.engine),
-		Cluster:    clusterView{n, p},
-		Peers:      n.peerService(p),
+		Node:     n.operatorView(p),
+		Leaving:  n.drainStarted,
+		Archive:  p.archive,
+		Snapshot: n.snapshot(p.engine),
+		Peers:    n.peerService(p),
 
 		Tracer:     n.tracer,
 		Registerer: reg,
 		Log:        n.partLog("rpc"),
 	}
 
-	if n.cfg.Restore.Wait {
-		deps.RequireLive = func(ctx context.Context) error { return database.Read(ctx, database.RequireLive) }
-	}
 	if n.deps.Faults != nil {
 		deps.Outermost = n.deps.Faults.Intercept
 	}
@@ -124,6 +85,25 @@ func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, er
 	}
 	return deps, nil
 }
+
+// operatorView implements server.Node.
+type operatorView struct {
+	clusterView
+	drainableMaintainer
+}
+
+func (n *Node) operatorView(p *components) operatorView {
+	return operatorView{
+		clusterView:         clusterView{n, p},
+		drainableMaintainer: drainableMaintainer{Maintainer: p.ledger.Auditor(), drainStarted: n.drainStarted},
+	}
+}
+
+// Status implements server.Node.
+func (v operatorView) Status(ctx context.Context) server.Status { return v.n.status(ctx, v.p) }
+
+// Ready implements server.Node.
+func (v operatorView) Ready() bool { return v.n.ready(context.Background(), v.p) == nil }
 
 // status returns the node status shown to operators.
 func (n *Node) status(ctx context.Context, p *components) server.Status {

@@ -243,6 +243,8 @@ func (d directory) Exchange(ctx context.Context, _ string, callback url.Values) 
 	return d.Verify(ctx, callback.Get("code"))
 }
 
+func (directory) TerminalRedirect(url.Values) string { return "" }
+
 func (directory) Groups() []access.Group {
 	return []access.Group{
 		{Name: "admins", Tenant: "other", Roles: access.Operator},

@@ -61,9 +61,6 @@ func (v *visit) warnOfUnknownCustomer(form *confirmation) error {
 
 // assignedWallet returns the random name of a customer's goodwill wallet, or "".
 func (v *visit) assignedWallet(customer string) (string, error) {
-	if v.server.Privacy() == nil {
-		return "", nil
-	}
 	name, err := v.server.Privacy().AssignedWallet(v.ctx, v.Tenant, customer)
 	return name, v.storeError(err)
 }

@@ -102,17 +102,17 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	exec, facts := chain.Shard, chain.Facts
 	t.Cleanup(func() { _ = exec.Drain(context.Background()) })
 	w.record, w.facts = chain.Record, facts
-	deps := server.Deps{
-		Coupons: w.Coupons, Privacy: w.Privacy, CodeChecker: w.Store.Store, Refusals: w.Calls, RefusedCheck: chain.Record.RefusedCheck, Imports: w.Store.Store,
-		Executor: chain.Clients, Reader: w.Auditor(), Lists: w.Lists, Previewer: w.Store, Limits: w.Limits, Cases: w.Cases, Regions: w.Regions, Orders: w.Reconciler, Loads: exec, Maintainer: w.Auditor(), Queue: w.Due, Facts: facts, FactLists: w.Due,
-		Sagas: sagas.New(w.Due, exec, participants.New(outbound.NewCaller(outbound.Deps{})), zerolog.Nop()), SagaLists: w.Due, Approvals: w.Approvals,
-		Payments: payments.New(w.Due, facts, exec, channels.New(outbound.Deps{}), zerolog.Nop()), PaymentStore: w.Due, Reports: w.Reports(),
-		Events: w.Outbox, EventSignals: relay.NewSignals(w.Outbox, time.Second, true), Sinks: w.Outbox, SinkDrivers: relay.NewDrivers(outbound.Deps{Private: true}),
-		Sharing: silentRegion{}, Sessions: w.Cluster, Log: zerolog.Nop(), Status: func(context.Context) server.Status { return server.Status{Version: "v0", NodeID: "n1"} },
+
+	deps := server.BareDeps(w.Store.Store, chain.Clients)
+	deps.Shard, deps.CallLog, deps.Facts = exec, chain.Record, facts
+	deps.Sagas = sagas.New(w.Due, exec, participants.New(outbound.NewCaller(outbound.Deps{})), zerolog.Nop())
+	deps.Payments = payments.New(w.Due, facts, exec, channels.New(outbound.Deps{}), zerolog.Nop())
+	deps.EventSignals, deps.SinkDrivers = relay.NewSignals(w.Outbox, time.Second, true), relay.NewDrivers(outbound.Deps{Private: true})
+	deps.Node = server.BareNode{Maintainer: w.Auditor(), Reported: server.Status{Version: "v0", NodeID: "n1"}}
+	deps.Sharing, deps.Provider, deps.Log = silentRegion{deps.Sharing}, w.provider, zerolog.Nop()
+	if w.locator != nil {
+		deps.Locator = w.locator
 	}
-	deps.RefusedInCart, deps.FlushCalls = chain.Record.RefusedInCart, chain.Record.FlushOrder
-	deps.Keys, deps.Provider = w.DB(), w.provider
-	deps.Locator = w.locator
 	if w.set != nil {
 		deps.Tokens = w.set.Load
 	}

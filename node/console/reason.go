@@ -26,7 +26,7 @@ const (
 )
 
 func (v *visit) erasable() bool {
-	return strings.HasPrefix(v.key, erasableMark) && v.server.Privacy() != nil
+	return strings.HasPrefix(v.key, erasableMark)
 }
 
 // reasonField returns the form field for the reason of a change.

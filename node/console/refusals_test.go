@@ -78,6 +78,18 @@ func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, u
 	return nil, []string{"us"}, nil
 }
 
+func (silentRegion) ConfirmCode(context.Context, ledger.BudgetID, string) (confirmed, unconfirmed []string, err error) {
+	return nil, []string{"us"}, nil
+}
+
+func (silentRegion) ConfirmRevocation(context.Context, ledger.BudgetID, string) (confirmed, unconfirmed []string, err error) {
+	return nil, []string{"us"}, nil
+}
+
+func (silentRegion) ShareCode(context.Context, ledger.BudgetID, string) (confirmed, unconfirmed []string, err error) {
+	return nil, []string{"us"}, nil
+}
+
 // ConfirmLimit reports that no limit is shared.
 func (silentRegion) ConfirmLimit(context.Context, string, string) (confirmed, unconfirmed []string, err error) {
 	return nil, nil, nil

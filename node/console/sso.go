@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 const (
@@ -64,8 +63,8 @@ func (c *Console) finishLogin(w http.ResponseWriter, r *http.Request) {
 
 // terminalOf returns the address of the "coffer login" that waits for the provider's redirect, or "".
 func (c *Console) terminalOf(r *http.Request) string {
-	provider, ok := c.server.Provider().(access.TerminalProvider)
-	if !ok {
+	provider := c.server.Provider()
+	if provider == nil {
 		return ""
 	}
 	return provider.TerminalRedirect(r.URL.Query())

@@ -110,7 +110,7 @@ func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 // newKey returns a random idempotency key.
 func (c *Console) newKey() string {
 	key := rand.Text()
-	if store := c.server.Privacy(); store != nil && store.KeepsApart() {
+	if c.server.Privacy().KeepsApart() {
 		key = erasableMark + key
 	}
 	return key[:keyLength]

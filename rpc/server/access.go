@@ -28,7 +28,7 @@ type gate struct {
 	authenticator
 	defaultTenant string
 	onAuth        func(ctx context.Context, valid bool) // may be nil
-	activity      *activityLog                          // may be nil
+	activity      *activityLog                          // nil if authentication is off
 	log           zerolog.Logger
 }
 
@@ -36,19 +36,15 @@ type gate struct {
 func newGate(cfg Config, deps *Deps) *gate {
 	g := &gate{defaultTenant: cfg.DefaultTenant, onAuth: deps.Called, log: deps.Log}
 	g.tokens, g.provider = deps.Tokens, deps.Provider
-	g.sessions = deps.Sessions
-	g.aliases = aliasRecorder{hasApprovals: deps.Approvals != nil, store: optional[aliasStore](deps.Approvals)}
-
-	if deps.Keys != nil {
-		g.keys = apikeys.New(deps.Keys)
-	}
+	g.keys, g.sessions = apikeys.New(deps.Store.DB()), deps.Store.Cluster
+	g.aliases.store = deps.Store.Approvals
 
 	g.expiries = newExpiryWatch(g.tokens, g.keys, deps.Log)
 	if deps.Registerer != nil {
 		deps.Registerer.MustRegister(g.expiries)
 	}
 
-	if deps.Tokens != nil && deps.Reports != nil {
+	if deps.Tokens != nil {
 		g.activity = newActivityLog(deps, cfg.DefaultTenant)
 	}
 	return g
@@ -57,6 +53,10 @@ func newGate(cfg Config, deps *Deps) *gate {
 // Run keeps the API keys current, and stores their uses and the activity log's counts, until ctx is done. A server with
 // Tokens must run it.
 func (s *Server) Run(ctx context.Context) error {
+	if !s.AsksForTokens() {
+		return nil
+	}
+
 	g := s.gate
 	var wg sync.WaitGroup
 	repeat := func(task string, step func(context.Context) error) {
@@ -68,16 +68,14 @@ func (s *Server) Run(ctx context.Context) error {
 			failing = err != nil
 		}
 	}
-	if g.tokens != nil && g.keys != nil {
-		wg.Go(func() { repeat("read keys", g.keys.Refresh) })
-		wg.Go(func() { repeat("save uses of keys", g.keys.SaveUses) })
-	}
-	if g.activity != nil {
-		repeat("save activity", g.activity.flush)
-		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
-		defer cancel()
-		_ = g.activity.flush(last) // the node is stopping
-	}
+
+	wg.Go(func() { repeat("read keys", g.keys.Refresh) })
+	wg.Go(func() { repeat("save uses of keys", g.keys.SaveUses) })
+	repeat("save activity", g.activity.flush)
+
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
+	defer cancel()
+	_ = g.activity.flush(last) // the node is stopping
 	wg.Wait()
 	return nil
 }

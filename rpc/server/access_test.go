@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -31,6 +32,13 @@ type tokenStore struct {
 }
 
 func (r *tokenStore) tokens() *access.Set { return r.set.Load() }
+
+// deps returns the dependencies of a server that requires these tokens, and has an empty store.
+func (r *tokenStore) deps() Deps {
+	deps := emptyDeps(r.t, &fakeExec{})
+	deps.Tokens = r.tokens
+	return deps
+}
 
 // add creates a token.
 func (r *tokenStore) add(id, tenant string, roles access.Roles, notAfter time.Time) string {
@@ -152,7 +160,7 @@ func TestTenantOfToken(t *testing.T) {
 			t.Errorf("header %q: tenant %s, want %s", c.header, got, c.tenant)
 		}
 	}
-	n := len(w.exec.commands())
+	n, reads := len(w.exec.commands()), w.engine.countReads(nil)
 	stranger := w.client(t, client.WithToken(shop), client.WithTenant("other"))
 	_, err := stranger.Release(t.Context(), release)
 	if e := refusal(t, err); e.Code != connect.CodePermissionDenied || e.Reason() != ledger.PermissionDenied || e.Detail.GetField() != client.TenantHeader ||
@@ -167,8 +175,8 @@ func TestTenantOfToken(t *testing.T) {
 	if e := refusal(t, err); e.Reason() != ledger.PermissionDenied {
 		t.Errorf("another tenant's budget: %v", e)
 	}
-	if len(w.exec.commands()) != n || len(w.store.tenants) != 0 {
-		t.Errorf("ran %+v, read %v", w.exec.commands()[n:], w.store.tenants)
+	if len(w.exec.commands()) != n || reads.Load() != 0 {
+		t.Errorf("ran %+v, read %d keys", w.exec.commands()[n:], reads.Load())
 	}
 	_, err = w.client(t, client.WithToken(shop)).FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "spring", AmountMinor: 1, Currency: "BRL", IdempotencyKey: "k"})
 	if e := refusal(t, err); e.Error() != "PERMISSION_DENIED: role service of token shop may not call /coffer.v1.BudgetService/FundBudget (allowed: operator, proposer, marketing); use a token with that role and tenant; coffer token new creates one" {
@@ -203,7 +211,7 @@ func TestRevoked(t *testing.T) {
 	r := &tokenStore{t: t}
 	notified, revoked := make(chan struct{}), make(chan struct{})
 	w := newEnvWithDeps(t, func(d *Deps) { d.Tokens = r.tokens })
-	w.store.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
+	w.node.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
 		progress("entries", 1)
 		close(notified)
 		select {
@@ -250,7 +258,7 @@ func TestStreamsEndWithTheirTenant(t *testing.T) {
 			r.entries[0].Tenant = tenant
 			r.load()
 		}
-		s, sent := connect.NewServer(newGate(Config{}, &Deps{Tokens: r.tokens, Log: zerolog.Nop()}).interceptor), 0
+		s, sent := connect.NewServer(newGate(Config{}, new(r.deps())).interceptor), 0
 		cofferv1connect.RegisterEventServiceHandler(s, subscribed(func(send func() error) error {
 			for _, now := range []string{was, access.EveryTenant, "shop", "other"} {
 				moved(now)
@@ -281,10 +289,11 @@ func (idle) Subscribe(ctx context.Context, _ *cofferv1.SubscribeRequest, _ coffe
 }
 
 func TestIdleStreamEndsWithItsToken(t *testing.T) {
+	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		r, info := &tokenStore{t: t}, &connect.CallInfo{}
 		info.RequestHeader().Set(authorization, bearer+r.add("reader", "shop", access.Auditor, time.Now().UTC().Add(time.Minute)))
-		s := connect.NewServer(newGate(Config{}, &Deps{Tokens: r.tokens, Log: zerolog.Nop()}).interceptor)
+		s := connect.NewServer(newGate(Config{}, new(r.deps())).interceptor)
 		cofferv1connect.RegisterEventServiceHandler(s, idle{})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+2*time.Second)
 		defer cancel()
@@ -340,7 +349,7 @@ func TestBesideTheAPI(t *testing.T) {
 	if got := ask(GuardMetrics(nil, metrics), "/metrics", "text/plain", shop); got != http.StatusForbidden {
 		t.Errorf("without tokens: %d", got)
 	}
-	s, err := NewServer(DefaultConfig(), allServices(r))
+	s, err := NewServer(DefaultConfig(), r.deps())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -363,7 +372,7 @@ func TestBesideTheAPI(t *testing.T) {
 // A server with tokens accepts forwarded commands only if it can authenticate other nodes.
 func TestNodesAndTokens(t *testing.T) {
 	r := &tokenStore{t: t}
-	deps := allServices(r)
+	deps := r.deps()
 	deps.Peers = &Peers{Here: &fakeExec{}, Run: 5}
 	if _, err := NewServer(DefaultConfig(), deps); err == nil || !strings.Contains(err.Error(), "no way to authenticate other nodes") {
 		t.Errorf("got %v", err)

@@ -56,7 +56,7 @@ type eventCount struct {
 
 func newActivityLog(deps *Deps, defaultTenant string) *activityLog {
 	return &activityLog{
-		store: deps.Reports, now: deps.Reader.Now, log: deps.Log,
+		store: deps.Store.Reports(), now: deps.Store.Now, log: deps.Log,
 		defaultTenant: cmp.Or(defaultTenant, DefaultConfig().DefaultTenant),
 		counts:        map[report.Activity]*eventCount{},
 	}

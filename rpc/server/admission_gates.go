@@ -21,7 +21,7 @@ const maxCartGates = 16384
 type cartGates struct {
 	shed          map[shedding.Kind]prometheus.Counter
 	maxCheckCalls int
-	distance      func() time.Duration // may be nil
+	distance      func() time.Duration
 
 	mu       sync.Mutex
 	byTenant capped.Map[string, *shedding.Gate]
@@ -38,7 +38,7 @@ func newCartGates(cfg Config, deps *Deps) *cartGates {
 	}
 
 	// A tenant may use half of MaxCalls. Its waiting checks leave a quarter of that to reads and reports of payments.
-	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8, distance: deps.Distance}
+	return &cartGates{shed: shed, maxCheckCalls: cfg.MaxCalls * 3 / 8, distance: deps.Store.Distance}
 }
 
 func (g *cartGates) of(tenant string) *shedding.Gate {
@@ -73,8 +73,7 @@ func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work 
 type gatedExecutor struct {
 	next  Executor
 	gates *cartGates
-	// maybeSkip is Deps.MaybeSkipBenefit, and may be nil.
-	maybeSkip func(*ledger.Command, *ledger.Reply)
+	shard Shard
 }
 
 // DoAll implements Executor.
@@ -91,9 +90,7 @@ func (e gatedExecutor) DoAll(ctx context.Context, cmds []ledger.Command) (replie
 	replies = make([]ledger.Reply, len(cmds))
 	for i := range replies {
 		replies[i].Err = r
-		if e.maybeSkip != nil {
-			e.maybeSkip(&cmds[i], &replies[i])
-		}
+		e.shard.MaybeSkipBenefit(&cmds[i], &replies[i])
 	}
 	return replies
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"net/http"
 	"net/http/httptest"
@@ -12,15 +13,11 @@ import (
 	"connectrpc.com/connect/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
-	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/event"
-	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/ledger/store/outbox"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -28,9 +25,7 @@ import (
 
 // busy is a server whose calls block until the test releases them.
 type busy struct {
-	fakeStore
-	Queue
-	Events
+	BareNode
 	url     string
 	reg     *prometheus.Registry
 	entered chan struct{} // signalled for each admitted call
@@ -42,47 +37,10 @@ func (b *busy) stay() {
 	<-b.hold
 }
 
-func (b *busy) VerifyChain(ctx context.Context, id ledger.BudgetID) (*audit.Replay, error) {
-	return b.Replay(ctx, id, time.Time{})
-}
-
-func (b *busy) Replay(_ context.Context, id ledger.BudgetID, _ time.Time) (*audit.Replay, error) {
-	b.stay()
-	return &audit.Replay{Budget: ledger.Budget{ID: id, Currency: "BRL"}}, nil
-}
-
-func (b *busy) Budget(_ context.Context, id ledger.BudgetID) (*views.Budget, error) {
-	b.stay()
-	return &views.Budget{Budget: ledger.Budget{ID: id, Currency: "BRL"}}, nil
-}
-
 func (b *busy) Audit(context.Context, func(string, uint64)) (*audit.Report, error) {
 	b.stay()
 	return &audit.Report{}, nil
 }
-
-func (b *busy) Evidence(context.Context, ledger.BucketID, uint64, func([]kv.KeyValue) error) error {
-	return nil
-}
-
-func (b *busy) Lease(context.Context, queue.Place, int, time.Duration, string) ([]queue.Task, error) {
-	return nil, nil
-}
-
-func (b *busy) WaitDue(ctx context.Context, _ queue.Place, _ time.Duration) error {
-	<-ctx.Done()
-	return nil
-}
-
-func (b *busy) EndOfEvents(_ context.Context, p uint64) (event.Position, error) {
-	return outbox.StartOfEvents(p), nil
-}
-
-func (b *busy) ReadEvents(_ context.Context, after event.Position, _ *event.Filter, _ int) (outbox.EventPage, error) {
-	return outbox.EventPage{Next: after}, nil
-}
-
-func (b *busy) Wait(uint64) <-chan struct{} { return nil }
 
 // newBusy returns a server with four slots of each kind.
 func newBusy(t *testing.T) *busy {
@@ -94,10 +52,24 @@ func newBusy(t *testing.T) *busy {
 	}}
 	cfg := DefaultConfig()
 	cfg.MaxCommandCalls, cfg.MaxCalls, cfg.MaxScans, cfg.MaxEventStreams, cfg.MaxWorkStreams = 4, 4, 4, 4, 4
-	server, err := NewServer(cfg, Deps{
-		Executor: exec, Reader: b, Lists: b, Previewer: b, Maintainer: b, Queue: b, Events: b, EventSignals: b, Log: zerolog.Nop(), Registerer: b.reg,
-		Status: func(context.Context) Status { return Status{} },
+
+	st := storetest.New(t)
+	for _, tenant := range []string{"hot", "quiet"} {
+		openBudget(st, ledger.BudgetID{Tenant: tenant, Key: "spring"})
+	}
+
+	// A read or a scan of a budget stays in its first read of that budget's row.
+	served, engine := hookReads(st)
+	engine.onRead(func(key []byte) error {
+		if bytes.HasPrefix(key, st.Keys.Table(schema.TableBudget)) {
+			b.stay()
+		}
+		return nil
 	})
+
+	deps := BareDeps(served, exec)
+	deps.Node, deps.Registerer = b, b.reg
+	server, err := NewServer(cfg, deps)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -275,10 +247,9 @@ func TestPanicsTakeNoPlaces(t *testing.T) {
 	cfg.MaxCommandCalls = 1
 	reg := prometheus.NewRegistry()
 	exec := &fakeExec{do: func(ledger.Command) (ledger.Result, error) { panic("a fault") }}
-	server, err := NewServer(cfg, Deps{
-		Executor: exec, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Registerer: reg,
-		Status: func(context.Context) Status { return Status{} },
-	})
+	deps := emptyDeps(t, exec)
+	deps.Registerer = reg
+	server, err := NewServer(cfg, deps)
 	if err != nil {
 		t.Fatal(err)
 	}

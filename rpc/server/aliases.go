@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -20,17 +19,9 @@ const (
 	maxRecentAliases = 10_000
 )
 
-// aliasStore is an Approvals that can count several names as one person.
-type aliasStore interface {
-	AddAliases(ctx context.Context, person string, names []string) error
-}
-
-var _ aliasStore = (*approvals.Approvals)(nil)
-
 // aliasRecorder stores a person's names before they act, without a transaction for each call with a JWT.
 type aliasRecorder struct {
-	hasApprovals bool
-	store        aliasStore // nil if the server has no approvals, or they keep no aliases
+	store *approvals.Approvals
 
 	mu     sync.Mutex
 	recent capped.Map[string, sentAliases]
@@ -42,7 +33,7 @@ type sentAliases struct {
 }
 
 func (r *aliasRecorder) record(ctx context.Context, id access.Identity) error {
-	if len(id.Aliases) == 0 || !r.hasApprovals {
+	if len(id.Aliases) == 0 {
 		return nil
 	}
 
@@ -53,9 +44,6 @@ func (r *aliasRecorder) record(ctx context.Context, id access.Identity) error {
 		return nil
 	}
 
-	if r.store == nil {
-		return errors.New("the store of approvals keeps no aliases")
-	}
 	if err := r.store.AddAliases(ctx, id.Person, id.Aliases); err != nil {
 		return err
 	}

@@ -140,7 +140,7 @@ func (s *keySite) restart() {
 
 	s.registry = prometheus.NewPedanticRegistry()
 	tokens := func() *access.Set { return s.file }
-	s.gate = newGate(Config{}, &Deps{Tokens: tokens, Keys: s.store.DB(), Registerer: s.registry, Log: zerolog.New(&s.log)})
+	s.gate = newGate(Config{}, &Deps{Tokens: tokens, Store: s.store.Store, Registerer: s.registry, Log: zerolog.New(&s.log)})
 	s.check(s.gate.keys.Refresh(s.Context()))
 }
 

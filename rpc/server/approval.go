@@ -9,64 +9,42 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Approvals stores approval policies and requests. *approvals.Approvals implements it. Errors are as for Reader.
-// Implementations must be safe for concurrent use.
-type Approvals interface {
-	Policy(ctx context.Context, tenant string) (*approval.Policy, error)
-	SetPolicy(ctx context.Context, p approval.Policy, by ledger.Caller) (*approval.Policy, error)
-	Get(ctx context.Context, tenant, id string) (*approval.Request, error)
-	List(ctx context.Context, tenant string, st approval.State, p db.Page) (all []*approval.Request, next string, err error)
-	// Vote records an approval or rejection. Once the request has enough approvals, the caller must run its command.
-	Vote(ctx context.Context, tenant, id string, v *approval.Vote) (*approval.Request, error)
-}
-
 type approvalService struct {
-	approvals Approvals
+	store *store.Store
 	// exec runs approved commands on behalf of their proposers.
-	exec  Executor
-	reads Reader
+	exec Executor
 	// auth is used to count possible approvers.
 	auth *authenticator
 	// nonLedgerOps applies approved changes that are not ledger commands.
 	nonLedgerOps map[ledger.Op]func(ctx context.Context, r *approval.Request) error
 	sharing      sharing
-	codes        *coupons.Store
-	privacy      *privacy.Store // may be nil
 }
 
 func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approvalService {
-	nonLedgerOps := map[ledger.Op]func(context.Context, *approval.Request) error{}
-	if deps.Limits != nil {
-		nonLedgerOps[ledger.OpLimit] = redoLimitOrCode(deps.Limits, deps.Coupons)
-	}
-	if deps.hasPayments() {
-		nonLedgerOps[ledger.OpChannel] = deps.PaymentStore.RedoChannel
-		nonLedgerOps[ledger.OpSettlePayment] = deps.Payments.Redo
-	}
-
 	return &approvalService{
-		approvals:    deps.Approvals,
-		exec:         exec,
-		reads:        deps.Reader,
-		auth:         auth,
-		nonLedgerOps: nonLedgerOps,
-		sharing:      newSharing(deps.Sharing),
-		codes:        deps.Coupons,
-		privacy:      deps.Privacy,
+		store: deps.Store,
+		exec:  exec,
+		auth:  auth,
+		nonLedgerOps: map[ledger.Op]func(context.Context, *approval.Request) error{
+			ledger.OpLimit:         redoLimitOrCode(deps.Store.Limits, deps.Store.Coupons),
+			ledger.OpChannel:       deps.Store.Due.RedoChannel,
+			ledger.OpSettlePayment: deps.Payments.Redo,
+		},
+		sharing: sharing{deps.Sharing},
 	}
 }
 
 func (s *approvalService) GetApprovalPolicy(ctx context.Context, _ *cofferv1.GetApprovalPolicyRequest) (*cofferv1.GetApprovalPolicyResponse, error) {
-	p, err := s.approvals.Policy(ctx, tenantOf(ctx))
+	p, err := s.store.Approvals.Policy(ctx, tenantOf(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +59,7 @@ func (s *approvalService) SetApprovalPolicy(ctx context.Context, m *cofferv1.Set
 	if r := s.checkEnoughApprovers(callerFrom(ctx), p.Normalize()); r != nil {
 		return nil, r
 	}
-	policy, err := s.approvals.SetPolicy(ctx, p, callerFrom(ctx).Caller)
+	policy, err := s.store.Approvals.SetPolicy(ctx, p, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +104,7 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 }
 
 func (s *approvalService) ListApprovals(ctx context.Context, m *cofferv1.ListApprovalsRequest) (*cofferv1.ListApprovalsResponse, error) {
-	all, next, err := s.approvals.List(ctx, tenantOf(ctx), convert.ApprovalStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	all, next, err := s.store.Approvals.List(ctx, tenantOf(ctx), convert.ApprovalStates.From(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +119,7 @@ func (s *approvalService) ListApprovals(ctx context.Context, m *cofferv1.ListApp
 	res := &cofferv1.ListApprovalsResponse{NextPageToken: next}
 	for i, r := range all {
 		if visible[i] {
-			res.Approvals = append(res.Approvals, convert.ApprovalOf(s.reads.Now(), r))
+			res.Approvals = append(res.Approvals, convert.ApprovalOf(s.store.Now(), r))
 		}
 	}
 	return res, nil
@@ -160,12 +138,12 @@ func (s *approvalService) visible(ctx context.Context, r *approval.Request) (boo
 	case r.Budget.IsZero():
 		return true, nil
 	}
-	wallet, err := hasKind(ctx, s.reads, r.Budget, ledger.KindWallet)
+	wallet, err := hasKind(ctx, s.store, r.Budget, ledger.KindWallet)
 	return !wallet, err
 }
 
 func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprovalRequest) (*cofferv1.GetApprovalResponse, error) {
-	r, err := s.approvals.Get(ctx, tenantOf(ctx), m.GetApprovalId())
+	r, err := s.store.Approvals.Get(ctx, tenantOf(ctx), m.GetApprovalId())
 	if err != nil {
 		return nil, err
 	}
@@ -177,7 +155,7 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 		return nil, roleDenied(ctx, "may see only requests about campaigns", readerRoles|orderStaff|access.Operator)
 	}
 
-	by, now := callerFrom(ctx), s.reads.Now()
+	by, now := callerFrom(ctx), s.store.Now()
 	denies := func(rejects bool) bool {
 		_, refusal := r.Vote(now, &approval.Vote{Version: r.Version, Person: by.Person, Roles: by.roles.Names(), Rejects: rejects})
 		return refusal != nil && refusal.Code == ledger.PermissionDenied
@@ -188,13 +166,13 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 
 // addReason shows the approver why a refund was requested, which the command itself does not say.
 func (s *approvalService) addReason(ctx context.Context, c *ledger.Command, m *cofferv1.Approval) error {
-	if s.privacy == nil || !c.Op.RefundsOrder() {
+	if !c.Op.RefundsOrder() {
 		return nil
 	}
 
 	reference := schema.ReasonPrefix + schema.RefundReasonID(c.Key.Order, c.ID, c.Op == ledger.OpUndoRefund, c.Correlation)
 	text := reference
-	err := s.privacy.RevealReasons(ctx, tenantOf(ctx), &text)
+	err := s.store.Privacy.RevealReasons(ctx, tenantOf(ctx), &text)
 	if text != reference {
 		m.Values = append(m.Values, &cofferv1.ApprovalValue{Field: "reason", Value: text})
 	}
@@ -205,7 +183,7 @@ func (s *approvalService) addReason(ctx context.Context, c *ledger.Command, m *c
 func (s *approvalService) vote(ctx context.Context, id string, v approval.Vote) (*approval.Request, error) {
 	by := callerFrom(ctx)
 	v.Person, v.Roles = by.Person, by.roles.Names()
-	return s.approvals.Vote(ctx, by.tenant, id, &v)
+	return s.store.Approvals.Vote(ctx, by.tenant, id, &v)
 }
 
 // Approve records an approval and, once the request has enough approvals, runs its command. The command is idempotent,
@@ -217,28 +195,28 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	}
 	res := &cofferv1.ApproveResponse{}
 	// A request to change the policy has no command to run: the vote itself applies the new policy.
-	if st := r.Status(s.reads.Now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
+	if st := r.Status(s.store.Now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
 		if err = s.applyApproved(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
 			return nil, approval.Moved(r) // the request's subject has changed, which voids its approvals
 		}
 		if err != nil {
 			return nil, explainRejection(err)
 		}
-		if r, err = s.approvals.Get(ctx, r.Tenant, r.ID); err != nil {
+		if r, err = s.store.Approvals.Get(ctx, r.Tenant, r.ID); err != nil {
 			return nil, err
 		}
 		if res.Regions, err = s.confirmRegions(ctx, r, res.GetBudget()); err != nil {
 			return nil, err
 		}
 	}
-	res.Approval = convert.ApprovalOf(s.reads.Now(), r)
+	res.Approval = convert.ApprovalOf(s.store.Now(), r)
 	return res, nil
 }
 
 // confirmRegions asks the other regions to apply an approved change that affects them, and returns their confirmations.
 func (s *approvalService) confirmRegions(ctx context.Context, r *approval.Request, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
 	if p := coupons.ProposalOf(r); p != nil {
-		return s.sharing.confirmCode(ctx, s.codes, p.CodeID)
+		return s.sharing.confirmCode(ctx, s.store.Coupons, p.CodeID)
 	}
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
@@ -257,7 +235,7 @@ func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request
 			if err == nil {
 				return nil
 			}
-			if current, getErr := s.approvals.Get(ctx, r.Tenant, r.ID); getErr != nil || current.State != approval.Done {
+			if current, getErr := s.store.Approvals.Get(ctx, r.Tenant, r.ID); getErr != nil || current.State != approval.Done {
 				return err
 			}
 		}
@@ -310,5 +288,5 @@ func (s *approvalService) Reject(ctx context.Context, m *cofferv1.RejectRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.reads.Now(), r)}, nil
+	return &cofferv1.RejectResponse{Approval: convert.ApprovalOf(s.store.Now(), r)}, nil
 }

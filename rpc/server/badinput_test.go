@@ -192,11 +192,14 @@ func TestMadeUpPageTokenIsTheStoresToRefuse(t *testing.T) {
 	w := newEnv(t)
 	_, err := w.client(t).ListBudgets(t.Context(), &cofferv1.ListBudgetsRequest{PageToken: "made-up", PageSize: 7})
 	e := refusal(t, err)
-	if e.Reason() != ledger.BadPageToken || e.Code != connect.CodeInvalidArgument || e.Detail.GetField() != "page_token" || e.Detail.GetValue() != "made-up" {
+	if e.Reason() != ledger.BadPageToken || e.Code != connect.CodeInvalidArgument || e.Detail.GetField() != "page_token" || e.Detail.GetValue() != `"made-up"` {
 		t.Errorf("error is %+v", e.Detail)
 	}
-	if got := w.store.pages[0]; got.Size != 7 || got.Token != "made-up" {
-		t.Errorf("page is %+v", got)
+
+	openBudget(w.store, summer)
+	page, err := w.client(t).ListBudgets(t.Context(), &cofferv1.ListBudgetsRequest{PageSize: 1})
+	if err != nil || len(page.GetBudgets()) != 1 || page.GetNextPageToken() == "" {
+		t.Errorf("a page of one is %v, %v", page, err)
 	}
 }
 
@@ -207,13 +210,16 @@ func TestTenantHeader(t *testing.T) {
 	if status, _ := post(t, w.url+path, body, nil); status != http.StatusOK {
 		t.Errorf("default tenant: %d", status)
 	}
+	reads := w.engine.countReads(w.store.Keys.Budget(ledger.BudgetID{Tenant: "other", Key: "spring"}))
 	status, answer := post(t, w.url+path, body, http.Header{client.TenantHeader: {"other"}})
 	if status != http.StatusNotFound || answer["code"] != "not_found" {
 		t.Errorf("another tenant's budget: %d %v", status, answer)
 	}
-	if got := w.store.tenants; len(got) != 2 || got[0] != "default" || got[1] != "other" {
-		t.Errorf("tenants are %v", got)
+	if n := reads.Load(); n != 1 {
+		t.Errorf("the other tenant's budget was read %d times, want 1", n)
 	}
+
+	reads = w.engine.countReads(nil)
 	for name, bad := range map[string][]string{"empty": {""}, "long": {longID}, "not UTF-8": {"a\xff"}, "two": {"a", "b"}, "control": {"a\tb"}} {
 		status, answer := post(t, w.url+path, body, http.Header{client.TenantHeader: bad})
 		details, _ := answer["details"].([]any)
@@ -226,8 +232,8 @@ func TestTenantHeader(t *testing.T) {
 			t.Errorf("%s: %v", name, debug)
 		}
 	}
-	if len(w.store.tenants) != 2 {
-		t.Errorf("a refused tenant was read: %v", w.store.tenants)
+	if n := reads.Load(); n != 0 {
+		t.Errorf("refused tenants caused %d reads", n)
 	}
 	if _, r := tenantFrom(nil, ""); r == nil || r.Field != client.TenantHeader {
 		t.Errorf("no tenant and no default: %v", r)

@@ -14,7 +14,6 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -56,10 +55,9 @@ func BenchmarkReserve(b *testing.B) {
 	cofferv1connect.RegisterReservationServiceHandler(s, noop{})
 	connecthttp.Mount(bare, s)
 	full := func(tokens Tokens) http.Handler {
-		s, err := NewServer(DefaultConfig(), Deps{
-			Executor: noop{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Registerer: prometheus.NewRegistry(),
-			Status: func(context.Context) Status { return Status{} }, Log: zerolog.Nop(), Tokens: tokens,
-		})
+		deps := emptyDeps(b, noop{})
+		deps.Registerer, deps.Tokens = prometheus.NewRegistry(), tokens
+		s, err := NewServer(DefaultConfig(), deps)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -89,10 +87,9 @@ func BenchmarkReserve(b *testing.B) {
 
 // BenchmarkClient measures a command's cost for one caller and for many callers that share batches.
 func BenchmarkClient(b *testing.B) {
-	s, err := NewServer(DefaultConfig(), Deps{
-		Executor: noop{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Registerer: prometheus.NewRegistry(),
-		Status: func(context.Context) Status { return Status{} }, Log: zerolog.Nop(),
-	})
+	deps := emptyDeps(b, noop{})
+	deps.Registerer = prometheus.NewRegistry()
+	s, err := NewServer(DefaultConfig(), deps)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -128,7 +125,7 @@ func BenchmarkClient(b *testing.B) {
 func BenchmarkAdmit(b *testing.B) {
 	r := &tokenStore{t: b}
 	values := []string{"Bearer " + r.add("checkout", "shop", access.Service, time.Now().Add(time.Hour))}
-	g, info := newGate(DefaultConfig(), &Deps{Tokens: r.tokens}), &connect.CallInfo{}
+	g, info := newGate(DefaultConfig(), new(r.deps())), &connect.CallInfo{}
 	info.RequestHeader().SetValues(authorization, values)
 	b.ReportAllocs()
 	for b.Loop() {

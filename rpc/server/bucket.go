@@ -10,11 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// Loads reports this node's load on each bucket of a budget, by bucket index. shard.Executor implements it.
-type Loads interface {
-	Loads(id ledger.BudgetID) map[uint16]shard.BucketLoad
-}
-
 func (s *budgetService) ReshardBudget(ctx context.Context, m *cofferv1.ReshardBudgetRequest) (*cofferv1.ReshardBudgetResponse, error) {
 	b, replayed, err := s.runExternal(ctx, convert.ReshardOf(tenantOf(ctx), m))
 	if err != nil {
@@ -28,15 +23,11 @@ func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRe
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
-	v, err := s.reads.Budget(ctx, id)
+	v, err := s.store.Budget(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	var loads map[uint16]shard.BucketLoad
-	if s.loads != nil {
-		loads = s.loads.Loads(id)
-	}
-	return bucketStatuses(v, loads), nil
+	return bucketStatuses(v, s.shard.Loads(id)), nil
 }
 
 func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -11,34 +12,13 @@ import (
 
 type budgetService struct {
 	exec    Executor
-	reads   Reader
-	lists   Lists
-	loads   Loads // nil if loads are not reported
-	regions Regions
-	// refreshShare fetches and applies another region's changes to a shared budget.
-	refreshShare func(ctx context.Context, id ledger.BudgetID, region string) error
-	sharing      sharing
-
-	// The optional methods of reads and regions. Each is nil if they are missing.
-	subsets   subsetReader
-	historian historian
-	heir      limitHeir
+	store   *store.Store
+	shard   Shard
+	sharing sharing
 }
 
 func newBudgetService(deps *Deps, exec Executor) *budgetService {
-	return &budgetService{
-		exec:         exec,
-		reads:        deps.Reader,
-		lists:        deps.Lists,
-		loads:        deps.Loads,
-		regions:      deps.Regions,
-		refreshShare: deps.Hear,
-		sharing:      newSharing(deps.Sharing),
-
-		subsets:   optional[subsetReader](deps.Reader),
-		historian: optional[historian](deps.Regions),
-		heir:      optional[limitHeir](deps.Regions),
-	}
+	return &budgetService{exec: exec, store: deps.Store, shard: deps.Shard, sharing: sharing{deps.Sharing}}
 }
 
 // runExternal runs a budget command whose idempotency key was supplied by the caller. It returns the updated budget and
@@ -79,7 +59,7 @@ func (s *budgetService) GetBudget(ctx context.Context, m *cofferv1.GetBudgetRequ
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
-	v, err := s.reads.Budget(ctx, id)
+	v, err := s.store.Budget(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +67,7 @@ func (s *budgetService) GetBudget(ctx context.Context, m *cofferv1.GetBudgetRequ
 }
 
 func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgetsRequest) (*cofferv1.ListBudgetsResponse, error) {
-	views, next, err := listBudgets(ctx, s.reads, s.subsets, ledger.KindPromotion, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	views, next, err := listBudgets(ctx, s.store, ledger.KindPromotion, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +147,7 @@ func (s *budgetService) ListBudgetChanges(ctx context.Context, m *cofferv1.ListB
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
-	changes, next, err := s.reads.Changes(ctx, id, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	changes, next, err := s.store.Changes(ctx, id, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

@@ -21,9 +21,6 @@ func (s *creditService) cardRequest(ctx context.Context, m cardMessage, code str
 		Wallet: ledger.ParseBudget(tenantOf(ctx), m.GetWallet()), Key: m.GetIdempotencyKey(),
 		By: callerFrom(ctx).Caller, Text: code,
 	}
-	if s.cards == nil {
-		return req, &ledger.Rejection{Code: ledger.InvalidArgument, Message: "gift cards are not supported by this server"}
-	}
 	if r := checkBudget(req.Wallet); r != nil && m.GetWallet() != "" {
 		return req, r
 	}
@@ -46,7 +43,7 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if err := s.regions.checkSale(ctx, m.GetCode()); err != nil {
 		return nil, err
 	}
-	card, err := s.cards.SellCard(withAliases(ctx), req, fund, m.GetCustomer())
+	card, err := s.store.SellCard(withAliases(ctx), req, fund, m.GetCustomer())
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +66,7 @@ func (s *creditService) ExtendGiftCard(ctx context.Context, m *cofferv1.ExtendGi
 	if r = cmp.Or(r, c.AcceptCallerKey()); r != nil {
 		return nil, r
 	}
-	if err := s.cards.CheckCardEnd(ctx, req.Wallet, c.Terms.Ends); err != nil {
+	if err := s.store.CheckCardEnd(ctx, req.Wallet, c.Terms.Ends); err != nil {
 		return nil, err
 	}
 	w, res, err := s.runWalletCommand(ctx, c)
@@ -84,7 +81,7 @@ func (s *creditService) ReplaceGiftCard(ctx context.Context, m *cofferv1.Replace
 	if err != nil {
 		return nil, err
 	}
-	card, err := s.cards.ReplaceCard(withAliases(ctx), req, m.GetReason())
+	card, err := s.store.ReplaceCard(withAliases(ctx), req, m.GetReason())
 	if err != nil {
 		return nil, err
 	}

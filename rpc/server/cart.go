@@ -8,7 +8,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -24,35 +23,24 @@ type cartService struct {
 	// ungated is executorChain.ungated. HoldCart enters its gate itself, and must not wait there again for each hold.
 	ungated Executor
 
-	orders  orderReader   // may be nil
-	store   databaseOwner // may be nil
-	checks  codeChecks
+	store   *store.Store
 	wallets walletFinder
 	regions locator
 	terms   termsMemory
 	offers  offerMemory
-
-	recordRefusal func(*ledger.Command, *ledger.Rejection) // may be nil
+	callLog CallLog
 }
-
-// databaseOwner is a CodeChecker that knows the store's format.
-type databaseOwner interface{ DB() *db.DB }
-
-var _ databaseOwner = (*store.Store)(nil)
 
 func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService {
 	return &cartService{
 		gates:   gates,
 		ungated: ungated,
 
-		orders:  optional[orderReader](deps.Reader),
-		store:   optional[databaseOwner](deps.CodeChecker),
-		checks:  newCodeChecks(deps.CodeChecker),
-		wallets: newWalletFinder(deps),
+		store:   deps.Store,
+		wallets: walletFinder{deps.Store},
 		regions: locator{deps.Locator},
-		offers:  offerMemory{source: optional[automaticReader](deps.CodeChecker)},
-
-		recordRefusal: refusalRecorder(deps),
+		offers:  offerMemory{store: deps.Store},
+		callLog: deps.CallLog,
 	}
 }
 
@@ -129,7 +117,7 @@ func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartR
 // peersAreCurrent reports whether all nodes know the internal fields that make a cart cheaper. An older node would refuse
 // them, together with the other commands that are forwarded in the same request.
 func (s *cartService) peersAreCurrent() bool {
-	return s.store != nil && s.store.DB().KnownFormat() >= schema.Format9
+	return s.store.DB().KnownFormat() >= schema.Format9
 }
 
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
@@ -145,7 +133,7 @@ func (s *cartService) holdWhatFits(
 		return nil, err
 	}
 
-	refusals := cartRefusals{record: s.recordRefusal}
+	refusals := cartRefusals{log: s.callLog}
 	for {
 		priced := cart.Price()
 		if !s.peersAreCurrent() {

@@ -21,15 +21,6 @@ const (
 	maxOfferTenants = 4096
 )
 
-// automaticReader is a CodeChecker that knows the automatic campaigns.
-type automaticReader interface {
-	Now() time.Time
-	AutomaticCampaigns(ctx context.Context, tenant string) ([]*ledger.Budget, error)
-	AutomaticChanges(tenant string) uint64
-}
-
-var _ automaticReader = (*store.Store)(nil)
-
 // offer is an automatic campaign. Its funds, its limits and a freeze are decided in the hold.
 type offer struct {
 	id           ledger.BudgetID
@@ -63,21 +54,17 @@ func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartReques
 // exemptHolder removes the ceiling of each campaign that the order holds. A campaign of 20.74 looks sold out because this
 // order holds 20.00 of it, and a reload must not cost the shopper those 20.00.
 func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers []offer) error {
-	var held []ledger.OrderBenefit
-	if s.orders != nil {
-		summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), orderID)
-		if isFailure(err) {
-			return err
-		}
-		if err != nil { // the order is new
-			return nil //nolint:nilerr // the hold repeats any other rejection
-		}
-		held = summary.Order.Benefits
+	summary, err := s.store.OrderSummary(ctx, tenantOf(ctx), orderID)
+	if isFailure(err) {
+		return err
+	}
+	if err != nil { // the order is new
+		return nil //nolint:nilerr // the hold repeats any other rejection
 	}
 
 	for i := range offers {
 		holds := func(b ledger.OrderBenefit) bool { return b.Leg.Held > 0 && b.Leg.Bucket.Budget == offers[i].id }
-		if s.orders == nil || slices.ContainsFunc(held, holds) {
+		if slices.ContainsFunc(summary.Order.Benefits, holds) {
 			offers[i].ceiling = 0
 		}
 	}
@@ -92,7 +79,7 @@ func addOffers(cart *pricing.Cart, offers []offer) {
 
 // offerMemory keeps the automatic campaigns of each active tenant for a second. It is safe for concurrent use.
 type offerMemory struct {
-	source automaticReader // nil if the server has no automatic campaigns
+	store *store.Store
 
 	mu      sync.Mutex
 	tenants capped.Map[string, *offerRead]
@@ -108,16 +95,20 @@ type offerRead struct {
 	err    error
 }
 
+// ForgetOffers makes HoldCart read the automatic campaigns again. It is for a test that replaces the rows of the store
+// without moving its clock.
+func (s *Server) ForgetOffers() {
+	s.offers.mu.Lock()
+	defer s.offers.mu.Unlock()
+	clear(s.offers.tenants)
+}
+
 // isRecent reports whether something that was learned at the time then still counts. A clock may step back.
 func isRecent(then, now time.Time) bool { return now.Sub(then).Abs() < maxOfferAge }
 
 // running returns copies of the tenant's offers that are within their schedule.
 func (s *offerMemory) running(ctx context.Context, tenant string) (running []offer, _ error) {
-	if s.source == nil {
-		return nil, ledger.Invalid("automatic", "true", "false", "is not supported by this server")
-	}
-
-	now := s.source.Now()
+	now := s.store.Now()
 	read := s.recentRead(ctx, tenant, now)
 	select {
 	case <-read.done:
@@ -141,7 +132,7 @@ func (s *offerMemory) running(ctx context.Context, tenant string) (running []off
 
 // recentRead returns a read that has begun within the last second, and after this node's last change.
 func (s *offerMemory) recentRead(ctx context.Context, tenant string, now time.Time) *offerRead {
-	changes := s.source.AutomaticChanges(tenant)
+	changes := s.store.AutomaticChanges(tenant)
 
 	s.mu.Lock()
 	last := s.tenants[tenant]
@@ -156,7 +147,7 @@ func (s *offerMemory) recentRead(ctx context.Context, tenant string, now time.Ti
 
 	// Other carts wait for this read, so it goes on if its own caller leaves. The store bounds its time.
 	defer close(read.done)
-	campaigns, err := s.source.AutomaticCampaigns(context.WithoutCancel(ctx), tenant)
+	campaigns, err := s.store.AutomaticCampaigns(context.WithoutCancel(ctx), tenant)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -193,7 +184,7 @@ func keepCeilings(offers, earlier []offer) {
 // suspend stops offering an amount of a campaign, or more, for a second. Otherwise a campaign with 0.74 left would cost each
 // cart a rejected hold. The next rejection after that second still tells other regions of the demand.
 func (s *offerMemory) suspend(tenant, campaign string, ceiling int64) {
-	now, id := s.source.Now(), ledger.ParseBudget(tenant, campaign)
+	now, id := s.store.Now(), ledger.ParseBudget(tenant, campaign)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -46,10 +46,6 @@ func checkedOf(c *store.CodeCheck) pricing.Checked {
 
 // checkCodes returns a check for each code of the cart.
 func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricing.Cart) ([]store.CodeCheck, error) {
-	if len(cart.Codes) > 0 && s.checks.checker == nil {
-		return nil, ledger.Invalid("codes", "set", "none", "are not supported by this server")
-	}
-
 	var queries []store.CodeQuery
 	attributes := convert.AttributesOf(cart.Attributes)
 	for _, b := range cart.Codes {
@@ -62,7 +58,7 @@ func (s *cartService) checkCodes(ctx context.Context, order string, cart *pricin
 		})
 	}
 
-	checks, errs := s.checks.run(ctx, queries)
+	checks, errs := s.store.CheckCodes(ctx, queries)
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
@@ -80,11 +76,11 @@ func (s *cartService) checkStaysHere(ctx context.Context, order string, redirect
 	}
 
 	isValid := func(c store.CodeCheck) bool { return c.Refusal == nil }
-	if s.orders == nil || slices.ContainsFunc(checks, isValid) {
+	if slices.ContainsFunc(checks, isValid) {
 		return nil
 	}
 
-	_, err := s.orders.OrderSummary(ctx, tenantOf(ctx), order)
+	_, err := s.store.OrderSummary(ctx, tenantOf(ctx), order)
 	switch {
 	case err == nil: // the order has begun here
 		return nil

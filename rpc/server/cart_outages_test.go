@@ -6,30 +6,26 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 )
 
-// cartReads gives a fixed answer to each read of a cart.
-type cartReads struct {
-	Reader
-	check                         store.CodeCheck
-	checkErr, walletErr, orderErr error
+// refusingLocator gives each refused code another refusal, unless that is nil.
+type refusingLocator struct {
+	noRegions
+	refusal *ledger.Rejection
 }
 
-func (r cartReads) CheckCode(context.Context, store.CodeQuery) (store.CodeCheck, error) {
-	return r.check, r.checkErr
-}
-
-func (r cartReads) Budget(context.Context, ledger.BudgetID) (*views.Budget, error) {
-	return nil, r.walletErr
-}
-
-func (r cartReads) OrderSummary(context.Context, string, string) (*order.Summary, error) {
-	return nil, r.orderErr
+func (l refusingLocator) Redirect(_ context.Context, _ []ledger.Command, replies []ledger.Reply) {
+	if l.refusal == nil {
+		return
+	}
+	for i := range replies {
+		replies[i].Err = l.refusal
+	}
 }
 
 // holdCounter counts the commands that it gets, and rejects each with errHeld.
@@ -43,35 +39,54 @@ func (e *holdCounter) DoAll(_ context.Context, cmds []ledger.Command) []ledger.R
 }
 
 func TestCartIsHeldOnlyOnceItsPriceIsKnown(t *testing.T) {
-	outage, missing := &ledger.Rejection{Code: ledger.Unavailable}, &ledger.Rejection{Code: ledger.ReservationNotFound}
-	unknownCode := store.CodeCheck{Refusal: ledger.RefuseCode(ledger.CodeUnknown)}
-	codeAbroad := store.CodeCheck{Refusal: &ledger.Rejection{Code: ledger.WrongRegion, Field: "code"}}
-	homeAbroad := store.CodeCheck{Refusal: &ledger.Rejection{Code: ledger.WrongRegion, Field: "attributes." + ledger.HomeAttribute}}
+	outage := &ledger.Rejection{Code: ledger.Unavailable}
+	codeAbroad := &ledger.Rejection{Code: ledger.WrongRegion, Field: "code"}
+	homeAbroad := &ledger.Rejection{Code: ledger.WrongRegion, Field: "attributes." + ledger.HomeAttribute}
+
+	codes := func(k *schema.Keys) []byte { return k.Table(schema.TableCode) }
+	wallet := func(k *schema.Keys) []byte { return k.Budget(ledger.BudgetID{Tenant: "t", Key: "ann"}) }
+	order := func(k *schema.Keys) []byte { return k.Order("t", "o") }
 
 	for _, c := range []struct {
-		name  string
-		reads cartReads
+		name string
+		// refusal, if set, replaces that of the cart's unknown code.
+		refusal *ledger.Rejection
+		// unreadable, if set, returns the prefix of the keys that cannot be read.
+		unreadable func(*schema.Keys) []byte
+		begun      bool
 		// want is errHeld if the cart goes on without its code and wallet.
 		want *ledger.Rejection
 	}{
-		{"an unknown code", cartReads{check: unknownCode}, errHeld},
-		{"a check that fails", cartReads{checkErr: outage}, outage},
-		{"a check that is refused for now", cartReads{check: store.CodeCheck{Refusal: outage}}, outage},
-		{"a wallet that cannot be read", cartReads{check: unknownCode, walletErr: outage}, outage},
+		{name: "an unknown code", want: errHeld},
+		{name: "a check that fails", unreadable: codes, want: outage},
+		{name: "a check that is refused for now", refusal: outage, want: outage},
+		{name: "a wallet that cannot be read", unreadable: wallet, want: outage},
 
-		{"a code abroad in a new order", cartReads{check: codeAbroad, orderErr: missing}, codeAbroad.Refusal},
-		{"a code abroad in an order that has begun", cartReads{check: codeAbroad}, errHeld},
-		{"a code abroad in an order that cannot be read", cartReads{check: codeAbroad, orderErr: outage}, outage},
-		{"a home abroad", cartReads{check: homeAbroad}, homeAbroad.Refusal},
+		{name: "a code abroad in a new order", refusal: codeAbroad, want: codeAbroad},
+		{name: "a code abroad in an order that has begun", refusal: codeAbroad, begun: true, want: errHeld},
+		{name: "a code abroad in an order that cannot be read", refusal: codeAbroad, unreadable: order, want: outage},
+		{name: "a home abroad", refusal: homeAbroad, begun: true, want: homeAbroad},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			st := storetest.New(t)
+			if budget := (ledger.BudgetID{Tenant: "t", Key: "sale"}); c.begun {
+				openBudget(st, budget)
+				st.Must(holdOf(budget, "o", 10))
+			}
+
+			served, engine := hookReads(st)
+			if c.unreadable != nil {
+				engine.failReads(c.unreadable(st.Keys), outage)
+			}
+
 			var executor holdCounter
-			deps := &Deps{Reader: c.reads, CodeChecker: c.reads}
+			deps := BareDeps(served, &executor)
+			deps.Locator = refusingLocator{refusal: c.refusal}
 
 			m := shoesOnSale()
 			m.Customer, m.UseWallet = "ann", true
 			cart, _ := pricing.New(m)
-			_, err := newCartService(deps, &executor, nil).serveCart(withCaller(t.Context(), &caller{tenant: "t"}), m, cart)
+			_, err := newCartService(&deps, &executor, nil).serveCart(withCaller(t.Context(), &caller{tenant: "t"}), m, cart)
 
 			if !errors.Is(err, c.want) {
 				t.Errorf("the error is %v, want %s", err, c.want.Code)
@@ -84,7 +99,7 @@ func TestCartIsHeldOnlyOnceItsPriceIsKnown(t *testing.T) {
 }
 
 func TestCartWithAValidCodeStaysInItsRegion(t *testing.T) {
-	s := &cartService{orders: cartReads{orderErr: &ledger.Rejection{Code: ledger.ReservationNotFound}}}
+	s := &cartService{store: storetest.New(t).Store}
 	redirect := &ledger.Rejection{Code: ledger.WrongRegion, Field: "code"}
 	ctx := withCaller(t.Context(), &caller{tenant: "t"})
 

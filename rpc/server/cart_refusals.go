@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 )
@@ -16,20 +15,8 @@ const unheldCodeKey = "code"
 // cartRefusals collects what the holds of one HoldCart were refused, so that support staff see each refusal once, however
 // many holds the call has sent.
 type cartRefusals struct {
-	record   func(*ledger.Command, *ledger.Rejection) // may be nil
+	log      CallLog
 	rejected []rejectedBenefit
-}
-
-// refusalRecorder returns the function that records the refusals of carts, or nil. A program that sets only RefusedCheck
-// gets them there.
-func refusalRecorder(deps *Deps) func(*ledger.Command, *ledger.Rejection) {
-	if deps.RefusedInCart != nil || deps.RefusedCheck == nil {
-		return deps.RefusedInCart
-	}
-
-	return func(c *ledger.Command, r *ledger.Rejection) {
-		deps.RefusedCheck(store.CodeQuery{Tenant: c.Key.Tenant, Order: c.Key.Order, Budget: c.Budget, Code: c.Code, Attributes: c.Attributes}, r)
-	}
 }
 
 // rejectedBenefit is a benefit as a reserve, with its latest rejection.
@@ -63,33 +50,29 @@ func benefitIndex(hold *ledger.Command, key string) int {
 
 // recordLeftOut records what is missing from the hold that the order has accepted.
 func (f *cartRefusals) recordLeftOut(hold *ledger.Command, priced *pricing.Priced) {
-	if f.record == nil {
-		return
-	}
-
 	for _, code := range priced.RefusedCodes() {
-		f.record(f.reserveOf(hold, &code), rejectionOfCode(&code))
+		f.log.RefusedInCart(f.reserveOf(hold, &code), rejectionOfCode(&code))
 	}
 
 	// Discounts and store credit. One that has only moved on to its next key was not refused.
 	for _, b := range f.rejected {
 		isLeftOut := benefitIndex(hold, b.reserve.Key.Benefit) < 0 && b.cause.Code != ledger.OperationLimit
 		if b.reserve.Code == "" && isLeftOut {
-			f.record(&b.reserve, b.cause)
+			f.log.RefusedInCart(&b.reserve, b.cause)
 		}
 	}
 }
 
 // recordFailure records the benefits that have made the whole call fail, unless their rejection will pass.
 func (f *cartRefusals) recordFailure(hold *ledger.Command, r *ledger.Rejection) {
-	if f.record == nil || ledger.IsUnconfirmed(r) {
+	if ledger.IsUnconfirmed(r) {
 		return
 	}
 
 	lasting := []ledger.Class{ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState}
 	for _, b := range rejectedBenefits(hold, r) {
 		if slices.Contains(lasting, b.cause.Code.Info().Class) {
-			f.record(&b.reserve, b.cause)
+			f.log.RefusedInCart(&b.reserve, b.cause)
 		}
 	}
 }

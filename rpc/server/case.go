@@ -6,33 +6,16 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/store/cases"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Cases stores the cases that need manual review. *cases.Cases implements it. Errors are *ledger.Rejection.
-// Implementations must be safe for concurrent use.
-type Cases interface {
-	List(ctx context.Context, q cases.Query, p db.Page) (found []casefile.Case, next string, err error)
-	Case(ctx context.Context, tenant, id string) (*casefile.Case, error)
-	// Endings returns the resolutions of recently closed cases of kind k, most frequent first.
-	Endings(ctx context.Context, tenant string, k casefile.Kind) ([]cases.Ending, error)
-	// Dismiss closes a case that needs no action. digest identifies the version that the operator reviewed.
-	Dismiss(ctx context.Context, tenant, id, digest, reason string) (c casefile.Case, replayed bool, err error)
-}
-
 type caseService struct {
 	exec  Executor
-	cases Cases
-	reads Reader
-	// evidence reads the ledger rows that support a case.
-	evidence Maintainer
-	// paymentStore is nil if the node does not store payments.
-	paymentStore PaymentStore
-	orders       Orders
+	store *store.Store
 }
 
 func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequest) (*cofferv1.ListCasesResponse, error) {
@@ -43,7 +26,7 @@ func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesReques
 	if r != nil {
 		return nil, r
 	}
-	found, next, err := s.cases.List(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	found, next, err := s.store.Cases.List(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -56,11 +39,11 @@ func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesReques
 }
 
 func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (*cofferv1.GetCaseResponse, error) {
-	c, err := s.cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
+	c, err := s.store.Cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
 	if err != nil {
 		return nil, err
 	}
-	resolutions, err := s.cases.Endings(ctx, c.Tenant, c.Kind)
+	resolutions, err := s.store.Cases.Endings(ctx, c.Tenant, c.Kind)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +62,7 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 // addOrderDetails adds the suggested repair, timeline and payments of the case's order to res. It adds nothing if the
 // ledger does not have the order.
 func (s *caseService) addOrderDetails(ctx context.Context, c *casefile.Case, res *cofferv1.GetCaseResponse) error {
-	explanation, err := s.reads.Explain(ctx, c.Tenant, c.Order, "")
+	explanation, err := s.store.Explain(ctx, c.Tenant, c.Order, "")
 	if errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound}) {
 		return nil
 	}
@@ -89,12 +72,9 @@ func (s *caseService) addOrderDetails(ctx context.Context, c *casefile.Case, res
 	if cmd, description, ok := explanation.Repair(c); ok {
 		res.Repair, res.RepairText = convert.MessageOf(&cmd), description
 	}
-	timeline := convert.ExplanationOf(s.reads.Now(), explanation)
+	timeline := convert.ExplanationOf(s.store.Now(), explanation)
 	res.Reservations, res.Timeline = timeline.GetReservations(), timeline.GetTimeline()
-	if s.paymentStore == nil {
-		return nil
-	}
-	payments, _, err := s.paymentStore.Payments(ctx, c.Tenant, payments.Query{Order: c.Order}, db.Page{})
+	payments, _, err := s.store.Due.Payments(ctx, c.Tenant, payments.Query{Order: c.Order}, db.Page{})
 	for i := range payments {
 		res.Payments = append(res.Payments, convert.PaymentOf(&payments[i]))
 	}
@@ -102,7 +82,7 @@ func (s *caseService) addOrderDetails(ctx context.Context, c *casefile.Case, res
 }
 
 func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseRequest) (*cofferv1.CloseCaseResponse, error) {
-	cur, err := s.cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
+	cur, err := s.store.Cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +94,7 @@ func (s *caseService) CloseCase(ctx context.Context, m *cofferv1.CloseCaseReques
 			return nil, err
 		}
 	}
-	c, replayed, err := s.cases.Dismiss(ctx, tenantOf(ctx), m.GetCaseId(), m.GetDigest(), m.GetReason())
+	c, replayed, err := s.store.Cases.Dismiss(ctx, tenantOf(ctx), m.GetCaseId(), m.GetDigest(), m.GetReason())
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +112,7 @@ func (s *caseService) acknowledge(ctx context.Context, c *casefile.Case) error {
 }
 
 func (s *caseService) RestoreEvents(ctx context.Context, m *cofferv1.RestoreEventsRequest) (*cofferv1.RestoreEventsResponse, error) {
-	c, err := s.cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
+	c, err := s.store.Cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
 	if err != nil {
 		return nil, err
 	}
@@ -141,11 +121,11 @@ func (s *caseService) RestoreEvents(ctx context.Context, m *cofferv1.RestoreEven
 			return nil, err
 		}
 	}
-	n, err := s.orders.RestoreEvents(ctx, *c)
+	n, err := s.store.Reconciler.RestoreEvents(ctx, *c)
 	if err != nil {
 		return nil, err
 	}
-	if c, err = s.cases.Case(ctx, c.Tenant, c.ID()); err != nil {
+	if c, err = s.store.Cases.Case(ctx, c.Tenant, c.ID()); err != nil {
 		return nil, err
 	}
 	return &cofferv1.RestoreEventsResponse{Case: convert.CaseOf(c), Events: uint32(n)}, nil

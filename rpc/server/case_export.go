@@ -27,7 +27,7 @@ func (s *caseService) ExportCase(ctx context.Context, m *cofferv1.ExportCaseRequ
 		return err
 	}
 	for _, p := range evidenceStarts(ctx, res) {
-		err := s.evidence.Evidence(ctx, p.bucket, p.seq, func(rows []kv.KeyValue) error {
+		err := s.store.Auditor().Evidence(ctx, p.bucket, p.seq, func(rows []kv.KeyValue) error {
 			part := &cofferv1.ExportCaseResponse{Rows: make([]*cofferv1.StoredRow, len(rows))}
 			for i := range rows {
 				part.Rows[i] = &cofferv1.StoredRow{Key: rows[i].Key, Value: rows[i].Value}

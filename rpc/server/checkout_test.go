@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"net/http"
@@ -17,7 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -53,15 +54,22 @@ func onSale(t *testing.T, funds int64, test func(*testing.T, *sale), opts ...cli
 		_, _, err := st.Coupons.Create(t.Context(), coupon.Request{Budget: budget, Text: "SALE", Terms: coupon.Terms{Uses: coupon.Unlimited}})
 		must(err)
 
-		s, reads := &sale{store: st, counts: map[string]int{}}, &fakeStore{}
+		s := &sale{store: st, counts: map[string]int{}}
 		s.exec, err = shard.New(shard.DefaultConfig(), st.Store)
 		must(err)
-		s.server, err = NewServer(DefaultConfig(), Deps{
-			Executor: s, CodeChecker: saleChecker{st.Store, s}, Coupons: st.Coupons, Reader: reads, Lists: reads, Previewer: reads, Maintainer: reads,
-			Status:           func(context.Context) Status { return Status{} },
-			RecordsResent:    st.DB().RecordsResent,
-			MaybeSkipBenefit: s.exec.MaybeSkipBenefit,
+
+		// Each check reads the benefits of its order once.
+		served, engine := hookReads(st)
+		engine.onRead(func(key []byte) error {
+			if bytes.HasPrefix(key, st.Keys.Table(schema.TableReservation)) {
+				s.work(1)
+			}
+			return nil
 		})
+
+		deps := BareDeps(served, s)
+		deps.Shard = s.exec
+		s.server, err = NewServer(DefaultConfig(), deps)
 		must(err)
 
 		s.Client = s.newClient(opts...)
@@ -107,21 +115,6 @@ func (s *sale) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply 
 	s.count("commands", len(cmds))
 	s.work(len(cmds))
 	return s.exec.DoAll(ctx, cmds)
-}
-
-type saleChecker struct {
-	store *store.Store
-	sale  *sale
-}
-
-func (c saleChecker) CheckCode(ctx context.Context, q store.CodeQuery) (store.CodeCheck, error) {
-	c.sale.work(1)
-	return c.store.CheckCode(ctx, q)
-}
-
-func (c saleChecker) CheckCodes(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error) {
-	c.sale.work(len(queries))
-	return c.store.CheckCodes(ctx, queries)
 }
 
 func saleCart(order int) *cofferv1.HoldOrderRequest {

@@ -272,7 +272,7 @@ func TestProgressIsSpaced(t *testing.T) {
 func TestAuditStopsWithItsCaller(t *testing.T) {
 	w := newEnv(t)
 	stopped := make(chan error, 1)
-	w.store.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
+	w.node.audit = func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error) {
 		progress("entries", 1)
 		<-ctx.Done()
 		stopped <- ctx.Err()
@@ -292,7 +292,7 @@ func TestRebuildExpiryStream(t *testing.T) {
 	if err != nil || scanned != 500 || written != 20 {
 		t.Errorf("scanned %d, written %d, error %v", scanned, written, err)
 	}
-	w.store.err = &ledger.Rejection{Code: ledger.Unavailable, Message: "not now"}
+	w.node.err = &ledger.Rejection{Code: ledger.Unavailable, Message: "not now"}
 	_, _, err = w.client(t).RebuildExpiry(t.Context(), nil)
 	if client.ReasonOf(err) != ledger.Unavailable {
 		t.Errorf("error is %v", err)

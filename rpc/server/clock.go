@@ -20,7 +20,7 @@ type TestClock interface {
 }
 
 // Now returns the ledger time, which includes the advances of the test clock.
-func (s *Server) Now() time.Time { return s.now() }
+func (s *Server) Now() time.Time { return s.store.Now() }
 
 func clockAhead(c TestClock) time.Duration {
 	if c == nil {
@@ -34,7 +34,7 @@ func (s *operatorService) GetClock(context.Context, *cofferv1.GetClockRequest) (
 }
 
 func (s *operatorService) readClock() *cofferv1.GetClockResponse {
-	return &cofferv1.GetClockResponse{LedgerTime: timestamppb.New(s.now()), Ahead: durationpb.New(clockAhead(s.clock))}
+	return &cofferv1.GetClockResponse{LedgerTime: timestamppb.New(s.store.Now()), Ahead: durationpb.New(clockAhead(s.clock))}
 }
 
 func (s *operatorService) AdvanceClock(

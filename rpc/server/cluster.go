@@ -63,10 +63,7 @@ func NodeMissing(node string) *ledger.Rejection {
 }
 
 func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetClusterRequest) (*cofferv1.GetClusterResponse, error) {
-	if s.cluster == nil {
-		return &cofferv1.GetClusterResponse{NodeId: s.status(ctx).NodeID}, nil
-	}
-	st, err := s.cluster.Cluster(ctx)
+	st, err := s.node.Cluster(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -82,10 +79,7 @@ func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetCluster
 }
 
 func (s *operatorService) DrainNode(ctx context.Context, m *cofferv1.DrainNodeRequest) (*cofferv1.DrainNodeResponse, error) {
-	if s.cluster == nil {
-		return nil, NodeMissing(m.GetNodeId())
-	}
-	n, err := s.cluster.Drain(ctx, m.GetNodeId(), m.GetUndo())
+	n, err := s.node.Drain(ctx, m.GetNodeId(), m.GetUndo())
 	if err != nil {
 		return nil, err
 	}
@@ -93,10 +87,7 @@ func (s *operatorService) DrainNode(ctx context.Context, m *cofferv1.DrainNodeRe
 }
 
 func (s *operatorService) GoLive(ctx context.Context, _ *cofferv1.GoLiveRequest) (*cofferv1.GoLiveResponse, error) {
-	if s.cluster == nil {
-		return &cofferv1.GoLiveResponse{}, nil
-	}
-	wasStandby, err := s.cluster.GoLive(ctx)
+	wasStandby, err := s.node.GoLive(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,6 @@ import (
 )
 
 type couponService struct {
-	checks  codeChecks
 	store   *store.Store
 	codes   *coupons.Store
 	metrics *metrics
@@ -23,7 +22,7 @@ type couponService struct {
 	carts   *cartGates
 	sharing sharing
 	regions locator
-	refused func(store.CodeQuery, *ledger.Rejection) // may be nil
+	callLog CallLog
 }
 
 // hasRoleOrIsOperator reports whether the caller is an operator or has one of the given roles. If authentication is

@@ -15,42 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
 
-// CodeChecker checks coupon codes. *store.Store implements it. Errors are as for Reader. Implementations must be safe
-// for concurrent use.
-type CodeChecker interface {
-	CheckCode(ctx context.Context, q store.CodeQuery) (store.CodeCheck, error)
-}
-
-// groupChecker is a CodeChecker that takes several queries at once.
-type groupChecker interface {
-	CheckCodes(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error)
-}
-
-var _ groupChecker = (*store.Store)(nil)
-
-// codeChecks checks codes for CouponService and for HoldCart.
-type codeChecks struct {
-	checker CodeChecker  // nil if the server checks no codes
-	group   groupChecker // nil if checker takes one query at a time
-}
-
-func newCodeChecks(checker CodeChecker) codeChecks {
-	return codeChecks{checker: checker, group: optional[groupChecker](checker)}
-}
-
-// run returns a check and an error for each query.
-func (c codeChecks) run(ctx context.Context, queries []store.CodeQuery) ([]store.CodeCheck, []error) {
-	if c.group != nil && len(queries) > 1 {
-		return c.group.CheckCodes(ctx, queries)
-	}
-
-	checks, errs := make([]store.CodeCheck, len(queries)), make([]error, len(queries))
-	for i, q := range queries {
-		checks[i], errs[i] = c.checker.CheckCode(ctx, q)
-	}
-	return checks, errs
-}
-
 func (s *couponService) CheckCode(ctx context.Context, m *cofferv1.CheckCodeRequest) (*cofferv1.CheckCodeResponse, error) {
 	q, r := codeQueryOf(ctx, m)
 	if r != nil {
@@ -102,7 +66,7 @@ func (s *couponService) admitChecks(ctx context.Context, queries []store.CodeQue
 		return nil, nil
 	}
 
-	r := s.carts.do(ctx, shedding.Check, len(queries), func() { checks, errs = s.checks.run(withGuesser(ctx), queries) })
+	r := s.carts.do(ctx, shedding.Check, len(queries), func() { checks, errs = s.store.CheckCodes(withGuesser(ctx), queries) })
 	if r != nil {
 		return nil, slices.Repeat([]error{r}, len(queries))
 	}
@@ -128,8 +92,8 @@ func codeQueryOf(ctx context.Context, m *cofferv1.CheckCodeRequest) (q store.Cod
 // answerCheck returns what the caller may learn from a check, and records a refusal.
 func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, check store.CodeCheck) *cofferv1.CheckCodeResponse {
 	if r := check.Refusal; r != nil {
-		if s.refused != nil && canRedeem(ctx) && (q.Order != "" || len(q.Attributes) > 0) {
-			s.refused(q, r)
+		if canRedeem(ctx) && (q.Order != "" || len(q.Attributes) > 0) {
+			s.callLog.RefusedCheck(q, r)
 		}
 		detail := convert.DetailOf(r)
 		if hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {

@@ -6,6 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
@@ -49,7 +50,7 @@ func (s *couponService) UpdateCodeBatch(
 }
 
 // redoLimitOrCode returns the function that applies an approved request of the operation LIMIT.
-func redoLimitOrCode(l Limits, codes *coupons.Store) func(context.Context, *approval.Request) error {
+func redoLimitOrCode(l *limits.Limits, codes *coupons.Store) func(context.Context, *approval.Request) error {
 	return func(ctx context.Context, r *approval.Request) error {
 		switch p := coupons.ProposalOf(r); {
 		case p == nil:

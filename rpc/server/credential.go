@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
 )
@@ -45,12 +46,12 @@ func (c credential) rolesIn(tenant string) access.Roles {
 	return c.tenants[tenant]
 }
 
-// authenticator verifies credentials. Only tokens is required.
+// authenticator verifies credentials. That of GuardMetrics has only tokens.
 type authenticator struct {
 	tokens   Tokens
 	keys     *apikeys.Ring
 	provider access.Provider
-	sessions Sessions
+	sessions *cluster.Cluster
 	aliases  aliasRecorder
 	expiries *expiryWatch
 }
@@ -72,7 +73,7 @@ func (a *authenticator) authenticate(ctx context.Context, values []string) (cred
 	}
 
 	secret, isLogin := sessionSecret(token)
-	if isLogin && a.provider != nil && a.sessions != nil {
+	if isLogin && a.provider != nil {
 		return a.fromSession(ctx, &callSession{secret: secret})
 	}
 

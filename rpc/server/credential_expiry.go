@@ -35,8 +35,8 @@ func identifyToken(e *access.Entry) keyIdentity { return keyIdentity{e.Tenant, e
 //
 // The token file records no uses, so a token that belongs to no person counts as in use for as long as it is listed.
 type expiryWatch struct {
-	tokens Tokens        // nil if authentication is off
-	keys   *apikeys.Ring // may be nil
+	tokens Tokens // nil if authentication is off
+	keys   *apikeys.Ring
 	log    zerolog.Logger
 
 	// The maps are indexed by the credential's ID. Only a caller with the right secret adds to them.

@@ -15,32 +15,19 @@ import (
 // creditService serves wallets and charges. Internally, a wallet is a budget and a charge is an order.
 type creditService struct {
 	exec    Executor
-	reads   Reader
+	store   *store.Store
 	wallets walletFinder
-	cards   *store.Store // nil if the server sells no gift cards
 	metrics *metrics
 	regions locator
-
-	// The optional methods of reads. Each is nil if they are missing.
-	subsets  subsetReader
-	queries  statementQueries
-	byCharge chargeStatements
-	totals   storedTotals
 }
 
 func newCreditService(deps *Deps, exec Executor, m *metrics) *creditService {
 	return &creditService{
 		exec:    exec,
-		reads:   deps.Reader,
-		wallets: newWalletFinder(deps),
-		cards:   deps.Imports,
+		store:   deps.Store,
+		wallets: walletFinder{deps.Store},
 		metrics: m,
 		regions: locator{deps.Locator},
-
-		subsets:  optional[subsetReader](deps.Reader),
-		queries:  optional[statementQueries](deps.Reader),
-		byCharge: optional[chargeStatements](deps.Reader),
-		totals:   optional[storedTotals](deps.Reader),
 	}
 }
 
@@ -59,7 +46,7 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
 	stored := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
-	current := stored.Current(s.reads.Now())
+	current := stored.Current(s.store.Now())
 	current.Wallet = res.Wallet
 	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), &current), res, nil
 }
@@ -128,7 +115,7 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 }
 
 func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWalletsRequest) (*cofferv1.ListWalletsResponse, error) {
-	wallets, next, err := listBudgets(ctx, s.reads, s.subsets, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	wallets, next, err := listBudgets(ctx, s.store, ledger.KindWallet, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -200,13 +187,13 @@ func (s *creditService) GetJob(ctx context.Context, m *cofferv1.GetJobRequest) (
 	if r := checkKey(key); r != nil {
 		return nil, r
 	}
-	row, err := s.reads.Charge(ctx, key.Tenant, key.Order)
+	row, err := s.store.Charge(ctx, key.Tenant, key.Order)
 	if err != nil {
 		return nil, err
 	}
-	explanation, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
+	explanation, err := s.store.Explain(ctx, key.Tenant, key.Order, key.Benefit)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetJobResponse{Attempts: convert.ChargesOf(s.reads.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
+	return &cofferv1.GetJobResponse{Attempts: convert.ChargesOf(s.store.Now(), row), Timeline: convert.TimelineOf(explanation)}, nil
 }

@@ -18,22 +18,6 @@ import (
 // maxTotalledPages bounds the pages of rows behind one page of totals.
 const maxTotalledPages = 10
 
-// chargeStatements is implemented by a [Reader] that can group a statement's rows by charge.
-type chargeStatements interface {
-	StatementByCharge(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (v *views.Statement, next string, err error)
-}
-
-// statementQueries is implemented by a [Reader] that can also read a statement backwards, by day and from the archive.
-type statementQueries interface {
-	QueryStatement(ctx context.Context, q views.StatementQuery, p db.Page) (v *views.Statement, next string, err error)
-	StatementByDay(ctx context.Context, q views.StatementQuery, zone *time.Location, p db.Page) (v *views.Statement, next string, err error)
-}
-
-// storedTotals is implemented by a [Reader] that keeps the totals of large wallets.
-type storedTotals interface {
-	StatementTotals(ctx context.Context, q views.StatementQuery, attribute string, zone *time.Location, p db.Page) (v *views.Statement, next string, err error)
-}
-
 // statementRequest is a valid request for a statement.
 type statementRequest struct {
 	views.StatementQuery
@@ -94,21 +78,10 @@ func (s *creditService) statementPage(ctx context.Context, req statementRequest)
 }
 
 func (s *creditService) readStatement(ctx context.Context, req statementRequest) (*views.Statement, string, error) {
-	canQuery, canGroup := s.queries != nil, s.byCharge != nil
-
-	switch {
-	case canQuery && req.zone != nil:
-		return s.queries.StatementByDay(ctx, req.StatementQuery, req.zone, req.page)
-	case canQuery:
-		return s.queries.QueryStatement(ctx, req.StatementQuery, req.page)
-	case req.WithArchive:
-		return nil, "", ledger.Invalid("include_archive", "true", "false, without newest_first and by_day", "is not supported by this server")
-	case !req.ByCharge:
-		return s.reads.Statement(ctx, req.Wallet, req.From, req.Cutoff, req.page)
-	case canGroup:
-		return s.byCharge.StatementByCharge(ctx, req.Wallet, req.From, req.Cutoff, req.page)
+	if req.zone != nil {
+		return s.store.StatementByDay(ctx, req.StatementQuery, req.zone, req.page)
 	}
-	return nil, "", ledger.Invalid("by_job", "true", "false", "is not supported by this server")
+	return s.store.QueryStatement(ctx, req.StatementQuery, req.page)
 }
 
 // statementTotals sums the charges and orders of a statement by the value of an attribute.
@@ -136,13 +109,9 @@ func (s *creditService) statementTotals(ctx context.Context, req statementReques
 
 // addStoredTotals adds a page of a large wallet's totals. It returns nil if the rows must be summed instead.
 func (s *creditService) addStoredTotals(ctx context.Context, req statementRequest, totals statementTotals) (*cofferv1.StatementResponse, error) {
-	if s.totals == nil {
-		return nil, nil
-	}
-
-	v, next, err := s.totals.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+	v, next, err := s.store.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
 	if awaitCutoff(ctx, err) {
-		v, next, err = s.totals.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
+		v, next, err = s.store.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
 	}
 	if err != nil || v == nil {
 		return nil, err
@@ -220,11 +189,7 @@ func (t statementTotals) sorted(newestFirst bool) []*cofferv1.StatementTotal {
 
 // lifetime returns a wallet's totals, or nil if they are not known yet.
 func (s *creditService) lifetime(ctx context.Context, v *views.Budget) (*cofferv1.WalletLifetime, error) {
-	if s.cards == nil {
-		return nil, ledger.Invalid("include_lifetime", "true", "false", "is not supported by this server")
-	}
-
-	f, err := s.cards.Reports().Lifetime(ctx, v.ID)
+	f, err := s.store.Reports().Lifetime(ctx, v.ID)
 	if err != nil || f == nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -13,18 +13,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-type customerService struct {
-	store  *privacy.Store
-	reads  Reader
-	codes  *coupons.Store
-	orders orderReader // may be nil
-}
+type customerService struct{ store *store.Store }
 
 func (s *customerService) ExportCustomer(
 	ctx context.Context, m *cofferv1.ExportCustomerRequest, stream cofferv1connect.CustomerServiceExportCustomerServerStream,
 ) error {
 	subject := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetCustomer()}
-	return s.store.Export(ctx, tenantOf(ctx), subject, func(r privacy.Record) error {
+	return s.store.Privacy.Export(ctx, tenantOf(ctx), subject, func(r privacy.Record) error {
 		res, err := s.describe(ctx, r)
 		if err != nil {
 			return err
@@ -38,16 +33,16 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 	res := &cofferv1.ExportCustomerResponse{Kind: r.Kind, Id: r.ID, Text: convert.Text(r.Text)}
 	switch tenant := tenantOf(ctx); r.Kind {
 	case privacy.KindOrder:
-		e, err := s.reads.Explain(ctx, tenant, r.ID, "")
+		e, err := s.store.Explain(ctx, tenant, r.ID, "")
 		if err != nil {
 			return nil, err
 		}
-		res.Order = convert.ExplanationOf(s.reads.Now(), e)
+		res.Order = convert.ExplanationOf(s.store.Now(), e)
 		if res.OrderSummary, err = s.summarize(ctx, r.ID); err != nil {
 			return nil, err
 		}
 	case privacy.KindCode:
-		v, err := s.codes.Get(ctx, tenant, r.ID)
+		v, err := s.store.Coupons.Get(ctx, tenant, r.ID)
 		if errors.Is(err, &ledger.Rejection{Code: ledger.CodeNotFound}) {
 			res.Text = "not yet issued"
 			break
@@ -57,7 +52,7 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 		}
 		res.Coupon = convert.CouponMessage(v, false)
 	case privacy.KindWallet:
-		v, err := s.reads.Wallet(ctx, ledger.ParseBudget(tenant, r.ID))
+		v, err := s.store.Wallet(ctx, ledger.ParseBudget(tenant, r.ID))
 		if err != nil {
 			return nil, err
 		}
@@ -69,11 +64,7 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 // summarize returns what GetOrder says about an order, or nil if it can never show that order. The export still has
 // the order's benefits then.
 func (s *customerService) summarize(ctx context.Context, id string) (*cofferv1.GetOrderResponse, error) {
-	if s.orders == nil {
-		return nil, nil
-	}
-
-	summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), id)
+	summary, err := s.store.OrderSummary(ctx, tenantOf(ctx), id)
 	if err == nil {
 		return convert.OrderSummaryOf(id, summary), nil
 	}
@@ -89,7 +80,7 @@ func (s *customerService) EraseCustomer(
 	ctx context.Context, m *cofferv1.EraseCustomerRequest,
 ) (*cofferv1.EraseCustomerResponse, error) {
 	subject := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetCustomer()}
-	task, err := s.store.Erase(ctx, tenantOf(ctx), m.GetErasureId(), subject, m.GetIgnoreBalances())
+	task, err := s.store.Privacy.Erase(ctx, tenantOf(ctx), m.GetErasureId(), subject, m.GetIgnoreBalances())
 	if err != nil {
 		return nil, err
 	}
@@ -99,7 +90,7 @@ func (s *customerService) EraseCustomer(
 func (s *customerService) GetErasure(
 	ctx context.Context, m *cofferv1.GetErasureRequest,
 ) (*cofferv1.GetErasureResponse, error) {
-	task, err := s.store.Erasure(ctx, tenantOf(ctx), m.GetErasureId())
+	task, err := s.store.Privacy.Erasure(ctx, tenantOf(ctx), m.GetErasureId())
 	if err != nil {
 		return nil, err
 	}
@@ -120,5 +111,6 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 	return m
 }
 
-// Privacy returns [Deps.Privacy], in which the console keeps what must stay out of the ledger. It checks no permissions.
-func (s *Server) Privacy() *privacy.Store { return s.privacy }
+// Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no
+// permissions.
+func (s *Server) Privacy() *privacy.Store { return s.store.Privacy }

@@ -8,6 +8,6 @@ import (
 // The node's implementations must satisfy the service interfaces.
 var (
 	_ Executor   = (*shard.Executor)(nil)
-	_ Reader     = (*audit.Auditor)(nil)
+	_ Shard      = (*shard.Executor)(nil)
 	_ Maintainer = (*audit.Auditor)(nil)
 )

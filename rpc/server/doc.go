@@ -1,12 +1,12 @@
 // Package server implements Coffer's Connect services and their interceptors. It is internal to the server and not
 // public API; applications use package rpc/client.
 //
-// Package server/convert maps messages to and from the domain, and rpc/server/codec decodes requests. Header names and wire
-// limits come from rpc/client. The executor and the store are supplied through small interfaces.
+// Package rpc/server/convert maps messages to and from the domain, and rpc/server/codec decodes requests. Header names and wire
+// limits come from rpc/client.
 //
 //	HTTP ──▶ mux ──▶ observe ──▶ edge ──▶ access ──▶ limits ─▶ validate ──▶ service ──▶ wrappers ──▶ Executor (changes)
 //	          │      metrics,    panics,  token,     slots     schema         │
-//	          │      log         errors   tenant               rules          └────────────────────▶ Reader   (reads)
+//	          │      log         errors   tenant               rules          └────────────────────▶ Store    (reads)
 //	          └────▶ health, reflection
 //
 // One mux serves Connect (binary and JSON), gRPC and gRPC-Web. The figure has the main interceptors, and newInterceptors
@@ -24,7 +24,7 @@
 //	repairGuard          stops the repair of a case if the order no longer needs it       repair.go
 //	standbyExecutor      marks new spending, which a restored store refuses until live    resent.go
 //
-// On a node, standbyExecutor is present only with the setting restore.wait, and Deps.Executor has the four further wrappers
+// standbyExecutor is present only with the setting restore.wait. On a node, Deps.Executor has the four further wrappers
 // of package shard/executors. Behind those, package shard batches the commands, and ledger/store decides and commits each
 // batch in one transaction.
 //
@@ -37,11 +37,14 @@
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
 //
-// # Optional methods
+// # Dependencies
 //
-// The interfaces of [Deps] are released, and cannot gain methods. A later method has its own small interface, which a
-// service's constructor resolves once with optional. If the dependency lacks the method, the field is nil, and the
-// handler takes a slower way to the same result or returns an error.
+// Every service is always registered, and calls the parts of [Deps.Store] directly. An interface in [Deps] stands for
+// something that a node supplies or wraps, such as its executor, its cluster or its connections to other regions. To use
+// another method, add it to the interface. An error of a dependency is a *ledger.Rejection or an internal error.
+//
+// Tests use a real store from package storetest, and make a read fail or wait by wrapping its engine. [BareDeps] stands
+// in for the rest of a node.
 //
 // # Errors
 //

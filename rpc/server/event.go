@@ -27,8 +27,9 @@ const (
 	eventsPerSlot = 32
 )
 
-// Events reads the outbox. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
-type Events interface {
+// eventReader is what a stream reads of *outbox.Outbox. The tests of feeds and cursors choose the positions of events,
+// which an engine does not allow.
+type eventReader interface {
 	// ReadEvents returns a page of the events that follow a cursor. It reads at most the given number of ledger blocks.
 	ReadEvents(ctx context.Context, after event.Position, f *event.Filter, blocks int) (outbox.EventPage, error)
 	// EndOfEvents returns the cursor after a partition's newest event.
@@ -44,9 +45,9 @@ type EventSignals interface {
 }
 
 type eventService struct {
-	events Events
+	events eventReader
 	feeds  *feeds
-	// addAttributes adds each order's attributes to its events. It is nil if the server cannot read attributes.
+	// addAttributes adds each order's attributes to its events.
 	addAttributes func(context.Context, []*event.Event) error
 	// draining is closed when the node drains, which ends the streams.
 	draining <-chan struct{}
@@ -101,9 +102,6 @@ func (s *eventService) Subscribe(ctx context.Context, m *cofferv1.SubscribeReque
 	f, r := filterOf(ctx, m.GetFilter())
 	if r != nil {
 		return r
-	}
-	if f.Attributes && s.addAttributes == nil {
-		return ledger.Invalid("filter.attributes", "true", "false", "is not supported by this server")
 	}
 	from, r := startOf(m.GetStart())
 	if r != nil {

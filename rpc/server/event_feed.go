@@ -27,7 +27,7 @@ const (
 // feeds holds one feed per tenant with open streams. A feed tails each partition once, so another tenant's commit
 // wakes one goroutine rather than every stream.
 type feeds struct {
-	events  Events
+	events  eventReader
 	signals EventSignals
 	memory  *admission.Limit // limits page memory
 

@@ -11,7 +11,7 @@ import (
 
 // retainedEvents has the range of each partition's events.
 type retainedEvents struct {
-	Events
+	eventReader
 	first, last event.Position
 }
 

@@ -20,34 +20,30 @@ type executorChain struct {
 	approved Executor
 }
 
-// newExecutorChain stacks all wrappers of this package on deps.Executor, from the inside out. It leaves out a wrapper
-// whose dependencies are not set.
+// newExecutorChain stacks all wrappers of this package on deps.Executor, from the inside out.
 func newExecutorChain(deps *Deps, gates *cartGates) executorChain {
 	approved := deps.Executor
 
 	// Mark new spending, which a restored store refuses until it is live.
-	if deps.RequireLive != nil {
+	if deps.WaitsForLive {
 		approved = standbyExecutor{next: approved}
 	}
 
 	// Stop the repair of a case if the order no longer needs it.
-	if deps.Orders != nil && deps.Cases != nil {
-		approved = repairGuard{next: approved, orders: deps.Orders, cases: deps.Cases, reads: deps.Reader}
-	}
+	approved = repairGuard{next: approved, store: deps.Store}
 
 	// Name the caller in each command.
-	var attributed Executor = attributingExecutor{next: approved}
+	attributed := attributingExecutor{next: approved}
 
 	// Make new carts and charges wait during an overload.
-	ungated := attributed
-	var gated Executor = gatedExecutor{next: attributed, gates: gates, maybeSkip: deps.MaybeSkipBenefit}
+	gated := gatedExecutor{next: attributed, gates: gates, shard: deps.Shard}
 
 	// Name the right region in the reply to a misdirected command. That may ask other regions, so it is outside the gate.
 	// Only HoldCart, which has entered the gate already, keeps its place there meanwhile.
-	if deps.Locator != nil {
-		ungated = locatingExecutor{next: ungated, regions: deps.Locator}
-		gated = locatingExecutor{next: gated, regions: deps.Locator}
+	return executorChain{
+		gated:      locatingExecutor{next: gated, regions: deps.Locator},
+		ungated:    locatingExecutor{next: attributed, regions: deps.Locator},
+		attributed: attributed,
+		approved:   approved,
 	}
-
-	return executorChain{gated: gated, ungated: ungated, attributed: attributed, approved: approved}
 }

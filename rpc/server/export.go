@@ -131,7 +131,7 @@ func exportName(dataset string, q *reports.Query) string {
 // exportFile is an io.Writer that sends a file to the caller.
 type exportFile struct {
 	stream  cofferv1connect.ReportServiceExportServerStream
-	privacy *privacy.Store // may be nil
+	privacy *privacy.Store
 	query   reports.Query
 	format  tabular.Format
 	name    string

@@ -35,14 +35,14 @@ func refersToReason(column *string) bool {
 
 // revealingWriter passes rows on in order, with the text of their reasons. From the first reference on, rows wait.
 type revealingWriter[T any] struct {
-	store   *privacy.Store // may be nil
+	store   *privacy.Store
 	next    func(*T) error
 	waiting []T
 }
 
 func (w *revealingWriter[T]) write(ctx context.Context, row *T) error {
 	columns := reasonColumns(row)
-	mustWait := len(w.waiting) > 0 || w.store != nil && slices.ContainsFunc(columns[:], refersToReason)
+	mustWait := len(w.waiting) > 0 || slices.ContainsFunc(columns[:], refersToReason)
 	if !mustWait {
 		return w.next(row)
 	}

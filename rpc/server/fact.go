@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -22,14 +23,9 @@ type Facts interface {
 	Resolve(ctx context.Context, id fact.ID, reason string) (fact.Row, bool, error)
 }
 
-// FactLists lists facts. *due.Store implements it.
-type FactLists interface {
-	Facts(ctx context.Context, tenant string, state fact.State, p db.Page) (facts []fact.Row, next string, err error)
-}
-
 type factService struct {
 	facts   Facts
-	lists   FactLists
+	lists   *due.Store
 	metrics *metrics
 	regions locator
 }

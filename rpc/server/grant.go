@@ -28,11 +28,11 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 	return s.runWalletCommand(ctx, c)
 }
 
-// checkIsWallet returns the error of [Reader.Wallet], without reading all grants of a wallet.
+// checkIsWallet returns the error of [views.Views.Wallet], without reading all grants of a wallet.
 func (s *creditService) checkIsWallet(ctx context.Context, id ledger.BudgetID) error {
-	wallet, err := hasKind(ctx, s.reads, id, ledger.KindWallet)
+	wallet, err := hasKind(ctx, s.store, id, ledger.KindWallet)
 	if err == nil && !wallet {
-		_, err = s.reads.Wallet(ctx, id)
+		_, err = s.store.Wallet(ctx, id)
 	}
 	return err
 }
@@ -121,10 +121,6 @@ func (s *creditService) TransferCredits(ctx context.Context, m *cofferv1.Transfe
 }
 
 func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRequest) (*cofferv1.RedeemCodeResponse, error) {
-	if s.cards == nil {
-		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Message: "redeeming into wallets is not supported by this server"}
-	}
-
 	fund, r := convert.GrantOf(tenantOf(ctx), &cofferv1.GrantRequest{
 		Wallet: m.GetWallet(), IdempotencyKey: m.GetIdempotencyKey(), AmountMinor: m.GetAmountMinor(), Currency: m.GetCurrency(),
 		ExpireTime: m.GetExpireTime(), ExpiresIn: m.GetExpiresIn(), Kinds: m.GetKinds(), Notice: m.GetNotice(), Free: true,
@@ -137,7 +133,7 @@ func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRe
 	}
 
 	fund.By = callerFrom(ctx).Caller
-	redemption, r := s.cards.Redemption(m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
+	redemption, r := s.store.Redemption(m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
 	if r != nil {
 		return nil, r
 	}
@@ -155,7 +151,7 @@ func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRe
 
 // walletAfter reads a wallet after a change. Its error does not claim that nothing was done.
 func (s *creditService) walletAfter(ctx context.Context, id ledger.BudgetID) (*cofferv1.Wallet, error) {
-	v, err := s.reads.Wallet(ctx, id)
+	v, err := s.store.Wallet(ctx, id)
 	if err != nil {
 		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the changed wallet could not be read", Cause: err}
 	}

@@ -31,41 +31,29 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, carts *cartGates, m *metri
 
 	// During a flood, most new work ends here. All later rejections may quote a secret code, and are masked.
 	add(carts.interceptor)
-	add(maskInterceptor(deps.Coupons))
+	add(maskInterceptor(deps.Store.Coupons))
 
 	// A call takes one of its tenant's slots before its message is read and checked against the schema.
 	add(newCallLimits(cfg, deps.Registerer).interceptor)
 	add(validateInterceptor(rules, cfg.MaxMessageBytes))
 
 	// After a restore, the calls that the store has lost go before new spending.
-	restore := restoreGuard{
-		requireLive:   deps.RequireLive,
-		recordsResent: deps.RecordsResent,
-		checksRoles:   requiresTokens,
-	}
-	if deps.RequireLive != nil {
+	restore := restoreGuard{db: deps.Store.DB(), checksRoles: requiresTokens}
+	if deps.WaitsForLive {
 		add(restore.interceptor)
 	}
-	if deps.RecordsResent != nil {
-		add(restore.markInterceptor)
-	}
+	add(restore.markInterceptor)
 
 	// Some permissions depend on the content of the request.
 	if requiresTokens {
-		guard := &requestGuard{reads: deps.Reader, codes: deps.Coupons, approvals: deps.Approvals}
+		guard := &requestGuard{store: deps.Store}
 		add(guard.interceptor)
-	}
-	if g.activity != nil {
 		add(g.activity.interceptor())
 	}
 
 	// The last two keep the text of reasons out of the ledger, and name the region that has what a lookup has missed.
-	if deps.Privacy != nil {
-		add(reasonInterceptor(deps.Privacy))
-	}
-	if deps.Locator != nil {
-		add(locator{deps.Locator}.interceptor)
-	}
+	add(reasonInterceptor(deps.Store.Privacy))
+	add(locator{deps.Locator}.interceptor)
 	return all
 }
 

@@ -2,41 +2,16 @@ package server
 
 import (
 	"context"
-	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Limits stores limits. *limits.Limits implements it. Errors are as for Reader. Implementations must be safe for
-// concurrent use.
-type Limits interface {
-	Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) (created *ledger.Limit, replayed bool, err error)
-	Update(ctx context.Context, tenant, name string, c limits.Change, by ledger.Caller) (*ledger.Limit, error)
-	Delete(ctx context.Context, tenant, name string, by ledger.Caller) error
-	// Redo applies a limit change that was held for approval and has now been approved.
-	Redo(ctx context.Context, r *approval.Request) error
-	Get(ctx context.Context, tenant, name string) (*ledger.Limit, error)
-	List(ctx context.Context, tenant string, p db.Page) (all []*ledger.Limit, next string, err error)
-	// Usage returns how much of a limit the subject with these attributes has used in the period that contains the time.
-	Usage(ctx context.Context, tenant, name string, attributes []ledger.Attribute, at time.Time) (*limits.Usage, error)
-}
-
-// exceptionLister is the optional part of Limits that lists all exceptions of a limit.
-type exceptionLister interface {
-	ListExceptions(ctx context.Context, tenant, name string, p db.Page) (page []ledger.Exception, next string, err error)
-}
-
-var _ exceptionLister = (*limits.Limits)(nil)
-
 type limitService struct {
-	limits     Limits
-	exceptions exceptionLister // nil if limits cannot list them
-	sharing    sharing
+	limits  *limits.Limits
+	sharing sharing
 }
 
 func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitRequest) (*cofferv1.CreateLimitResponse, error) {
@@ -111,11 +86,8 @@ func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsReq
 func (s *limitService) ListLimitExceptions(
 	ctx context.Context, m *cofferv1.ListLimitExceptionsRequest,
 ) (*cofferv1.ListLimitExceptionsResponse, error) {
-	if s.exceptions == nil {
-		return nil, &ledger.Rejection{Code: ledger.Internal, Message: "this server cannot list the exceptions of limits"}
-	}
 
-	page, next, err := s.exceptions.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	page, next, err := s.limits.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

@@ -10,15 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Lists lists and searches orders. *lists.Lists implements it. Errors are as for Reader. Implementations must be safe
-// for concurrent use.
-type Lists interface {
-	// List returns one page of the reservations that match q.
-	List(ctx context.Context, q lists.Query, p db.Page) (lists.Page, error)
-	// Find returns the orders associated with id, which may be an order, payment, refund or correlation ID.
-	Find(ctx context.Context, tenant, id string, p db.Page) (lists.Finding, error)
-}
-
 func (s *reservationService) ListReservations(
 	ctx context.Context, m *cofferv1.ListReservationsRequest,
 ) (*cofferv1.ListReservationsResponse, error) {
@@ -37,14 +28,14 @@ func (s *reservationService) ListReservations(
 	if r != nil {
 		return nil, r
 	}
-	page, err := s.lists.List(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	page, err := s.store.Lists.List(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
 	res := &cofferv1.ListReservationsResponse{NextPageToken: page.Next, Incomplete: page.Incomplete, ArchiveOmitted: page.ArchiveOmitted}
 	for _, f := range page.Found {
 		single := ledger.Reservation{Key: f.Key, Attempts: []ledger.Attempt{*f.Reservation.Attempt(f.Attempt)}}
-		reservations, jobs := convert.ListedOf(s.reads.Now(), &single)
+		reservations, jobs := convert.ListedOf(s.store.Now(), &single)
 		res.Reservations, res.Jobs = append(res.Reservations, reservations...), append(res.Jobs, jobs...)
 	}
 	return res, nil
@@ -64,7 +55,7 @@ func (s *reservationService) FindReservations(
 		NextPageToken: found.Next, RefusedOrderIds: found.Refused, OrderIds: found.Orders, ArchiveOmitted: found.ArchiveOmitted,
 	}
 	for _, f := range found.Reservations {
-		reservations, jobs := convert.ListedOf(s.reads.Now(), f)
+		reservations, jobs := convert.ListedOf(s.store.Now(), f)
 		res.Reservations, res.Jobs = append(res.Reservations, reservations...), append(res.Jobs, jobs...)
 	}
 	return res, nil

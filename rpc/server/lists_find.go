@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -20,21 +19,14 @@ const (
 	maxSearchedFacts = 1000
 )
 
-// attributeFinder extends Lists, whose methods are frozen.
-type attributeFinder interface {
-	FindAttribute(ctx context.Context, tenant string, a ledger.Attribute, limit int) (lists.Finding, error)
-}
-
-var _ attributeFinder = (*lists.Lists)(nil)
-
 func (s *reservationService) find(ctx context.Context, m *cofferv1.FindReservationsRequest) (lists.Finding, error) {
 	if m.GetAttribute() != "" {
 		return s.findAttribute(ctx, m)
 	}
 
-	found, err := s.lists.Find(ctx, tenantOf(ctx), m.GetId(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	found, err := s.store.Lists.Find(ctx, tenantOf(ctx), m.GetId(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	unknown := len(found.Reservations)+len(found.Refused) == 0 && m.GetPageToken() == ""
-	if err == nil && unknown && s.facts != nil {
+	if err == nil && unknown {
 		found.Refused, err = s.ordersWithOpenFact(ctx, m.GetId())
 	}
 	return found, err
@@ -44,19 +36,16 @@ func (s *reservationService) findAttribute(ctx context.Context, m *cofferv1.Find
 	if token := m.GetPageToken(); token != "" {
 		return lists.Finding{}, ledger.Invalid("page_token", ledger.Excerpt(token), "empty", "cannot be combined with attribute")
 	}
-	if s.attributes == nil {
-		return lists.Finding{}, errors.New("find reservations: the server's lists cannot search attributes")
-	}
 
 	attribute := ledger.Attribute{Name: m.GetAttribute(), Value: m.GetId()}
-	return s.attributes.FindAttribute(ctx, tenantOf(ctx), attribute, cmp.Or(int(m.GetPageSize()), defaultFound))
+	return s.store.Lists.FindAttribute(ctx, tenantOf(ctx), attribute, cmp.Or(int(m.GetPageSize()), defaultFound))
 }
 
 // ordersWithOpenFact returns the orders on which a payment or refund has not had its effect. One that has moved nothing,
 // such as a second payment, has no ledger entry, so the order index does not know its ID.
 func (s *reservationService) ordersWithOpenFact(ctx context.Context, id string) (orders []string, err error) {
 	for _, state := range []fact.State{fact.Pending, fact.Exception} {
-		facts, _, err := s.facts.Facts(ctx, tenantOf(ctx), state, db.Page{Size: maxSearchedFacts})
+		facts, _, err := s.store.Due.Facts(ctx, tenantOf(ctx), state, db.Page{Size: maxSearchedFacts})
 		if err != nil {
 			return nil, err
 		}

@@ -26,13 +26,10 @@ type Locator interface {
 	Answer(ctx context.Context, tenant string, question *cofferv1.LocateRequest) (*cofferv1.LocateResponse, error)
 }
 
-// locator wraps a Locator that may be nil. A call that runs no command is located like a command that misses the same.
+// locator locates a call that runs no command like a command that misses the same.
 type locator struct{ Locator }
 
 func (s *ledgerService) Locate(ctx context.Context, m *cofferv1.LocateRequest) (*cofferv1.LocateResponse, error) {
-	if s.regions.Locator == nil {
-		return nil, &ledger.Rejection{Code: ledger.InvalidArgument, Message: "regions are not supported by this server"}
-	}
 	return s.regions.Answer(ctx, tenantOf(ctx), m)
 }
 
@@ -61,7 +58,7 @@ func (l locator) redirect(ctx context.Context, c ledger.Command, reply ledger.Re
 }
 
 func (l locator) checkSale(ctx context.Context, code string) error {
-	if l.Locator == nil || code == "" {
+	if code == "" {
 		return nil
 	}
 	return l.CheckSale(ctx, tenantOf(ctx), code)
@@ -69,7 +66,7 @@ func (l locator) checkSale(ctx context.Context, code string) error {
 
 // checkOrder rejects the read of an order of which this region has only what misdirected calls have left.
 func (l locator) checkOrder(ctx context.Context, id string, s *order.Summary) error {
-	if l.Locator == nil || len(s.Order.Benefits) > 0 || s.Paid > 0 {
+	if len(s.Order.Benefits) > 0 || s.Paid > 0 {
 		return nil
 	}
 
@@ -79,7 +76,7 @@ func (l locator) checkOrder(ctx context.Context, id string, s *order.Summary) er
 
 // checkHome rejects an order whose stated home is another region. It asks nobody.
 func (l locator) checkHome(ctx context.Context, id, home string) error {
-	if l.Locator == nil || home == "" {
+	if home == "" {
 		return nil
 	}
 
@@ -95,17 +92,13 @@ func (l locator) checkHome(ctx context.Context, id, home string) error {
 }
 
 func (l locator) redirectPreview(ctx context.Context, c ledger.Command, p *store.Preview) {
-	if l.Locator != nil && p.Err != nil {
+	if p.Err != nil {
 		p.Reply = l.redirect(ctx, c, p.Reply)
 	}
 }
 
 // redirectChecks amends the refusals of codes that another region has.
 func (l locator) redirectChecks(ctx context.Context, queries []store.CodeQuery, checks []store.CodeCheck) {
-	if l.Locator == nil {
-		return
-	}
-
 	var refused []*store.CodeCheck
 	var cmds []ledger.Command
 	var replies []ledger.Reply
@@ -127,9 +120,6 @@ func (l locator) redirectChecks(ctx context.Context, queries []store.CodeQuery, 
 // ofFacts returns, for each fact that could not be applied, the other region that has its order, or "".
 func (l locator) ofFacts(ctx context.Context, submitted []facts.Submitted) []string {
 	regions := make([]string, len(submitted))
-	if l.Locator == nil {
-		return regions
-	}
 
 	var indexes []int
 	var cmds []ledger.Command

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -14,14 +15,11 @@ import (
 const progressEvery = 200 * time.Millisecond
 
 type operatorService struct {
-	maintain Maintainer
-	status   func(ctx context.Context) Status
-	cluster  Cluster
-	regions  Regions
-	snapshot Snapshot
+	store    *store.Store
+	node     Node
+	snapshot Snapshot // nil if the store has its own backup tools
 	archive  Archive
-	now      func() time.Time
-	clock    TestClock
+	clock    TestClock // nil in production
 }
 
 // Archive forecasts what an archive run would move. *scan.Archive implements it. Implementations must be safe for
@@ -57,7 +55,7 @@ func (s *operatorService) Audit(ctx context.Context, _ *cofferv1.AuditRequest, s
 	ctx, stop := context.WithCancelCause(ctx) // stop the audit if a send fails
 	defer stop(nil)
 	var p progressThrottle
-	report, err := s.maintain.Audit(ctx, func(phase string, done uint64) {
+	report, err := s.node.Audit(ctx, func(phase string, done uint64) {
 		if !p.due(phase) {
 			return
 		}
@@ -79,7 +77,7 @@ func (s *operatorService) RebuildExpiry(
 	defer stop(nil)
 	var p progressThrottle
 	var scanned, written uint64
-	err := s.maintain.RebuildExpiry(ctx, func(scannedSoFar, writtenSoFar uint64) {
+	err := s.node.RebuildExpiry(ctx, func(scannedSoFar, writtenSoFar uint64) {
 		scanned, written = scannedSoFar, writtenSoFar
 		if !p.due("rebuild") {
 			return
@@ -95,7 +93,7 @@ func (s *operatorService) RebuildExpiry(
 }
 
 func (s *operatorService) GetStatus(ctx context.Context, _ *cofferv1.GetStatusRequest) (*cofferv1.GetStatusResponse, error) {
-	st := s.status(ctx)
+	st := s.node.Status(ctx)
 	return &cofferv1.GetStatusResponse{
 		Version: st.Version, NodeId: st.NodeID, Store: st.Store, Draining: st.Draining, QueuedCommands: st.QueuedCommands,
 		OldestOverdueSeconds: st.OldestOverdue.Seconds(), LastExpiryPassSeconds: st.LastExpiryPass.Seconds(),
@@ -103,9 +101,6 @@ func (s *operatorService) GetStatus(ctx context.Context, _ *cofferv1.GetStatusRe
 }
 
 func (s *operatorService) PlanArchive(ctx context.Context, _ *cofferv1.PlanArchiveRequest) (*cofferv1.PlanArchiveResponse, error) {
-	if s.archive == nil {
-		return &cofferv1.PlanArchiveResponse{}, nil
-	}
 	f, err := s.archive.Forecast(ctx)
 	if err != nil {
 		return nil, err

@@ -3,11 +3,9 @@ package server
 import (
 	"cmp"
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/order"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
@@ -103,24 +101,16 @@ func (s *reservationService) keepReason(ctx context.Context, c *ledger.Command, 
 	if reason == "" {
 		return nil
 	}
-	if s.privacy == nil {
-		return ledger.Invalid("reason", "given", "none", "cannot be stored by this server")
-	}
 
 	reason = strings.Join(strings.Fields(reason), " ")
 	if r := cmp.Or(ledger.CheckID("order_id", c.Key.Order), ledger.CheckOptionalID("reason", reason)); r != nil {
 		return r
 	}
 
-	if err := s.privacy.KeepRefundReason(ctx, c, reason, callerFrom(ctx).Person); err != nil {
+	if err := s.store.Privacy.KeepRefundReason(ctx, c, reason, callerFrom(ctx).Person); err != nil {
 		return convert.RejectionOf(err)
 	}
 	return nil
-}
-
-// orderReader extends Reader, whose methods are frozen.
-type orderReader interface {
-	OrderSummary(ctx context.Context, tenant, id string) (*order.Summary, error)
 }
 
 // GetOrder returns the summary of an order.
@@ -131,11 +121,8 @@ func (s *reservationService) GetOrder(
 	if r := ledger.CheckID("order_id", id); r != nil {
 		return nil, r
 	}
-	if s.orders == nil {
-		return nil, errors.New("get order: the server's reader has no whole orders")
-	}
 
-	summary, err := s.orders.OrderSummary(ctx, tenantOf(ctx), id)
+	summary, err := s.store.OrderSummary(ctx, tenantOf(ctx), id)
 	if err != nil {
 		return nil, err
 	}

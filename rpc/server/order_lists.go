@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
@@ -13,27 +12,16 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// debtReader extends Reader, whose methods are frozen.
-type debtReader interface {
-	Debts(ctx context.Context, tenant string, page db.Page) (debts []fact.Row, next string, err error)
-	Buyers(ctx context.Context, facts []fact.Row) ([]views.Buyer, error)
-}
-
-var _ debtReader = (*views.Views)(nil)
-
 func (s *reservationService) ListOwingOrders(
 	ctx context.Context, m *cofferv1.ListOwingOrdersRequest,
 ) (*cofferv1.ListOwingOrdersResponse, error) {
-	if s.debts == nil {
-		return nil, errors.New("list owing orders: the server's reader has no debts")
-	}
 
-	debts, next, err := s.debts.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	debts, next, err := s.store.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
 
-	buyers, err := s.debts.Buyers(ctx, debts)
+	buyers, err := s.store.Buyers(ctx, debts)
 	if err != nil {
 		return nil, err
 	}
@@ -50,27 +38,16 @@ func (s *reservationService) ListOwingOrders(
 	return res, nil
 }
 
-// collectionReader extends Reader likewise.
-type collectionReader interface {
-	Collections(ctx context.Context, tenant string, page db.Page) (open []fact.Row, next string, err error)
-	Buyers(ctx context.Context, facts []fact.Row) ([]views.Buyer, error)
-}
-
-var _ collectionReader = (*views.Views)(nil)
-
 func (s *reservationService) ListOrdersToCollect(
 	ctx context.Context, m *cofferv1.ListOrdersToCollectRequest,
 ) (*cofferv1.ListOrdersToCollectResponse, error) {
-	if s.collections == nil {
-		return nil, errors.New("list orders to collect: the server's reader has no collections")
-	}
 
-	open, next, err := s.collections.Collections(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	open, next, err := s.store.Collections(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
 
-	buyers, err := s.collections.Buyers(ctx, open)
+	buyers, err := s.store.Buyers(ctx, open)
 	if err != nil {
 		return nil, err
 	}
@@ -87,27 +64,16 @@ func (s *reservationService) ListOrdersToCollect(
 	return res, nil
 }
 
-// paidOrderReader extends Reader likewise.
-type paidOrderReader interface {
-	PaidOrders(ctx context.Context, q views.OrderQuery, page db.Page) (views.OrderPage, error)
-}
-
-var _ paidOrderReader = (*views.Views)(nil)
-
 func (s *reservationService) ListOrders(ctx context.Context, m *cofferv1.ListOrdersRequest) (*cofferv1.ListOrdersResponse, error) {
-	if s.paidOrders == nil {
-		return nil, errors.New("list orders: the server's reader has no paid orders")
-	}
-
 	// Another node's clock may be ahead of this one.
-	latest := s.reads.Now().Add(time.Minute)
+	latest := s.store.Now().Add(time.Minute)
 	period, r := report.ParsePeriod(m.GetPeriodStart(), m.GetPeriodEnd(), m.GetTimeZone(), latest)
 	if r != nil {
 		return nil, r
 	}
 
 	q := views.OrderQuery{Tenant: tenantOf(ctx), Customer: m.GetCustomer(), Period: period}
-	page, err := s.paidOrders.PaidOrders(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	page, err := s.store.PaidOrders(ctx, q, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}

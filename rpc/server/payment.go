@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	paymentstore "github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
@@ -33,24 +34,9 @@ type Payments interface {
 	CloseStatement(ctx context.Context, st payment.Statement, token string) (missing int, next string, err error)
 }
 
-// PaymentStore reads payments and stores channels. *due.Store implements it.
-type PaymentStore interface {
-	Payment(ctx context.Context, k paymentstore.Key) (*paymentstore.View, error)
-	Payments(ctx context.Context, tenant string, q paymentstore.Query, p db.Page) (all []payment.Payment, next string, err error)
-	SetChannel(ctx context.Context, c payment.Channel, by ledger.Caller) (payment.Channel, error)
-	Channel(ctx context.Context, tenant, name string) (*paymentstore.ChannelView, error)
-	Channels(ctx context.Context, tenant string, p db.Page) (all []payment.Channel, next string, err error)
-	DeleteChannel(ctx context.Context, tenant, name string, by ledger.Caller) error
-	// RedoChannel applies a channel change that was held for approval and has now been approved.
-	RedoChannel(ctx context.Context, r *approval.Request) error
-	Statements(ctx context.Context, tenant, channel string, p db.Page) (all []payment.Statement, next string, err error)
-	// ResolveStatement records an operator's resolution of a statement's bookings that match no payment.
-	ResolveStatement(ctx context.Context, tenant, channel, id, reason string) (payment.Statement, error)
-}
-
 type paymentService struct {
 	payments Payments
-	store    PaymentStore
+	store    *due.Store
 }
 
 func paymentKeyOf(ctx context.Context, id string) paymentstore.Key {

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -19,10 +17,9 @@ import (
 // peerServer starts a server that accepts forwarded commands.
 func peerServer(t *testing.T, exec Executor, allow func(*http.Request) bool) string {
 	t.Helper()
-	s, err := NewServer(DefaultConfig(), Deps{
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(),
-		Status: func(context.Context) Status { return Status{NodeID: "n2"} }, Peers: &Peers{Here: exec, Run: 5, Allow: allow},
-	})
+	deps := emptyDeps(t, &fakeExec{})
+	deps.Peers = &Peers{Here: exec, Run: 5, Allow: allow}
+	s, err := NewServer(DefaultConfig(), deps)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,7 +88,10 @@ func TestPeerClient(t *testing.T) {
 	}
 }
 
-type fakeCluster struct{ asked []string }
+type fakeCluster struct {
+	BareNode
+	asked []string
+}
 
 func (*fakeCluster) Cluster(context.Context) (ClusterStatus, error) {
 	return ClusterStatus{
@@ -144,13 +144,11 @@ func TestPeerReportsContention(t *testing.T) {
 
 func TestClusterStatus(t *testing.T) {
 	f := &fakeCluster{}
-	deps := Deps{
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(),
-		Status: func(context.Context) Status { return Status{NodeID: "lone"} }, Cluster: f,
-	}
+	deps := emptyDeps(t, &fakeExec{})
+	deps.Node = f
 	for _, withCluster := range []bool{true, false} {
 		if !withCluster {
-			deps.Cluster = nil
+			deps.Node = BareNode{Reported: Status{NodeID: "lone"}}
 		}
 		s, err := NewServer(DefaultConfig(), deps)
 		if err != nil {

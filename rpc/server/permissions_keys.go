@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -203,23 +204,15 @@ func checkResponse(k *apikeys.Key, response any) error {
 	return nil
 }
 
-// subsetReader is a Reader that can list only some budgets.
-type subsetReader interface {
-	BudgetsAmong(context.Context, []ledger.BudgetID, ledger.BudgetKind, db.Page) ([]views.Budget, string, error)
-}
-
-// listBudgets lists the budgets or wallets that the caller may see. subsets may be nil.
-func listBudgets(ctx context.Context, reads Reader, subsets subsetReader, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
+// listBudgets lists the budgets or wallets that the caller may see.
+func listBudgets(ctx context.Context, st *store.Store, kind ledger.BudgetKind, p db.Page) ([]views.Budget, string, error) {
 	by := callerFrom(ctx)
 	if by.key.Restricted() {
-		if subsets == nil {
-			return nil, "", keyDenied(by.key, "is restricted to some budgets, and this server can list only all of them")
-		}
-		return subsets.BudgetsAmong(ctx, coveredBy(by.key), kind, p)
+		return st.BudgetsAmong(ctx, coveredBy(by.key), kind, p)
 	}
 
 	if kind == ledger.KindWallet {
-		return reads.Wallets(ctx, by.tenant, p)
+		return st.Wallets(ctx, by.tenant, p)
 	}
-	return reads.Budgets(ctx, by.tenant, p)
+	return st.Budgets(ctx, by.tenant, p)
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
@@ -23,11 +23,7 @@ import (
 
 // requestGuard checks the permissions that depend on a request's content: those of restricted keys, marketing,
 // support and limiter. It costs other callers nothing.
-type requestGuard struct {
-	reads     Reader
-	codes     *coupons.Store // may be nil
-	approvals Approvals      // may be nil
-}
+type requestGuard struct{ store *store.Store }
 
 func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
@@ -50,7 +46,7 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 
 		// A role such as checkout or region reads no customers in general, but gets the whole result of its own calls.
 		campaignsOnly := seesOnlyCampaigns(by.roles) && by.roles&permissions[spec.Procedure].roles == marketingRole
-		r := redactor{reads: g.reads, key: by.key, campaignsOnly: campaignsOnly}
+		r := redactor{store: g.store, key: by.key, campaignsOnly: campaignsOnly}
 		if r.campaignsOnly || r.key.Restricted() {
 			return r.serve(ctx, spec, stream, next)
 		}
@@ -184,7 +180,7 @@ func (g *requestGuard) objectToKind(ctx context.Context, request any, kind ledge
 	}
 
 	for _, id := range budgets {
-		found, err := hasKind(ctx, g.reads, id, kind)
+		found, err := hasKind(ctx, g.store, id, kind)
 		if err != nil {
 			return "", err
 		}
@@ -196,8 +192,8 @@ func (g *requestGuard) objectToKind(ctx context.Context, request any, kind ledge
 }
 
 // hasKind reports whether a budget exists and is of the given kind.
-func hasKind(ctx context.Context, reads Reader, id ledger.BudgetID, kind ledger.BudgetKind) (bool, error) {
-	b, err := reads.Budget(ctx, id)
+func hasKind(ctx context.Context, st *store.Store, id ledger.BudgetID, kind ledger.BudgetKind) (bool, error) {
+	b, err := st.Budget(ctx, id)
 	if isFailure(err) {
 		return false, err
 	}
@@ -235,29 +231,29 @@ func (g *requestGuard) budgetOf(
 	ctx context.Context, f protoreflect.FieldDescriptor, value string,
 ) (none ledger.BudgetID, err error) {
 	tenant, name := tenantOf(ctx), f.Name()
-	if name == "code" && f.ContainingMessage().Fields().ByName("code_id") != nil && g.codes != nil {
+	if name == "code" && f.ContainingMessage().Fields().ByName("code_id") != nil {
 		name = "code_id"
-		if value, err = g.codes.LatestID(ctx, tenant, value); err != nil {
+		if value, err = g.store.Coupons.LatestID(ctx, tenant, value); err != nil {
 			return none, err
 		}
 	}
 	switch {
 	case name == "budget", name == "wallet", name == "reversal_sink":
 		return ledger.ParseBudget(tenant, value), nil
-	case name == "code_id" && g.codes != nil:
-		code, err := g.codes.Get(ctx, tenant, value)
+	case name == "code_id":
+		code, err := g.store.Coupons.Get(ctx, tenant, value)
 		if err != nil {
 			return none, err
 		}
 		return code.Budget, nil
-	case name == "batch_id" && g.codes != nil:
-		batch, err := g.codes.Batch(ctx, tenant, value)
+	case name == "batch_id":
+		batch, err := g.store.Coupons.Batch(ctx, tenant, value)
 		if err != nil {
 			return none, err
 		}
 		return batch.Budget, nil
-	case name == "approval_id" && g.approvals != nil:
-		r, err := g.approvals.Get(ctx, tenant, value)
+	case name == "approval_id":
+		r, err := g.store.Approvals.Get(ctx, tenant, value)
 		if err != nil || !r.Command.Op.OnBudget() {
 			return none, err
 		}

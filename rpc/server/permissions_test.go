@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"io"
 	"slices"
 	"strings"
@@ -12,11 +11,6 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
-	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
@@ -252,7 +246,7 @@ func TestEveryProcedureHasARow(t *testing.T) {
 			t.Errorf("health, reflection and the schema's rules do not know %s", name)
 		}
 	}
-	server, err := NewServer(DefaultConfig(), allServices(&tokenStore{t: t}))
+	server, err := NewServer(DefaultConfig(), (&tokenStore{t: t}).deps())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -265,29 +259,6 @@ func TestEveryProcedureHasARow(t *testing.T) {
 	}
 	if n != len(all) {
 		t.Errorf("%d of %d procedures are served", n, len(all))
-	}
-}
-
-// anySinks embeds an alias because a method has the interface's name.
-type anySinks struct{ sinksAlias }
-
-type sinksAlias interface{ Sinks }
-
-type anySagas struct{ Sagas }
-
-type anyApprovals struct{ Approvals }
-
-// allServices returns stub dependencies that enable every service.
-func allServices(r *tokenStore) Deps {
-	return Deps{
-		Imports:  &store.Store{},
-		Reports:  &reports.Reports{},
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Limits: struct{ Limits }{}, Maintainer: &fakeStore{}, Status: func(context.Context) Status { return Status{} },
-		Queue: struct{ Queue }{}, Cases: struct{ Cases }{}, Facts: struct{ Facts }{}, FactLists: struct{ FactLists }{}, Sagas: anySagas{}, SagaLists: struct{ SagaLists }{},
-		Payments: struct{ Payments }{}, PaymentStore: struct{ PaymentStore }{},
-		Approvals: anyApprovals{}, Coupons: &coupons.Store{}, Privacy: &privacy.Store{},
-		Events: struct{ Events }{}, EventSignals: struct{ EventSignals }{}, Sinks: anySinks{}, SinkDrivers: struct{ SinkDrivers }{},
-		Tokens: r.tokens, Keys: &db.DB{},
 	}
 }
 
@@ -319,7 +290,7 @@ func TestRoles(t *testing.T) {
 		set, _ := access.ParseRole(role)
 		tokens[role+" *"], tokens[role+" shop"] = r.add(role+"-all", "*", set, time.Time{}), r.add(role+"-shop", "shop", set, time.Time{})
 	}
-	s, err := NewServer(DefaultConfig(), allServices(r))
+	s, err := NewServer(DefaultConfig(), r.deps())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -10,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/internal/invariant"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -22,10 +20,9 @@ func TestPlainJSONAllocations(t *testing.T) {
 	if invariant.Enabled {
 		t.Skip("the race detector makes sync.Pool drop items")
 	}
-	s, err := NewServer(DefaultConfig(), Deps{
-		Executor: noop{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Registerer: prometheus.NewRegistry(),
-		Status: func(context.Context) Status { return Status{} }, Log: zerolog.Nop(),
-	})
+	deps := emptyDeps(t, noop{})
+	deps.Registerer = prometheus.NewRegistry()
+	s, err := NewServer(DefaultConfig(), deps)
 	if err != nil {
 		t.Fatal(err)
 	}

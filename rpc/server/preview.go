@@ -4,16 +4,9 @@ import (
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
-
-// Previewer computes a command's result without applying it. *store.Store implements it. Errors are as for Reader.
-// Implementations must be safe for concurrent use.
-type Previewer interface {
-	Preview(ctx context.Context, c ledger.Command) (store.Preview, error)
-}
 
 // Preview returns what a command would do. It asks the store directly, and passes no executor.
 func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewRequest) (*cofferv1.PreviewResponse, error) {
@@ -22,7 +15,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 		return nil, err
 	}
 
-	preview, err := s.preview.Preview(withGuesser(ctx), c)
+	preview, err := s.store.Preview(withGuesser(ctx), c)
 	if err != nil {
 		return nil, err
 	}
@@ -40,7 +33,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 
 // commandToPreview returns the command in m, or the command of the approval request that m names.
 func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.PreviewRequest) (ledger.Command, error) {
-	if id := m.GetApprovalId(); id != "" && s.approvals != nil {
+	if id := m.GetApprovalId(); id != "" {
 		return s.proposedCommand(ctx, id)
 	}
 
@@ -70,7 +63,7 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 
 // proposedCommand returns the command of an approval request.
 func (s *reservationService) proposedCommand(ctx context.Context, id string) (ledger.Command, error) {
-	request, err := s.approvals.Get(ctx, tenantOf(ctx), id)
+	request, err := s.store.Approvals.Get(ctx, tenantOf(ctx), id)
 	if err != nil {
 		return ledger.Command{}, err
 	}

@@ -10,39 +10,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/queues"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Queue stores queued tasks. *due.Store implements it. Errors are *ledger.Rejection. Implementations must be safe for
-// concurrent use.
-type Queue interface {
-	Enqueue(ctx context.Context, reqs []queue.Request) ([]queues.Enqueued, error)
-	// Lease leases up to n due tasks of queue p to a worker, for the duration d.
-	Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Task, error)
-	// HeldTasks reports which of the given leases are still held. The argument maps each task to its lease token.
-	HeldTasks(ctx context.Context, leases map[queue.Key]string) (map[queue.Key]bool, error)
-	// WaitDue blocks until a task of queue p may be due or the timeout has elapsed.
-	WaitDue(ctx context.Context, p queue.Place, timeout time.Duration) error
-	// ExtendTask extends a task's lease.
-	ExtendTask(ctx context.Context, k queue.Key, token string, d time.Duration) (queue.Decision, error)
-	CompleteTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
-	FailTask(ctx context.Context, k queue.Key, token, reason string, permanent bool) (queue.Decision, error)
-	// ReturnTask ends a task's lease without counting an attempt.
-	ReturnTask(ctx context.Context, k queue.Key, token string) (queue.Decision, error)
-	// ReplayTask requeues a dead letter.
-	ReplayTask(ctx context.Context, k queue.Key) (queue.Decision, error)
-	DiscardTask(ctx context.Context, k queue.Key, reason string) (queue.Decision, error)
-	// GetTask returns one task. ListTasks lists a queue's tasks, and DeadTasks lists its dead letters.
-	GetTask(ctx context.Context, k queue.Key) (*queue.Task, error)
-	ListTasks(ctx context.Context, p queue.Place, state queue.State, page db.Page) (tasks []queue.Task, next string, err error)
-	DeadTasks(ctx context.Context, p queue.Place, page db.Page) (tasks []queue.Task, next string, err error)
-	Queues(ctx context.Context, tenant string, page db.Page) (stats []queues.Stats, next string, err error)
-}
-
 type queueService struct {
-	queue    Queue
+	queue    *due.Store
 	metrics  *metrics
 	notifier notifier
 	// draining is closed when the node drains, which ends the streams.

@@ -10,7 +10,10 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/queue"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
@@ -168,27 +171,43 @@ func TestWorkReturnsWhatNobodyReads(t *testing.T) {
 	}
 }
 
-// leavingQueue loses its worker during the commit of a lease.
-type leavingQueue struct {
-	Queue
+// leavingEngine loses a worker during each commit.
+type leavingEngine struct {
+	kv.Store
 	leave func()
 }
 
-func (q leavingQueue) Lease(ctx context.Context, p queue.Place, n int, d time.Duration, worker string) ([]queue.Task, error) {
-	tasks, err := q.Queue.Lease(ctx, p, n, d, worker)
-	q.leave()
+func (e *leavingEngine) Begin(ctx context.Context) (kv.Tx, error) {
+	tx, err := e.Store.Begin(ctx)
+	return leavingTx{tx, e.leave}, err
+}
+
+type leavingTx struct {
+	kv.Tx
+	leave func()
+}
+
+func (t leavingTx) Commit(ctx context.Context) (kv.Stamp, error) {
+	stamp, err := t.Tx.Commit(ctx)
+	t.leave()
 	if ctx.Err() != nil {
-		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown} // as an engine does
+		return stamp, &ledger.Rejection{Code: ledger.OutcomeUnknown} // as an engine does
 	}
-	return tasks, err
+	return stamp, err
 }
 
 func TestWorkReturnsWhatItLeasesAsTheWorkerLeaves(t *testing.T) {
 	w := newQueueEnv(t)
 	w.enqueue("a")
+
+	engine := &leavingEngine{Store: w.store.DB().KV, leave: func() {}}
+	st := storetest.Open(t, engine, store.Options{Prefix: w.store.DB().Keys.Prefix, Now: w.store.Now})
 	ctx, leave := context.WithCancel(t.Context())
+	defer leave()
+	engine.leave = leave
+
 	stream := workStream{
-		service: &queueService{queue: leavingQueue{w.store.Due, leave}}, held: map[queue.Key]string{},
+		service: &queueService{queue: st.Due}, held: map[queue.Key]string{},
 		leaseParams: leaseParams{place: queue.Place{Tenant: "default", Queue: "q"}, maxTasks: 1, worker: "w1", lease: time.Hour},
 		stream:      sendFunc(func(*cofferv1.WorkResponse) error { return nil }),
 	}

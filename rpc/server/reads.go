@@ -7,22 +7,16 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/calls"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 type ledgerService struct {
+	store   *store.Store
 	regions locator
-	reads   Reader
-	orders  Orders
-	// cases is nil if the node does not store cases.
-	cases Cases
-	// refusals reads the log of rejected orders. It is nil if the node keeps no such log.
-	refusals *calls.Calls
-	// flushCalls, if not nil, writes the node's buffered records of an order's duplicate and rejected commands.
-	flushCalls func(ctx context.Context, tenant, order string)
+	callLog CallLog
 }
 
 func (s *ledgerService) ListEntries(ctx context.Context, m *cofferv1.ListEntriesRequest) (*cofferv1.ListEntriesResponse, error) {
@@ -35,7 +29,7 @@ func (s *ledgerService) ListEntries(ctx context.Context, m *cofferv1.ListEntries
 		b := uint16(m.GetBucket()) // cannot overflow: the schema's validation rules bound the bucket number
 		bucket = &b
 	}
-	entries, next, err := s.reads.Entries(ctx, id, bucket, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	entries, next, err := s.store.Entries(ctx, id, bucket, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
@@ -55,9 +49,9 @@ func (s *ledgerService) Replay(ctx context.Context, m *cofferv1.ReplayRequest) (
 	if r != nil {
 		return nil, r
 	}
-	replay, err := s.reads.Replay(ctx, id, cutoff)
+	replay, err := s.store.Auditor().Replay(ctx, id, cutoff)
 	if awaitCutoff(ctx, err) {
-		replay, err = s.reads.Replay(ctx, id, cutoff)
+		replay, err = s.store.Auditor().Replay(ctx, id, cutoff)
 	}
 	if err != nil {
 		return nil, err
@@ -84,7 +78,7 @@ func (s *ledgerService) VerifyChain(ctx context.Context, m *cofferv1.VerifyChain
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
-	replay, err := s.reads.VerifyChain(ctx, id)
+	replay, err := s.store.Auditor().VerifyChain(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -100,15 +94,13 @@ func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrd
 	if r := checkKey(toValidate); r != nil {
 		return nil, r
 	}
-	if s.flushCalls != nil {
-		s.flushCalls(ctx, key.Tenant, key.Order)
-	}
-	e, err := s.reads.Explain(ctx, key.Tenant, key.Order, key.Benefit)
+	s.callLog.FlushOrder(ctx, key.Tenant, key.Order)
+	e, err := s.store.Explain(ctx, key.Tenant, key.Order, key.Benefit)
 	if err != nil {
 		return nil, err
 	}
 	if !hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {
 		e.HideCodeReasons()
 	}
-	return convert.ExplanationOf(s.reads.Now(), e), nil
+	return convert.ExplanationOf(s.store.Now(), e), nil
 }

@@ -4,24 +4,12 @@ import (
 	"context"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/difference"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
-
-// Orders reconciles orders with external records. *reconciler.Reconciler implements it.
-type Orders interface {
-	// All returns one page of the keys of a tenant's orders.
-	All(ctx context.Context, tenant string, p db.Page) (orders []reconciler.Key, next string, err error)
-	// Orders compares the records of each order as of one cutoff time, which it returns. It opens cases for new
-	// differences and closes the cases that are resolved.
-	Orders(ctx context.Context, orders []reconciler.Key, opts reconciler.Look) ([]reconciler.Result, time.Time, error)
-	// RestoreEvents recreates the missing events of an EVENT_GAP case and closes the case.
-	RestoreEvents(ctx context.Context, c casefile.Case) (events int, err error)
-}
 
 // defaultGrace is the default time for which an order must be unchanged before it is reconciled.
 const defaultGrace = 15 * time.Minute
@@ -34,7 +22,7 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 		return nil, r
 	}
 	if opts.Cutoff = cutoff; cutoff.IsZero() && len(m.GetOrders()) == 0 {
-		opts.Cutoff = s.reads.Now().Truncate(time.Second) // a whole second, so that the same cutoff can be used to replay budgets
+		opts.Cutoff = s.store.Now().Truncate(time.Second) // a whole second, so that the same cutoff can be used to replay budgets
 	}
 	if m.GetGrace() != nil {
 		if opts.Grace, r = convert.DurationOf("grace", m.GetGrace()); r != nil {
@@ -51,11 +39,11 @@ func (s *ledgerService) Reconcile(ctx context.Context, m *cofferv1.ReconcileRequ
 		}
 	} else {
 		var err error
-		if orders, res.NextPageToken, err = s.orders.All(ctx, tenant, db.Page{Size: reconciler.MaxOrders, Token: m.GetPageToken()}); err != nil {
+		if orders, res.NextPageToken, err = s.store.Reconciler.All(ctx, tenant, db.Page{Size: reconciler.MaxOrders, Token: m.GetPageToken()}); err != nil {
 			return nil, err
 		}
 	}
-	results, cutoff, err := s.orders.Orders(ctx, orders, opts)
+	results, cutoff, err := s.store.Reconciler.Orders(ctx, orders, opts)
 	if err != nil {
 		return nil, err
 	}

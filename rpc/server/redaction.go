@@ -9,6 +9,7 @@ import (
 	"connectrpc.com/connect/v2"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -25,7 +26,7 @@ func seesOnlyCampaigns(roles access.Roles) bool {
 
 // redactor removes what marketing or a restricted key may not read from the result of a call that it may make.
 type redactor struct {
-	reads         Reader
+	store         *store.Store
 	key           *apikeys.Key // may be nil
 	campaignsOnly bool
 }
@@ -150,6 +151,6 @@ func (r redactor) mayRead(ctx context.Context, id ledger.BudgetID) bool {
 		return true
 	}
 
-	campaign, err := hasKind(ctx, r.reads, id, ledger.KindPromotion)
+	campaign, err := hasKind(ctx, r.store, id, ledger.KindPromotion)
 	return err == nil && campaign
 }

@@ -23,15 +23,15 @@ func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusa
 		return nil, r
 	}
 	res := &cofferv1.ListRefusalsResponse{}
-	if s.refusals != nil && m.GetCustomer() != "" {
-		all, err := s.refusals.RefusalsOf(ctx, budget.Tenant, m.GetCustomer())
+	if m.GetCustomer() != "" {
+		all, err := s.store.Calls.RefusalsOf(ctx, budget.Tenant, m.GetCustomer())
 		if err != nil {
 			return nil, err
 		}
 		res.Refusals = refusalMessages(visibleRefusals(ctx, all))
 	}
-	if s.refusals != nil && m.GetBudget() != "" {
-		all, err := s.refusals.RefusalCounts(ctx, budget)
+	if m.GetBudget() != "" {
+		all, err := s.store.Calls.RefusalCounts(ctx, budget)
 		if err != nil {
 			return nil, err
 		}

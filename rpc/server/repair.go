@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reconciler"
@@ -23,10 +24,8 @@ import (
 // repairGuard is the wrapper that runs the repair of a case only if the order still needs it. A repair may wait days for
 // confirmation or approval, and its order may be refunded in the meantime. All other commands pass unchanged.
 type repairGuard struct {
-	next   Executor
-	orders Orders
-	cases  Cases
-	reads  Reader
+	next  Executor
+	store *store.Store
 }
 
 // DoAll implements Executor.
@@ -94,20 +93,20 @@ func (g repairGuard) closeResolved(ctx context.Context, cmds []ledger.Command, r
 		}
 	}
 	// With an infinite grace period, reconciliation closes the cases that are resolved and opens no new ones.
-	_, _, err := g.orders.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
+	_, _, err := g.store.Reconciler.Orders(ctx, orders, reconciler.Look{Grace: math.MaxInt64})
 	return err
 }
 
 // check returns nil if an open case still needs the repair c, or if c has already run.
 func (g repairGuard) check(ctx context.Context, c *ledger.Command) error {
 	order := c.Key
-	openCases, _, err := g.cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
+	openCases, _, err := g.store.Cases.List(ctx, cases.Query{Tenant: order.Tenant, Order: order.Order, State: casefile.Open}, db.Page{Size: db.MaxPageSize})
 	if err != nil {
 		return err
 	}
 	// Read the order after the cases: if a concurrent duplicate of c has closed the case, the order then shows that
 	// duplicate's receipt.
-	explanation, err := g.reads.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
+	explanation, err := g.store.Explain(ctx, order.Tenant, order.Order, c.Key.Benefit)
 	unknown := errors.Is(err, &ledger.Rejection{Code: ledger.ReservationNotFound})
 
 	switch {

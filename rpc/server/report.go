@@ -14,8 +14,8 @@ import (
 
 type reportService struct {
 	reports  *reports.Reports
-	activity *activityLog   // nil if authentication is off
-	privacy  *privacy.Store // may be nil
+	activity *activityLog // nil if authentication is off
+	privacy  *privacy.Store
 	sharing  sharing
 }
 

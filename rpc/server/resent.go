@@ -18,9 +18,8 @@ import (
 // after the backup is full again. If a new order took it first, the resent order would find it empty, and the shop would
 // have shipped 100.00.
 type restoreGuard struct {
-	requireLive   func(context.Context) error
-	recordsResent func(context.Context) (bool, error)
-	checksRoles   bool
+	db          *db.DB
+	checksRoles bool
 }
 
 // indirectSpending lists the calls that spend without sending a command. A claim could hand out a code that a customer
@@ -40,7 +39,7 @@ func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		callerFrom(ctx).waitsForLive = !resent
 
 		if !resent && slices.Contains(indirectSpending, spec.Procedure) {
-			if err := g.requireLive(ctx); err != nil {
+			if err := g.db.Read(ctx, g.db.RequireLive); err != nil {
 				return err
 			}
 		}
@@ -56,7 +55,7 @@ func (g restoreGuard) markInterceptor(next connect.ServerFunc) connect.ServerFun
 			return next(ctx, spec, stream)
 		}
 
-		records, err := g.recordsResent(ctx)
+		records, err := g.db.RecordsResent(ctx)
 		if err != nil {
 			return err
 		}

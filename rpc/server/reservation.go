@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
@@ -17,43 +17,20 @@ type reservationService struct {
 	*cartService
 
 	// exec is executorChain.gated.
-	exec      Executor
-	reads     Reader
-	lists     Lists
-	preview   Previewer
-	facts     FactLists      // may be nil
-	privacy   *privacy.Store // may be nil
-	approvals Approvals      // may be nil
-	metrics   *metrics
-	regions   locator
-
-	// The optional methods of reads and lists. Each is nil if they are missing.
-	orders      orderReader
-	debts       debtReader
-	collections collectionReader
-	paidOrders  paidOrderReader
-	attributes  attributeFinder
+	exec    Executor
+	store   *store.Store
+	metrics *metrics
+	regions locator
 }
 
 func newReservationService(deps *Deps, gated Executor, carts *cartService, m *metrics) *reservationService {
 	return &reservationService{
 		cartService: carts,
 
-		exec:      gated,
-		reads:     deps.Reader,
-		lists:     deps.Lists,
-		preview:   deps.Previewer,
-		facts:     deps.FactLists,
-		privacy:   deps.Privacy,
-		approvals: deps.Approvals,
-		metrics:   m,
-		regions:   locator{deps.Locator},
-
-		orders:      optional[orderReader](deps.Reader),
-		debts:       optional[debtReader](deps.Reader),
-		collections: optional[collectionReader](deps.Reader),
-		paidOrders:  optional[paidOrderReader](deps.Reader),
-		attributes:  optional[attributeFinder](deps.Lists),
+		exec:    gated,
+		store:   deps.Store,
+		metrics: m,
+		regions: locator{deps.Locator},
 	}
 }
 
@@ -170,16 +147,16 @@ func (s *reservationService) GetReservation(
 		return nil, r
 	}
 
-	reservation, err := s.reads.Reservation(ctx, key)
+	reservation, err := s.store.Reservation(ctx, key)
 	if err != nil {
 		return nil, err
 	}
-	attempts := convert.AttemptsOf(s.reads.Now(), reservation)
+	attempts := convert.AttemptsOf(s.store.Now(), reservation)
 
 	// Only a quote divides a benefit among funders, so other benefits save the second read.
 	hasQuote := slices.ContainsFunc(reservation.Attempts, func(a ledger.Attempt) bool { return a.Quoted() })
 	if hasQuote {
-		allocations, err := s.reads.Allocations(ctx, key)
+		allocations, err := s.store.Allocations(ctx, key)
 		if err != nil {
 			return nil, err
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/saga"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/due"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
@@ -20,15 +21,9 @@ type Sagas interface {
 	Change(ctx context.Context, k saga.Key, change func(now time.Time, s *saga.Saga) *ledger.Rejection) (*saga.Saga, error)
 }
 
-// SagaLists reads sagas. *due.Store implements it.
-type SagaLists interface {
-	Saga(ctx context.Context, k saga.Key) (*saga.Saga, error)
-	Sagas(ctx context.Context, tenant string, st saga.Status, p db.Page) (sagas []*saga.Saga, next string, err error)
-}
-
 type sagaService struct {
 	sagas Sagas
-	lists SagaLists
+	lists *due.Store
 }
 
 func (s *sagaService) StartSaga(ctx context.Context, m *cofferv1.StartSagaRequest) (*cofferv1.StartSagaResponse, error) {

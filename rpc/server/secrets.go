@@ -130,7 +130,7 @@ func (e echoes) mask(ctx context.Context, codes *coupons.Store) {
 // codeMasker returns a function that masks the secret codes in texts. For a caller who may not look codes up, it goes by
 // their shape alone, because it would otherwise confirm guesses.
 func codeMasker(ctx context.Context, codes *coupons.Store, tenant string, mayLookUp bool, texts ...string) func(string) string {
-	if mayLookUp && codes != nil {
+	if mayLookUp {
 		if masker, err := codes.Masker(ctx, tenant, texts...); err == nil {
 			return masker.Replace
 		}
@@ -141,5 +141,5 @@ func codeMasker(ctx context.Context, codes *coupons.Store, tenant string, mayLoo
 // CodeMasker returns a function that masks the secret codes in texts that a person has typed.
 func (s *Server) CodeMasker(ctx context.Context, p *Person, tenant string, texts ...string) func(string) string {
 	mayLookUp := p.May(cofferv1connect.CouponServiceFindGiftCardsProcedure) && cmp.Or(p.Tenant, tenant) == tenant
-	return codeMasker(ctx, s.codes, tenant, mayLookUp, texts...)
+	return codeMasker(ctx, s.store.Coupons, tenant, mayLookUp, texts...)
 }

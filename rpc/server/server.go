@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	connectv1 "connectrpc.com/connect"
 	"connectrpc.com/connect/v2"
@@ -14,9 +13,7 @@ import (
 	"connectrpc.com/grpchealth"
 	"connectrpc.com/grpcreflect/v2"
 
-	"github.com/coffer-ledger/coffer/ledger/store/coupons"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
-	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/rpc/server/codec"
 )
 
@@ -38,14 +35,12 @@ type Server struct {
 	gate  *gate
 	carts *cartGates
 
-	ready    func() bool // may be nil
-	draining <-chan struct{}
+	offers *offerMemory // that of HoldCart
 
-	terminal access.TerminalProvider // nil if the command line cannot log in
-	now      func() time.Time        // the ledger time
-	clock    TestClock               // nil in production
-	codes    *coupons.Store          // may be nil
-	privacy  *privacy.Store          // may be nil
+	store    *store.Store
+	node     Node
+	draining <-chan struct{}
+	clock    TestClock // nil in production
 }
 
 // NewServer validates cfg and deps and returns a Server. It starts no goroutines.
@@ -69,13 +64,10 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		mountPeers: peerMounter(&deps, m),
 		gate:       newGate(cfg, &deps),
 		carts:      newCartGates(cfg, &deps),
-		ready:      deps.Ready,
+		store:      deps.Store,
+		node:       deps.Node,
 		draining:   deps.Leaving,
-		terminal:   optional[access.TerminalProvider](deps.Provider),
-		now:        deps.Reader.Now,
 		clock:      deps.TestClock,
-		codes:      deps.Coupons,
-		privacy:    deps.Privacy,
 	}
 
 	// A call passes the interceptors, and reaches its handler in one of the services.
@@ -111,7 +103,7 @@ func (s *Server) Mount(mux connecthttp.ServeMux) {
 	}
 
 	mountAPIDocs(mux)
-	mux.Handle(grpchealth.NewHandler(healthChecker{ready: s.ready}, connectv1.WithReadMaxBytes(maxHealthRequestBytes)))
+	mux.Handle(grpchealth.NewHandler(healthChecker{ready: s.node.Ready}, connectv1.WithReadMaxBytes(maxHealthRequestBytes)))
 }
 
 // mountAPI mounts the services, with bounds on the memory of their messages and on the life of their streams.
@@ -154,7 +146,7 @@ func (h healthChecker) Check(_ context.Context, req *grpchealth.CheckRequest) (*
 		return nil, connectv1.NewError(connectv1.CodeNotFound, errors.New("no such service"))
 	}
 
-	if h.ready != nil && !h.ready() {
+	if !h.ready() {
 		return &grpchealth.CheckResponse{Status: grpchealth.StatusNotServing}, nil
 	}
 	return &grpchealth.CheckResponse{Status: grpchealth.StatusServing}, nil

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,7 +16,6 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -143,70 +141,11 @@ func TestBuckets(t *testing.T) {
 	}
 	w := newEnv(t)
 	res, err := w.client(t).GetBuckets(t.Context(), "spring")
-	if err != nil || len(res.GetBuckets()) != 2 || res.GetBuckets()[0].GetShare() != 1 || res.GetBuckets()[0].GetCommands() != 0 {
+	if err != nil || len(res.GetBuckets()) != 1 || res.GetBuckets()[0].GetShare() != 1 || res.GetBuckets()[0].GetCommands() != 0 {
 		t.Errorf("without loads: %v, %v", res, err)
 	}
 	if _, err := w.client(t).GetBuckets(t.Context(), "none"); refusal(t, err).Detail.GetReason() != "BUDGET_NOT_FOUND" {
 		t.Errorf("of no budget: %v", err)
-	}
-}
-
-func TestReadViews(t *testing.T) {
-	w := newEnv(t)
-	c := w.client(t)
-	ctx := t.Context()
-	b, err := c.GetBudget(ctx, "spring")
-	if err != nil || b.GetBudget().GetBalances().GetReservedMinor() != 40 || len(b.GetBuckets()) != 2 || !b.GetBuckets()[1].GetUnallocated() ||
-		b.GetBuckets()[0].GetLastSeq() != 7 {
-		t.Errorf("budget %v: %v", b, err)
-	}
-	attempts, err := c.GetReservation(ctx, "o", "b")
-	if err != nil || len(attempts) != 2 || attempts[0].GetAttempt() != 1 || attempts[0].GetReceipts()[0].GetRejection() != "INSUFFICIENT_BUDGET" ||
-		len(attempts[0].GetReceipts()[0].GetRequestHash()) != 32 {
-		t.Errorf("attempts %v: %v", attempts, err)
-	}
-	listed, err := c.ListReservations(ctx, &cofferv1.ListReservationsRequest{
-		Budget: "spring", State: cofferv1.ReservationState_RESERVATION_STATE_EXPIRED, OlderThan: durationpb.New(time.Minute), NewestFirst: true, PageSize: 2,
-	})
-	want := lists.Query{Budget: ledger.BudgetID{Tenant: "default", Key: "spring"}, State: ledger.StateExpired, OlderThan: time.Minute, NewestFirst: true}
-	if err != nil || !reflect.DeepEqual(w.store.query, want) || listed.GetNextPageToken() != "more" || len(listed.GetReservations()) != 1 || len(listed.GetJobs()) != 1 ||
-		listed.GetReservations()[0].GetAttempt() != 2 || listed.GetJobs()[0].GetJobId() != "j" || len(listed.GetJobs()[0].GetReceipts()) != 0 {
-		t.Errorf("listed %v after %+v: %v", listed, w.store.query, err)
-	}
-	found, err := c.FindReservations(ctx, &cofferv1.FindReservationsRequest{Id: "p-1"})
-	if err != nil || len(found.GetReservations()) != 2 || found.GetReservations()[0].GetOrderId() != "p-1" || !slices.Equal(found.GetRefusedOrderIds(), []string{"o-9"}) {
-		t.Errorf("found %v: %v", found, err)
-	}
-	entries, err := c.ListEntries(ctx, &cofferv1.ListEntriesRequest{Budget: "spring", Bucket: proto.Uint32(256)})
-	if err != nil || *w.store.bucket != 256 {
-		t.Fatalf("entries: %v", err)
-	}
-	if e := entries.GetEntries()[0]; e.GetType() != cofferv1.EntryType_ENTRY_TYPE_MOVE_OUT || e.GetDelta().GetFundedMinor() != -5 || e.GetPeer() != "spring#1" {
-		t.Errorf("entry is %v", e)
-	}
-	if _, err = c.ListEntries(ctx, &cofferv1.ListEntriesRequest{Budget: "spring"}); err != nil || w.store.bucket != nil {
-		t.Errorf("all buckets: %v, %v", w.store.bucket, err)
-	}
-	replay, err := c.Replay(ctx, &cofferv1.ReplayRequest{Budget: "spring", CutoffTime: timestamppb.New(epoch)})
-	if err != nil || replay.GetOk() || !w.store.cutoff.Equal(epoch) || replay.GetBuckets()[0].GetStored().GetAvailableMinor() != 2 || replay.GetTotal().GetFundedMinor() != 3 {
-		t.Errorf("replay %v: %v", replay, err)
-	}
-	chain, err := c.VerifyChain(ctx, "spring")
-	if err != nil || chain.GetOk() || chain.GetBuckets()[0].GetBlocks() != 2 || chain.GetBuckets()[0].GetHeadHash()[0] != 0xab ||
-		!w.store.cutoff.IsZero() || chain.GetBuckets()[0].GetProblem() == "" {
-		t.Errorf("chain %v: %v", chain, err)
-	}
-	explained, err := c.ExplainOrder(ctx, "o", "")
-	if err != nil || explained.GetTimeline()[0].GetOperation() != cofferv1.Operation_OPERATION_EXPIRE || len(explained.GetReservations()) != 2 {
-		t.Errorf("explanation %v: %v", explained, err)
-	}
-	if e := explained.GetTimeline()[1]; e.GetCount() != 3 || !e.GetLastTime().AsTime().Equal(epoch.Add(time.Second)) || e.GetReason() != "ILLEGAL_STATE" ||
-		!slices.Equal(e.GetCorrelationIds(), []string{"c-2", "c-1"}) {
-		t.Errorf("refused commands are %v", e)
-	}
-	status, err := c.GetStatus(ctx)
-	if err != nil || status.GetNodeId() != "n1" || status.GetOldestOverdueSeconds() != 1.5 {
-		t.Errorf("status %v: %v", status, err)
 	}
 }
 
@@ -231,8 +170,7 @@ func TestOverdueHold(t *testing.T) {
 
 func TestCutoffInTheFutureIsTheStoresToRefuse(t *testing.T) {
 	w := newEnv(t)
-	w.store.err = &ledger.Rejection{Code: ledger.CutoffInFuture, Field: "cutoff_time", Value: "2100-01-01", Limit: "now", Message: "has not passed"}
-	_, err := w.client(t).Replay(t.Context(), &cofferv1.ReplayRequest{Budget: "spring", CutoffTime: timestamppb.New(epoch)})
+	_, err := w.client(t).Replay(t.Context(), &cofferv1.ReplayRequest{Budget: "spring", CutoffTime: timestamppb.New(epoch.Add(time.Hour))})
 	if e := refusal(t, err); e.Reason() != ledger.CutoffInFuture || e.Code != connect.CodeInvalidArgument || e.Detail.GetField() != "cutoff_time" {
 		t.Errorf("error is %+v", e)
 	}
@@ -293,8 +231,8 @@ func TestPanicFailsItsOwnCallAlone(t *testing.T) {
 
 func TestInfrastructureFailureIsLoggedOnceAndNotTold(t *testing.T) {
 	w := newEnv(t)
-	w.store.err = errors.New("open /var/secret: i/o error")
-	_, err := w.client(t).GetBudget(t.Context(), "spring")
+	w.node.err = errors.New("open /var/secret: i/o error")
+	_, err := w.client(t).GetCluster(t.Context())
 	if e := refusal(t, err); e.Code != connect.CodeInternal || strings.Contains(err.Error(), "secret") || e.Unknown {
 		t.Errorf("error is %v", err)
 	}
@@ -304,7 +242,7 @@ func TestInfrastructureFailureIsLoggedOnceAndNotTold(t *testing.T) {
 			defects = append(defects, line)
 		}
 	}
-	if len(defects) != 1 || !strings.Contains(defects[0], "/var/secret") || !strings.Contains(defects[0], "BudgetService/GetBudget") {
+	if len(defects) != 1 || !strings.Contains(defects[0], "/var/secret") || !strings.Contains(defects[0], "OperatorService/GetCluster") {
 		t.Errorf("logged %q", defects)
 	}
 }

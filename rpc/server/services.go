@@ -8,8 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
-// A service whose dependencies are not set is not registered, and its calls are unimplemented.
-
 // services lists the services reported by health checks and reflection.
 var services = []string{
 	cofferv1connect.BudgetServiceName,
@@ -36,142 +34,79 @@ var services = []string{
 // registerCommandServices registers the services that send commands, each at its entrance of the chain.
 func (s *Server) registerCommandServices(deps *Deps, chain executorChain, m *metrics) {
 	carts := newCartService(deps, chain.ungated, s.carts)
+	s.offers = &carts.offers
+
 	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, chain.gated, carts, m))
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.gated, m))
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, newBudgetService(deps, chain.attributed))
-
-	if deps.Cases != nil {
-		cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{
-			exec:         chain.attributed,
-			cases:        deps.Cases,
-			reads:        deps.Reader,
-			evidence:     deps.Maintainer,
-			paymentStore: deps.PaymentStore,
-			orders:       deps.Orders,
-		})
-	}
-
-	if deps.Approvals != nil {
-		cofferv1connect.RegisterApprovalServiceHandler(s.rpc, newApprovalService(deps, chain.approved, &s.gate.authenticator))
-	}
+	cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{exec: chain.attributed, store: deps.Store})
+	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, newApprovalService(deps, chain.approved, &s.gate.authenticator))
 }
 
 // registerWorkServices registers the services of tasks, facts, payments and sagas. The commands that result from their
 // calls come from their dependencies, and pass no wrapper of this package.
 func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
-	if deps.Queue != nil {
-		cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: deps.Queue, metrics: m, draining: deps.Leaving})
-	}
+	due := deps.Store.Due
 
-	if deps.Facts != nil && deps.FactLists != nil {
-		cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{
-			facts:   deps.Facts,
-			lists:   deps.FactLists,
-			metrics: m,
-			regions: locator{deps.Locator},
-		})
-	}
-
-	if deps.hasPayments() {
-		cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{payments: deps.Payments, store: deps.PaymentStore})
-	}
-
-	if deps.Sagas != nil && deps.SagaLists != nil {
-		cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: deps.SagaLists})
-	}
+	cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: due, metrics: m, draining: deps.Leaving})
+	cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, lists: due, metrics: m, regions: locator{deps.Locator}})
+	cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{payments: deps.Payments, store: due})
+	cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: due})
 }
 
 // registerCampaignServices registers the services of limits, codes and imports.
 func (s *Server) registerCampaignServices(deps *Deps, m *metrics, rules rules) {
-	if deps.Limits != nil {
-		cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{
-			limits:     deps.Limits,
-			exceptions: optional[exceptionLister](deps.Limits),
-			sharing:    newSharing(deps.Sharing),
-		})
-	}
+	cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{limits: deps.Store.Limits, sharing: sharing{deps.Sharing}})
+	cofferv1connect.RegisterImportServiceHandler(s.rpc, &importService{store: deps.Store})
 
-	if deps.Coupons != nil {
-		cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
-			checks:  newCodeChecks(deps.CodeChecker),
-			store:   deps.Imports,
-			codes:   deps.Coupons,
-			metrics: m,
-			rules:   rules,
-			carts:   s.carts,
-			sharing: newSharing(deps.Sharing),
-			regions: locator{deps.Locator},
-			refused: deps.RefusedCheck,
-		})
-	}
-
-	if deps.Imports != nil {
-		cofferv1connect.RegisterImportServiceHandler(s.rpc, &importService{store: deps.Imports})
-	}
+	cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{
+		store:   deps.Store,
+		codes:   deps.Store.Coupons,
+		metrics: m,
+		rules:   rules,
+		carts:   s.carts,
+		sharing: sharing{deps.Sharing},
+		regions: locator{deps.Locator},
+		callLog: deps.CallLog,
+	})
 }
 
 // registerEventServices registers the services that stream events and configure their delivery.
 func (s *Server) registerEventServices(deps *Deps) {
-	if deps.Events != nil && deps.EventSignals != nil {
-		memory := newMemoryLimit(promauto.With(deps.Registerer), "event", "bytes of events", s.cfg.MaxEventMemory, memoryFraction(8))
+	outbox := deps.Store.Outbox
+	memory := newMemoryLimit(promauto.With(deps.Registerer), "event", "bytes of events", s.cfg.MaxEventMemory, memoryFraction(8))
 
-		cofferv1connect.RegisterEventServiceHandler(s.rpc, &eventService{
-			events:        deps.Events,
-			feeds:         &feeds{events: deps.Events, signals: deps.EventSignals, memory: memory},
-			addAttributes: deps.EventAttributes,
-			draining:      deps.Leaving,
-		})
-	}
-
-	if deps.Sinks != nil && deps.SinkDrivers != nil {
-		cofferv1connect.RegisterSinkServiceHandler(s.rpc, &sinkService{
-			sinks:   deps.Sinks,
-			drivers: deps.SinkDrivers,
-			warner:  optional[sinkWarner](deps.SinkDrivers),
-		})
-	}
+	cofferv1connect.RegisterEventServiceHandler(s.rpc, &eventService{
+		events:        outbox,
+		feeds:         &feeds{events: outbox, signals: deps.EventSignals, memory: memory},
+		addAttributes: outbox.AddAttributes,
+		draining:      deps.Leaving,
+	})
+	cofferv1connect.RegisterSinkServiceHandler(s.rpc, &sinkService{sinks: outbox, drivers: deps.SinkDrivers})
 }
 
 // registerAdminServices registers the services for operators, finance and support.
 func (s *Server) registerAdminServices(deps *Deps) {
-	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{
-		regions:    locator{deps.Locator},
-		reads:      deps.Reader,
-		orders:     deps.Orders,
-		cases:      deps.Cases,
-		refusals:   deps.Refusals,
-		flushCalls: deps.FlushCalls,
-	})
+	st := deps.Store
+
+	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{store: st, regions: locator{deps.Locator}, callLog: deps.CallLog})
+	cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{keys: s.gate.keys})
+	cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{store: st})
 
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{
-		maintain: deps.Maintainer,
-		status:   deps.Status,
-		cluster:  deps.Cluster,
-		regions:  deps.Regions,
+		store:    st,
+		node:     deps.Node,
 		snapshot: deps.Snapshot,
 		archive:  deps.Archive,
-		now:      deps.Reader.Now,
 		clock:    deps.TestClock,
 	})
 
-	if deps.Reports != nil {
-		cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{
-			reports:  deps.Reports,
-			activity: s.gate.activity,
-			privacy:  deps.Privacy,
-			sharing:  newSharing(deps.Sharing),
-		})
-	}
-
-	if deps.Keys != nil {
-		cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{keys: s.gate.keys})
-	}
-
-	if deps.Privacy != nil && deps.Coupons != nil {
-		cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{
-			store: deps.Privacy, reads: deps.Reader, codes: deps.Coupons, orders: optional[orderReader](deps.Reader),
-		})
-	}
+	cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{
+		reports:  st.Reports(),
+		activity: s.gate.activity,
+		privacy:  st.Privacy,
+		sharing:  sharing{deps.Sharing},
+	})
 }
 
 // peerMounter returns the function that mounts the node-to-node service, or nil if forwarding is disabled. A forwarded

@@ -25,15 +25,6 @@ import (
 // sessionLifetime is how long a login lasts by default.
 const sessionLifetime = 12 * time.Hour
 
-// Sessions stores login sessions for all nodes, keyed by the hash of their secret. *cluster.Cluster implements it.
-// Implementations must be safe for concurrent use.
-type Sessions interface {
-	OpenSession(ctx context.Context, hash [32]byte, s schema.Session) error
-	// Session returns a session. The boolean result is false if the session does not exist or has ended.
-	Session(ctx context.Context, hash [32]byte) (s schema.Session, known bool, err error)
-	CloseSession(ctx context.Context, hash [32]byte) error
-}
-
 // Person is a user of an in-process front end such as the web console. The user's calls pass through the same
 // interceptors as external calls, with the roles of the user's token.
 type Person struct {

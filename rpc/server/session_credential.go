@@ -16,7 +16,7 @@ import (
 // token, so a token with the ID "login" is never taken for one.
 const sessionPrefix = access.Prefix + "login_"
 
-// A session separates its groups by commas. Names in the sessions of 0.4.0 have neither commas nor equals signs.
+// A session separates its groups by commas.
 var (
 	escapeGroup   = strings.NewReplacer("=", "=3D", ",", "=2C")
 	unescapeGroup = strings.NewReplacer("=3D", "=", "=2C", ",")

@@ -27,7 +27,7 @@ const (
 // console's. The server keeps neither pending logins nor refresh tokens.
 type terminalLogins struct {
 	server   *Server
-	provider access.TerminalProvider
+	provider access.Provider
 }
 
 // terminalAnswer is the response to each step.
@@ -44,11 +44,11 @@ type terminalAnswer struct {
 }
 
 func (s *Server) mountTerminalLogins(mux connecthttp.ServeMux) {
-	if s.terminal == nil {
+	if s.Provider() == nil {
 		return
 	}
 
-	t := terminalLogins{server: s, provider: s.terminal}
+	t := terminalLogins{server: s, provider: s.Provider()}
 	mux.Handle("POST /cli/begin", t.handler(t.begin))
 	mux.Handle("POST /cli/finish", t.handler(t.finish))
 	mux.Handle("POST /cli/refresh", t.handler(t.refresh))

@@ -9,45 +9,28 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
-// sessions stores sessions in a map.
-type sessions map[[32]byte]schema.Session
-
-func (s sessions) OpenSession(_ context.Context, hash [32]byte, v schema.Session) error {
-	s[hash] = v
-	return nil
-}
-
-func (s sessions) Session(_ context.Context, hash [32]byte) (schema.Session, bool, error) {
-	v, ok := s[hash]
-	return v, ok, nil
-}
-
-func (s sessions) CloseSession(_ context.Context, hash [32]byte) error {
-	delete(s, hash)
-	return nil
-}
-
-func (f *fakeStore) Spending(_ context.Context, id ledger.BudgetID, at []time.Time) (*ledger.Budget, []ledger.Balances, error) {
-	f.tenants = append(f.tenants, id.Tenant)
-	out := make([]ledger.Balances, len(at))
-	for i := range at {
-		out[i].Available = int64(epoch.Sub(at[i]) / time.Minute)
-	}
-	return &ledger.Budget{ID: id, Currency: "BRL"}, out, nil
-}
-
 // A console user calls with their token's current roles and their selected tenant, and bypasses injected faults.
 func TestPerson(t *testing.T) {
-	r, store := &tokenStore{t: t}, &fakeStore{}
+	r, st := &tokenStore{t: t}, storetest.New(t)
 	token := r.add("anna", access.EveryTenant, access.Auditor, time.Time{})
-	deps := allServices(r)
-	deps.Reader, deps.Sessions, deps.Reports = store, sessions{}, nil
+
+	// Of the shop's 100, another 20 are held every 20 minutes.
+	budget := ledger.BudgetID{Tenant: "shop", Key: "spring"}
+	openBudget(st, budget)
+	for _, order := range []string{"a", "b", "c"} {
+		st.Clock.Advance(20 * time.Minute)
+		st.Must(holdOf(budget, order, 20))
+	}
+	st.Clock.Advance(time.Minute)
+
+	deps := BareDeps(st.Store, &fakeExec{})
+	deps.Tokens = r.tokens
 	deps.Outermost = func(connect.ServerFunc) connect.ServerFunc {
 		return func(context.Context, connect.Spec, connect.ServerStream) error { panic("a fault") }
 	}
@@ -69,12 +52,12 @@ func TestPerson(t *testing.T) {
 	budgets := cofferv1connect.NewBudgetServiceClient(s.InProcess())
 	ctx := p.For(t.Context(), "shop")
 	res, err := budgets.GetSpending(ctx, &cofferv1.GetSpendingRequest{Budget: "spring", Period: durationpb.New(time.Hour), Points: 4})
-	if err != nil || store.tenants[0] != "shop" {
-		t.Fatalf("%v, tenants %v", err, store.tenants)
+	if err != nil {
+		t.Fatalf("the budget of the selected tenant: %v", err)
 	}
-	for i, want := range []int64{60, 40, 20, 0} {
+	for i, want := range []int64{100, 80, 60, 40} {
 		if got := res.GetPoints()[i].GetBalances().GetAvailableMinor(); got != want {
-			t.Errorf("point %d is %d minutes ago, want %d", i, got, want)
+			t.Errorf("point %d has %d available, want %d", i, got, want)
 		}
 	}
 	_, err = budgets.FreezeBudget(ctx, &cofferv1.FreezeBudgetRequest{Budget: "spring", IdempotencyKey: "k"})

@@ -14,26 +14,13 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Regions tracks other regions and their shares of budgets. *regions.Regions implements it. Errors are
-// *ledger.Rejection. Implementations must be safe for concurrent use.
-type Regions interface {
-	// Set adds a region or changes its address.
-	Set(ctx context.Context, name, address string) (region.Region, error)
-	// Drain sets whether a region is drained. A drained region receives no funds of shared budgets.
-	Drain(ctx context.Context, name string, drained bool) (region.Region, error)
-	// All returns the other regions by name.
-	All(ctx context.Context) (map[string]region.Region, error)
-	// Shares returns every region's share of a budget, the local share first.
-	Shares(ctx context.Context, id ledger.BudgetID) ([]region.Share, error)
-}
-
 // shares validates a budget's name and returns its shares, the local share first.
 func (s *budgetService) shares(ctx context.Context, budget string) (id ledger.BudgetID, all []region.Share, err error) {
 	id = ledger.ParseBudget(tenantOf(ctx), budget)
 	if r := checkBudget(id); r != nil {
 		return id, nil, r
 	}
-	all, err = s.regions.Shares(ctx, id)
+	all, err = s.store.Regions.Shares(ctx, id)
 	return id, all, err
 }
 
@@ -41,13 +28,13 @@ func (s *budgetService) GetShares(ctx context.Context, m *cofferv1.GetSharesRequ
 	id, shares, err := s.shares(ctx, m.GetBudget())
 	if err == nil && m.GetSyncRegion() != "" {
 		if err = s.sharing.sync(ctx, id, m.GetSyncRegion()); err == nil {
-			shares, err = s.regions.Shares(ctx, id)
+			shares, err = s.store.Regions.Shares(ctx, id)
 		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	peers, err := s.regions.All(ctx)
+	peers, err := s.store.Regions.All(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +50,7 @@ func (s *budgetService) GetShares(ctx context.Context, m *cofferv1.GetSharesRequ
 // remoteShare returns the named region and its share. It rejects unknown regions and regions that have not reported a
 // share.
 func (s *budgetService) remoteShare(ctx context.Context, field, name string, shares []region.Share) (region.Region, region.Share, error) {
-	byName, err := s.regions.All(ctx)
+	byName, err := s.store.Regions.All(ctx)
 	if err != nil {
 		return region.Region{}, region.Share{}, err
 	}
@@ -106,11 +93,11 @@ func (s *budgetService) SendShare(ctx context.Context, m *cofferv1.SendShareRequ
 		return nil, err
 	}
 	transit, err := s.inTransit(ctx, id, t)
-	if err == nil && replayed && transit > 0 && s.refreshShare != nil {
+	if err == nil && replayed && transit > 0 {
 		// This is a retry, and the transfer may have arrived since the receiving region was last polled, so poll it now.
 		arrivalCtx, cancel := context.WithTimeout(ctx, arrivalTimeout)
 		defer cancel()
-		if s.refreshShare(arrivalCtx, id, t.To) == nil {
+		if s.sharing.Refresh(arrivalCtx, id, t.To) == nil {
 			transit, err = s.inTransit(ctx, id, t)
 		}
 	}
@@ -125,7 +112,7 @@ const arrivalTimeout = 2 * time.Second
 
 // inTransit returns how much of a budget is in transit between the regions of a transfer.
 func (s *budgetService) inTransit(ctx context.Context, id ledger.BudgetID, t ledger.Transfer) (int64, error) {
-	shares, err := s.regions.Shares(ctx, id)
+	shares, err := s.store.Regions.Shares(ctx, id)
 	if err != nil {
 		return 0, err
 	}
@@ -166,7 +153,7 @@ func (s *budgetService) ReceiveShare(ctx context.Context, m *cofferv1.ReceiveSha
 // remainder, under a separate idempotency key, and still returns the rejection of the full transfer. The sender stops
 // retrying once it learns that nothing is in transit.
 func (s *budgetService) refreshAndReceive(ctx context.Context, c ledger.Command, t ledger.Transfer) (replayed bool, err error) {
-	if err := s.refreshShare(ctx, c.Budget, t.From); err != nil {
+	if err := s.sharing.Refresh(ctx, c.Budget, t.From); err != nil {
 		return false, err
 	}
 	_, replayed, err = s.run(ctx, c)
@@ -186,7 +173,7 @@ func (s *budgetService) refreshAndReceive(ctx context.Context, c ledger.Command,
 }
 
 func (s *operatorService) SetRegion(ctx context.Context, m *cofferv1.SetRegionRequest) (*cofferv1.SetRegionResponse, error) {
-	r, err := s.regions.Set(ctx, m.GetRegion(), m.GetAddress())
+	r, err := s.store.Regions.Set(ctx, m.GetRegion(), m.GetAddress())
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +181,7 @@ func (s *operatorService) SetRegion(ctx context.Context, m *cofferv1.SetRegionRe
 }
 
 func (s *operatorService) ListRegions(ctx context.Context, _ *cofferv1.ListRegionsRequest) (*cofferv1.ListRegionsResponse, error) {
-	all, err := s.regions.All(ctx)
+	all, err := s.store.Regions.All(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +194,7 @@ func (s *operatorService) ListRegions(ctx context.Context, _ *cofferv1.ListRegio
 }
 
 func (s *operatorService) DrainRegion(ctx context.Context, m *cofferv1.DrainRegionRequest) (*cofferv1.DrainRegionResponse, error) {
-	r, err := s.regions.Drain(ctx, m.GetRegion(), !m.GetUndo())
+	r, err := s.store.Regions.Drain(ctx, m.GetRegion(), !m.GetUndo())
 	if err != nil {
 		return nil, err
 	}

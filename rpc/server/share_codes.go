@@ -3,31 +3,16 @@ package server
 import (
 	"context"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// codeSpreader is the optional part of a Sharing that exchanges a new code with the other regions at once.
-type codeSpreader interface {
-	ShareCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
-}
-
 // shareNewCode sends a code for all regions to the others, or lets a code without uses adopt "unlimited" from them. It
 // adds the outcome to res.
-func (s *couponService) shareNewCode(ctx context.Context, c *coupon.Code, res *cofferv1.CreateCodeResponse) (err error) {
-	if s.sharing.Sharing == nil {
-		return nil
-	}
-
-	var regions *cofferv1.RegionConfirmations
-	if s.sharing.spreader != nil {
-		regions, err = confirmations(s.sharing.spreader.ShareCode(ctx, c.Budget, region.CodeName(c)))
-	} else {
-		regions, err = s.sharing.noneConfirmed(ctx, c.Budget)
-	}
+func (s *couponService) shareNewCode(ctx context.Context, c *coupon.Code, res *cofferv1.CreateCodeResponse) error {
+	regions, err := confirmations(s.sharing.ShareCode(ctx, c.Budget, region.CodeName(c)))
 	if err != nil {
 		return err
 	}

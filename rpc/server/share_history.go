@@ -11,28 +11,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
-
-// historian is the optional part of Regions that reads the local share at earlier times.
-type historian interface {
-	History(ctx context.Context, id ledger.BudgetID, times []time.Time) (region.History, error)
-}
-
-var _ historian = (*regions.Regions)(nil)
-
-// historyCollector is the optional part of a Sharing that does the same for all regions.
-type historyCollector interface {
-	Histories(ctx context.Context, id ledger.BudgetID, times []time.Time, skip []string) (*region.Histories, error)
-}
-
-func noHistory() *ledger.Rejection {
-	return &ledger.Rejection{Code: ledger.Internal, Message: "this server cannot read the earlier shares of regions"}
-}
 
 // history returns the local share at each cutoff. That makes the last one final, so not every reader may ask for it.
 func (s *budgetService) history(ctx context.Context, id ledger.BudgetID, cutoffs []*timestamppb.Timestamp) ([]*cofferv1.Share, error) {
@@ -41,9 +24,6 @@ func (s *budgetService) history(ctx context.Context, id ledger.BudgetID, cutoffs
 	}
 	if !hasRoleOrIsOperator(ctx, access.Region) {
 		return nil, &ledger.Rejection{Code: ledger.PermissionDenied, Field: "cutoff_times", Message: "requires the role region or operator"}
-	}
-	if s.historian == nil {
-		return nil, noHistory()
 	}
 
 	times := make([]time.Time, len(cutoffs))
@@ -54,19 +34,15 @@ func (s *budgetService) history(ctx context.Context, id ledger.BudgetID, cutoffs
 		}
 	}
 
-	h, err := s.historian.History(ctx, id, times)
+	h, err := s.store.Regions.History(ctx, id, times)
 	if awaitCutoff(ctx, err) {
-		h, err = s.historian.History(ctx, id, times)
+		h, err = s.store.Regions.History(ctx, id, times)
 	}
 	return convert.HistoryMessages(h), err
 }
 
 // addAllRegions adds the rows of all regions of the shared budgets to a report.
 func (s *reportService) addAllRegions(ctx context.Context, q reports.Query, res *cofferv1.GetReportResponse) error {
-	if s.sharing.histories == nil {
-		return noHistory()
-	}
-
 	// A region that is missing once is not asked again, or each budget would wait for it.
 	var missing []string
 	var mu sync.Mutex
@@ -75,7 +51,7 @@ func (s *reportService) addAllRegions(ctx context.Context, q reports.Query, res 
 		skip := slices.Clone(missing)
 		mu.Unlock()
 
-		h, err := s.sharing.histories.Histories(ctx, id, times, skip)
+		h, err := s.sharing.Histories(ctx, id, times, skip)
 		if err != nil {
 			return nil, err
 		}

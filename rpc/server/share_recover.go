@@ -8,17 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/regions"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
-
-// limitHeir is the optional part of Regions that takes over a lost region's parts of limits and codes.
-type limitHeir interface {
-	TakeOverLimits(ctx context.Context, id ledger.BudgetID, lost string, by ledger.Caller) (taken []string, err error)
-}
-
-var _ limitHeir = (*regions.Regions)(nil)
 
 // RecoverShare takes over a lost region's available balance and the transfers in transit to it. It names the rest, and
 // takes that too if the caller asks for all.
@@ -53,8 +45,8 @@ func (s *budgetService) RecoverShare(ctx context.Context, m *cofferv1.RecoverSha
 	}
 
 	var taken []string
-	if s.heir != nil && takesLimits {
-		if taken, err = s.heir.TakeOverLimits(ctx, id, lost.Name, callerFrom(ctx).Caller); err != nil {
+	if takesLimits {
+		if taken, err = s.store.Regions.TakeOverLimits(ctx, id, lost.Name, callerFrom(ctx).Caller); err != nil {
 			return nil, err
 		}
 	}
@@ -105,7 +97,7 @@ func nothingToRecover(lost string, hasMore bool) *ledger.Rejection {
 // recoverFunds credits an amount, which may be 0, from a lost region, and returns the budget.
 func (s *budgetService) recoverFunds(ctx context.Context, id ledger.BudgetID, own *region.Share, lost string, amount int64) (*cofferv1.Budget, error) {
 	if amount == 0 {
-		v, err := s.reads.Budget(ctx, id)
+		v, err := s.store.Budget(ctx, id)
 		if err != nil {
 			return nil, err
 		}

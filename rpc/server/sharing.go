@@ -2,7 +2,7 @@ package server
 
 import (
 	"context"
-	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -12,45 +12,32 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
-// Sharing propagates changes to a shared budget and its limits between regions. *scan.Shares implements it.
+// Sharing propagates changes to a shared budget, its limits and its codes between regions. *scan.Shares implements it.
 // Implementations must be safe for concurrent use.
 type Sharing interface {
+	// Refresh fetches one region's share of a budget, without waiting for the next poll.
+	Refresh(ctx context.Context, id ledger.BudgetID, region string) error
 	// Sync fetches and applies the changes of one region.
 	Sync(ctx context.Context, id ledger.BudgetID, region string) error
-	// ConfirmState and ConfirmLimit make the other regions fetch this region's changes, and report which regions
-	// applied them.
+
+	// The Confirm methods make the other regions fetch this region's changes, and report which regions applied them.
 	ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error)
 	ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error)
-}
-
-// codeSharing is the optional part of a Sharing that does the same for the changes of a shared code.
-type codeSharing interface {
 	ConfirmCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
 	ConfirmRevocation(ctx context.Context, id ledger.BudgetID, code string) (confirmed, unconfirmed []string, err error)
+	// ShareCode exchanges a new code with the other regions at once.
+	ShareCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
+
+	// Histories reads the shares of all regions at earlier times. It does not ask the regions in skip.
+	Histories(ctx context.Context, id ledger.BudgetID, times []time.Time, skip []string) (*region.Histories, error)
 }
 
-// sharing wraps a Sharing that may be nil.
-type sharing struct {
-	Sharing
-
-	// Its optional methods. Each is nil if they are missing.
-	codes     codeSharing
-	spreader  codeSpreader
-	histories historyCollector
-}
-
-func newSharing(s Sharing) sharing {
-	return sharing{
-		Sharing:   s,
-		codes:     optional[codeSharing](s),
-		spreader:  optional[codeSpreader](s),
-		histories: optional[historyCollector](s),
-	}
-}
+// sharing turns the results of a Sharing into messages.
+type sharing struct{ Sharing }
 
 // confirmState asks the other regions to confirm a budget's state. It returns nil unless the budget is shared.
 func (s sharing) confirmState(ctx context.Context, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
-	if s.Sharing == nil || b.GetPolicy().GetRegion() == "" {
+	if b.GetPolicy().GetRegion() == "" {
 		return nil, nil
 	}
 	return confirmations(s.ConfirmState(ctx, ledger.ParseBudget(tenantOf(ctx), b.GetBudget())))
@@ -58,29 +45,23 @@ func (s sharing) confirmState(ctx context.Context, b *cofferv1.Budget) (*cofferv
 
 // confirmLimit asks the other regions to confirm a limit's changes. It returns nil unless a shared budget uses the limit.
 func (s sharing) confirmLimit(ctx context.Context, name string) (*cofferv1.RegionConfirmations, error) {
-	if s.Sharing == nil {
-		return nil, nil
-	}
 	return confirmations(s.ConfirmLimit(ctx, tenantOf(ctx), name))
 }
 
 // confirmRevocation asks the other regions to confirm that they refuse a code. It returns nil unless both the code and
 // its budget are shared.
 func (s sharing) confirmRevocation(ctx context.Context, c *coupon.Code) (*cofferv1.RegionConfirmations, error) {
-	if s.Sharing == nil || c.Kind != coupon.Shared {
+	if c.Kind != coupon.Shared {
 		return nil, nil
-	}
-	if s.codes == nil {
-		return s.noneConfirmed(ctx, c.Budget)
 	}
 
 	text, _ := coupon.Canonical("", c.Text)
-	return confirmations(s.codes.ConfirmRevocation(ctx, c.Budget, text))
+	return confirmations(s.ConfirmRevocation(ctx, c.Budget, text))
 }
 
 // confirmCode is like confirmRevocation for the updates of the code with the given ID, which may be empty.
 func (s sharing) confirmCode(ctx context.Context, codes *coupons.Store, id string) (*cofferv1.RegionConfirmations, error) {
-	if s.Sharing == nil || id == "" {
+	if id == "" {
 		return nil, nil
 	}
 	v, err := codes.Get(ctx, tenantOf(ctx), id)
@@ -88,17 +69,7 @@ func (s sharing) confirmCode(ctx context.Context, codes *coupons.Store, id strin
 		return nil, err
 	}
 
-	if s.codes == nil {
-		return s.noneConfirmed(ctx, v.Budget)
-	}
-	return confirmations(s.codes.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
-}
-
-// noneConfirmed names every other region of a budget as unconfirmed, for a Sharing that cannot ask about codes. No
-// confirmations at all would say that no other region has the code.
-func (s sharing) noneConfirmed(ctx context.Context, id ledger.BudgetID) (*cofferv1.RegionConfirmations, error) {
-	reached, silent, err := s.ConfirmState(ctx, id)
-	return confirmations(nil, slices.Concat(reached, silent), err)
+	return confirmations(s.ConfirmCode(ctx, v.Budget, region.CodeName(&v.Code)))
 }
 
 func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.RegionConfirmations, error) {
@@ -112,9 +83,6 @@ func confirmations(confirmed, unconfirmed []string, err error) (*cofferv1.Region
 func (s sharing) sync(ctx context.Context, id ledger.BudgetID, name string) error {
 	if !hasRoleOrIsOperator(ctx, access.Region) {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "sync_region", Value: name, Message: "requires the role region or operator"}
-	}
-	if s.Sharing == nil {
-		return nil
 	}
 	return s.Sync(ctx, id, name)
 }

@@ -29,32 +29,6 @@ const (
 	maxLagBlocks = 1000
 )
 
-// Sinks stores sinks. *outbox.Outbox implements it. Implementations must be safe for concurrent use.
-type Sinks interface {
-	CreateSink(ctx context.Context, in schema.Sink, from outbox.From) (out schema.Sink, replayed bool, err error)
-	Sink(ctx context.Context, id schema.SinkID) (schema.Sink, error)
-	Sinks(ctx context.Context, tenant string) ([]schema.Sink, error)
-	ChangeSink(ctx context.Context, id schema.SinkID, version uint64, change func(*schema.Sink)) (schema.Sink, error)
-	DeleteSink(ctx context.Context, id schema.SinkID) error
-	RewindSink(ctx context.Context, id schema.SinkID, from outbox.From) error
-	Cursors(ctx context.Context, id schema.SinkID) ([]schema.Cursor, error)
-	// Lag measures the backlog after a cursor, counting up to limit blocks.
-	Lag(ctx context.Context, after event.Position, limit int) (outbox.SinkLag, error)
-	// ParkedKeys lists the event keys whose delivery to a sink was suspended after repeated failures. In the methods
-	// below, key is such an event key.
-	ParkedKeys(ctx context.Context, id schema.SinkID, p db.Page) (keys []schema.ParkedKey, next string, err error)
-	// ParkedIn returns the partitions in which a key is parked.
-	ParkedIn(ctx context.Context, id schema.SinkID, key string) ([]uint64, error)
-	ParkedEvents(ctx context.Context, id schema.SinkID, partition uint64, key string, limit int) (schema.ParkedKey, []*event.Event, error)
-	RetryParked(ctx context.Context, id schema.SinkID, partition uint64, key string) error
-	// SkipParked discards a parked key's first event or, if all is set, a whole page of its events.
-	SkipParked(ctx context.Context, id schema.SinkID, partition uint64, key, reason string, all bool) ([]event.Position, error)
-	// SkipEvent discards the event at the given position, which must be the first event of its parked key.
-	SkipEvent(ctx context.Context, id schema.SinkID, key, reason string, at event.Position) error
-	// Skipped lists a sink's discarded events.
-	Skipped(ctx context.Context, id schema.SinkID, p db.Page) (out []schema.SkippedEvent, next string, err error)
-}
-
 // SinkDrivers parses and tests sink configurations. relay.Drivers implements it.
 type SinkDrivers interface {
 	// Parse converts a JSON configuration to its stored form. The argument old is the previous stored form, or nil.
@@ -64,12 +38,13 @@ type SinkDrivers interface {
 	Show(stored []byte) ([]byte, error)
 	// Ping checks that the receiver can be reached.
 	Ping(ctx context.Context, s *schema.Sink) error
+	// Warning says why this node would deliver nothing to a sink, or returns "".
+	Warning(ctx context.Context, s *schema.Sink) string
 }
 
 type sinkService struct {
-	sinks   Sinks
+	sinks   *outbox.Outbox
 	drivers SinkDrivers
-	warner  sinkWarner // nil if drivers has no warnings
 }
 
 // sinkIDOf returns the ID of a sink, always within the caller's tenant.
@@ -106,15 +81,10 @@ func (s *sinkService) parse(m *cofferv1.SinkConfig, old []byte) ([]byte, error) 
 	return s.drivers.Parse(raw, old)
 }
 
-// sinkWarner is an optional method of SinkDrivers.
-type sinkWarner interface {
-	Warning(ctx context.Context, s *schema.Sink) string
-}
-
 func (s *sinkService) sinkWithWarning(ctx context.Context, k *schema.Sink) (*cofferv1.Sink, error) {
 	out, err := s.sinkOf(k)
-	if s.warner != nil && err == nil {
-		out.Warning = s.warner.Warning(ctx, k)
+	if err == nil {
+		out.Warning = s.drivers.Warning(ctx, k)
 	}
 	return out, err
 }

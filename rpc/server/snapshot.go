@@ -17,7 +17,7 @@ func (s *operatorService) TakeSnapshot(
 ) error {
 	if s.snapshot == nil {
 		return &ledger.Rejection{
-			Code: ledger.InvalidArgument, Field: "store", Value: s.status(ctx).Store, Message: "does not support snapshots", Limit: "an embedded store",
+			Code: ledger.InvalidArgument, Field: "store", Value: s.node.Status(ctx).Store, Message: "does not support snapshots", Limit: "an embedded store",
 			Instead: "use the cluster's own backup tool, fdbbackup",
 		}
 	}

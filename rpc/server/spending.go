@@ -28,12 +28,12 @@ func (s *budgetService) GetSpending(ctx context.Context, m *cofferv1.GetSpending
 		return nil, r
 	}
 	times := make([]time.Time, max(minPoints, cmp.Or(m.GetPoints(), defaultPoints)))
-	now := s.reads.Now()
+	now := s.store.Now()
 	for i := range times {
 		fractionAgo := float64(len(times)-1-i) / float64(len(times)-1)
 		times[i] = now.Add(-time.Duration(fractionAgo * float64(period)))
 	}
-	budget, balances, err := s.reads.Spending(ctx, id, times)
+	budget, balances, err := s.store.Spending(ctx, id, times)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +45,7 @@ func (s *budgetService) GetSpending(ctx context.Context, m *cofferv1.GetSpending
 	if m.GetOrders() == 0 {
 		return res, nil
 	}
-	latest, err := s.lists.List(ctx, lists.Query{Budget: id, NewerThan: period, NewestFirst: true}, db.Page{Size: int(m.GetOrders())})
+	latest, err := s.store.Lists.List(ctx, lists.Query{Budget: id, NewerThan: period, NewestFirst: true}, db.Page{Size: int(m.GetOrders())})
 	if err != nil {
 		return nil, err
 	}

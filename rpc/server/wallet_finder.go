@@ -6,44 +6,42 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/audit"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // walletFinder finds the wallet that a caller names. If no budget has the name, it is the ID of a customer, whose goodwill
 // wallet has a random name.
-type walletFinder struct {
-	reads     Reader
-	customers customerReader // may be nil
-	privacy   *privacy.Store // may be nil
-}
-
-// customerReader is a Reader that looks for a budget and a goodwill wallet at once.
-type customerReader interface {
-	CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error)
-}
-
-var _ customerReader = (*audit.Auditor)(nil)
-
-func newWalletFinder(deps *Deps) walletFinder {
-	return walletFinder{reads: deps.Reader, customers: optional[customerReader](deps.Reader), privacy: deps.Privacy}
-}
+type walletFinder struct{ store *store.Store }
 
 // findWallet returns a wallet with all of its grants.
 func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budget, error) {
-	return f.find(ctx, name, f.reads.Wallet)
+	id := ledger.ParseBudget(tenantOf(ctx), name)
+	if r := checkBudget(id); r != nil {
+		return nil, r
+	}
+
+	wallet, notFound := f.store.Wallet(ctx, id)
+	if !errors.Is(notFound, &ledger.Rejection{Code: ledger.BudgetNotFound}) || !f.findsGoodwill(ctx) {
+		return wallet, notFound
+	}
+
+	goodwill, err := f.store.Privacy.AssignedWallet(ctx, tenantOf(ctx), name)
+	if err != nil || goodwill == "" {
+		return nil, cmp.Or(err, notFound)
+	}
+	return f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), goodwill))
 }
 
 // findBudget is like findWallet for a customer's store credit. It takes fewer reads and round trips, and skips a gift card
 // that only has the customer's name. The result lacks some grants, and may be a campaign or nil.
 func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budget, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
-	if f.customers == nil || checkBudget(id) != nil {
-		return f.find(ctx, name, f.reads.Budget)
+	if r := checkBudget(id); r != nil {
+		return nil, r
 	}
 
-	wallet, err := f.customers.CustomerWallet(ctx, tenantOf(ctx), name)
+	wallet, err := f.store.CustomerWallet(ctx, tenantOf(ctx), name)
 	if isGoodwill := err == nil && wallet.ID != id; isGoodwill && !f.findsGoodwill(ctx) {
 		return nil, nil
 	}
@@ -59,31 +57,11 @@ func (f walletFinder) findStoreCredit(ctx context.Context, customer string) (*vi
 	if wallet == nil {
 		return nil, &ledger.Rejection{Code: ledger.BudgetNotFound, Field: "wallet", Value: customer, Message: "does not exist"}
 	}
-	return f.reads.Wallet(ctx, wallet.ID)
-}
-
-func (f walletFinder) find(
-	ctx context.Context, name string, read func(context.Context, ledger.BudgetID) (*views.Budget, error),
-) (*views.Budget, error) {
-	id := ledger.ParseBudget(tenantOf(ctx), name)
-	if r := checkBudget(id); r != nil {
-		return nil, r
-	}
-
-	wallet, notFound := read(ctx, id)
-	if !errors.Is(notFound, &ledger.Rejection{Code: ledger.BudgetNotFound}) || !f.findsGoodwill(ctx) {
-		return wallet, notFound
-	}
-
-	goodwill, err := f.privacy.AssignedWallet(ctx, tenantOf(ctx), name)
-	if err != nil || goodwill == "" {
-		return nil, cmp.Or(err, notFound)
-	}
-	return read(ctx, ledger.ParseBudget(tenantOf(ctx), goodwill))
+	return f.store.Wallet(ctx, wallet.ID)
 }
 
 // findsGoodwill reports whether the caller may get a wallet of another name. A key's restriction was checked against the
 // name in the request.
 func (f walletFinder) findsGoodwill(ctx context.Context) bool {
-	return f.privacy != nil && !callerFrom(ctx).key.Restricted()
+	return !callerFrom(ctx).key.Restricted()
 }

@@ -213,7 +213,7 @@ func TestHealth(t *testing.T) {
 	if _, err := c.Check(t.Context(), &grpchealth.CheckRequest{Service: "no.such.Service"}); connectv1.CodeOf(err) != connectv1.CodeNotFound {
 		t.Errorf("unknown service: %v", err)
 	}
-	w.ready = false
+	w.node.ready = false
 	if res, err := c.Check(t.Context(), &grpchealth.CheckRequest{}); err != nil || res.Status != grpchealth.StatusNotServing {
 		t.Errorf("not ready: %v, %v", res, err)
 	}

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rs/zerolog"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/internal/long"
@@ -44,10 +43,9 @@ func newQueueEnv(t *testing.T) *queueEnv {
 	if w.store, err = store.Open(t.Context(), e, store.Options{Writer: "n1", Now: now, Prefix: prefix}); err != nil {
 		t.Fatal(err)
 	}
-	server, err := NewServer(DefaultConfig(), Deps{
-		Executor: &fakeExec{}, Reader: &fakeStore{}, Lists: &fakeStore{}, Previewer: &fakeStore{}, Maintainer: &fakeStore{}, Log: zerolog.Nop(), Queue: w.store.Due, Leaving: w.draining,
-		Status: func(context.Context) Status { return Status{} },
-	})
+	deps := BareDeps(w.store, &fakeExec{})
+	deps.Leaving = w.draining
+	server, err := NewServer(DefaultConfig(), deps)
 	if err != nil {
 		t.Fatal(err)
 	}

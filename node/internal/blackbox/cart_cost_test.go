@@ -54,11 +54,7 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 		s.must(nil, err)
 		defer func() { s.must(nil, chain.Shard.Drain(context.Background())) }()
 
-		server, err := server.NewServer(server.DefaultConfig(), server.Deps{
-			Executor: chain.Clients, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
-			Coupons: st.Coupons, CodeChecker: st, Privacy: st.Privacy,
-			Status: func(context.Context) server.Status { return server.Status{} },
-		})
+		server, err := server.NewServer(server.DefaultConfig(), server.BareDeps(st.Store, chain.Clients))
 		s.must(nil, err)
 
 		api := server.InProcess()

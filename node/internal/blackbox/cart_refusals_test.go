@@ -37,8 +37,7 @@ func newHelpDesk(t *testing.T, st *storetest.Store, change ...func(*server.Deps)
 	t.Cleanup(func() { _ = chain.Shard.Drain(context.Background()) })
 
 	change = append(change, func(d *server.Deps) {
-		d.Executor, d.Refusals = chain.Clients, st.Calls
-		d.RefusedCheck, d.RefusedInCart, d.FlushCalls = chain.Record.RefusedCheck, chain.Record.RefusedInCart, chain.Record.FlushOrder
+		d.Executor, d.CallLog = chain.Clients, chain.Record
 	})
 	return helpDesk{newWorld(t, st, change...), chain.Record}
 }

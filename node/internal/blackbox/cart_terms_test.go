@@ -11,21 +11,36 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
-// countedChecks is a store that counts its checks of codes.
-type countedChecks struct {
-	*store.Store
-	checks *int
+// termsWatcher counts the holds whose code was checked first. Unless it confirms, it rejects all remembered terms as a
+// store does that cannot confirm them, so that every cart is checked.
+type termsWatcher struct {
+	next     server.Executor
+	confirms bool
+	checks   *int
 }
 
-func (c countedChecks) CheckCode(ctx context.Context, q store.CodeQuery) (store.CodeCheck, error) {
-	*c.checks++
-	return c.Store.CheckCode(ctx, q)
+func (e termsWatcher) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply {
+	if len(cmds) != 1 || cmds[0].Op != ledger.OpHoldOrder {
+		return e.next.DoAll(ctx, cmds)
+	}
+
+	for _, b := range cmds[0].Order.Benefits {
+		isRemembered := b.Terms != ""
+		if isRemembered && !e.confirms {
+			return []ledger.Reply{{Err: ledger.UnconfirmedTerms()}}
+		}
+		if !isRemembered && b.Code != "" {
+			*e.checks++
+		}
+	}
+	return e.next.DoAll(ctx, cmds)
 }
 
 // twinShop is two nodes on one store, with a campaign of 1,500 that has a shared code.
@@ -39,10 +54,7 @@ func newTwinShop(t *testing.T, remembers bool) *twinShop {
 	s, st := &twinShop{}, storetest.New(t)
 	for i, peer := range []*storetest.Store{st, st.OpenPeer(st.Engine, store.Options{Writer: "n2"})} {
 		s.nodes[i] = newWorld(t, peer, func(deps *server.Deps) {
-			deps.CodeChecker = countedChecks{peer.Store, &s.checks}
-			if !remembers { // the node cannot tell that its peers would confirm the terms
-				deps.CodeChecker = struct{ server.CodeChecker }{deps.CodeChecker}
-			}
+			deps.Executor = termsWatcher{next: deps.Executor, confirms: remembers, checks: &s.checks}
 		})
 	}
 

@@ -61,7 +61,7 @@ func newShopOfAna(t *testing.T) shopOfAna {
 	}
 	t.Cleanup(func() { _ = chain.Shard.Drain(context.Background()) })
 	w.flushCalls = chain.Record.Flush
-	w.world = newWorld(t, st, func(d *server.Deps) { d.Executor, d.Refusals = chain.Clients, st.Calls })
+	w.world = newWorld(t, st, func(d *server.Deps) { d.Executor = chain.Clients })
 	w.client = w.client.ForTenant("t1")
 	exception := func(name, value string, most int64) []*cofferv1.LimitException {
 		return []*cofferv1.LimitException{{Attributes: map[string]string{name: value}, Max: most}}

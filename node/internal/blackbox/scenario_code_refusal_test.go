@@ -48,7 +48,7 @@ func TestServiceRoleIsNotToldWhyACodeWasRefused(t *testing.T) {
 	t.Parallel()
 	o, ctx := openOffice(t), t.Context()
 	o.world = newWorld(t, o.store, func(d *server.Deps) {
-		d.Tokens, d.Refusals = func() *access.Set { return o.known }, o.store.Calls
+		d.Tokens = func() *access.Set { return o.known }
 	})
 	o.client = o.as("ops")
 	o.singleUse(o.budget("SPRING", 1, 1000, nil))

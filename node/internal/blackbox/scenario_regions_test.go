@@ -63,7 +63,11 @@ func (r regionLink) Sync(ctx context.Context, of region.Region, id ledger.Budget
 	return r.Regions.Sync(ctx, of, id, from)
 }
 
-// Sync and the Confirm methods delegate to the scanner, which is created after the server.
+// The methods of server.Sharing delegate to the scanner, which is created after the server.
+func (l *testRegion) Refresh(ctx context.Context, id ledger.BudgetID, region string) error {
+	return l.shares.Refresh(ctx, id, region)
+}
+
 func (l *testRegion) Sync(ctx context.Context, id ledger.BudgetID, region string) error {
 	return l.shares.Sync(ctx, id, region)
 }
@@ -100,9 +104,6 @@ func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []
 		l := &testRegion{name: name, clock: clock, cut: &atomic.Bool{}}
 		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *server.Deps) {
 			deps.Sharing = l
-			deps.Hear = func(ctx context.Context, id ledger.BudgetID, region string) error {
-				return l.shares.Refresh(ctx, id, region)
-			}
 		})
 		others := regionLink{regions.New("", nil, false), l.cut}
 		var err error

@@ -89,14 +89,12 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 	w.leave = sync.OnceFunc(func() { close(leaving) })
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)
 	w.drivers = relay.NewDrivers(outbound.Deps{Private: true})
-	deps := server.Deps{
-		Executor: chain.Internal, Reader: w.store.Auditor(), Lists: w.store.Lists, Orders: w.store.Reconciler, Previewer: w.store, Limits: w.store.Limits, Cases: w.store.Cases, Regions: w.store.Regions, Maintainer: w.store.Auditor(), Log: zerolog.Nop(),
-		Queue: w.store.Due, Facts: w.facts, FactLists: w.store.Due, Sagas: w.sagas, SagaLists: w.store.Due, Approvals: w.store.Approvals,
-		Coupons: w.store.Coupons, CodeChecker: w.store, Imports: w.store.Store, Payments: pays, PaymentStore: w.store.Due, Reports: w.store.Reports(), Leaving: leaving,
-		Events: w.store.Outbox, EventSignals: w.signals, EventAttributes: w.store.Outbox.AddAttributes, Sinks: w.store.Outbox, SinkDrivers: w.drivers, Privacy: w.store.Privacy,
-		Keys: w.store.DB(), Locator: locate.New(st.Store, regions.New("", nil, false)),
-		Status: func(context.Context) server.Status { return server.Status{} },
-	}
+
+	deps := server.BareDeps(st.Store, chain.Internal)
+	deps.Facts, deps.Payments, deps.Sagas = w.facts, pays, w.sagas
+	deps.EventSignals, deps.SinkDrivers = w.signals, w.drivers
+	deps.Locator = locate.New(st.Store, regions.New("", nil, false))
+	deps.Leaving, deps.Log = leaving, zerolog.Nop()
 	for _, c := range change {
 		c(&deps)
 	}

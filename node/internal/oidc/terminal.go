@@ -19,9 +19,7 @@ import (
 // portSeparator precedes the command line's port in the state of its login. The result of derive never contains it.
 const portSeparator = "."
 
-var _ access.TerminalProvider = (*Provider)(nil)
-
-// TerminalURL implements access.TerminalProvider.
+// TerminalURL implements access.Provider.
 func (p *Provider) TerminalURL(ctx context.Context, secret string, port uint16) (page, console string, err error) {
 	m, err := p.metadata(ctx)
 	if err != nil {
@@ -45,7 +43,7 @@ func (p *Provider) TerminalURL(ctx context.Context, secret string, port uint16) 
 	return flow.AuthCodeURL(state, options...), p.cfg.ConsoleURL, nil
 }
 
-// TerminalRedirect implements access.TerminalProvider. The code goes only to the browser's own machine, so a login page
+// TerminalRedirect implements access.Provider. The code goes only to the browser's own machine, so a login page
 // that somebody else has begun gives them nothing.
 func (p *Provider) TerminalRedirect(callback url.Values) string {
 	_, text, _ := strings.Cut(callback.Get("state"), portSeparator)
@@ -58,7 +56,7 @@ func (p *Provider) TerminalRedirect(callback url.Values) string {
 	return fmt.Sprintf("http://127.0.0.1:%d/coffer-login?%s", port, query.Encode())
 }
 
-// Refresh implements access.TerminalProvider.
+// Refresh implements access.Provider.
 func (p *Provider) Refresh(ctx context.Context, refreshToken string) (none access.Identity, _ error) {
 	if refreshToken == "" || !p.cfg.refreshes() {
 		return none, errors.New("the login cannot be refreshed without offline_access in oidc.scopes")
@@ -80,7 +78,7 @@ func (p *Provider) Refresh(ctx context.Context, refreshToken string) (none acces
 	return p.loggedIn(ctx, m, c, tokens)
 }
 
-// Revoke implements access.TerminalProvider.
+// Revoke implements access.Provider.
 func (p *Provider) Revoke(ctx context.Context, refreshToken string) error {
 	if refreshToken == "" {
 		return nil

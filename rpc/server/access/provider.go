@@ -21,11 +21,7 @@ type Provider interface {
 	Verify(ctx context.Context, jwt string) (Identity, error)
 	// Groups returns what each group's members may do. The caller must not modify the result.
 	Groups() []Group
-}
 
-// TerminalProvider is a Provider that also logs people in at the command line.
-type TerminalProvider interface {
-	Provider
 	// TerminalURL is like LoginURL for a command that keeps secret and listens on a loopback port. It also returns the
 	// URL of the console through which the browser comes back.
 	TerminalURL(ctx context.Context, secret string, port uint16) (page, console string, err error)

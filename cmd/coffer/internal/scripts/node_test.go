@@ -72,7 +72,7 @@ func (n *node) fork() *node {
 func (n *node) resume() {
 	n.current = n
 	n.engine.Restore(n.rows)
-	n.swaps++
+	n.forgetOffers()
 	n.store.DB().Cataloged.Store(false)
 	if n.exec != nil {
 		return

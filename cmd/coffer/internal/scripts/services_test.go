@@ -45,24 +45,21 @@ type services struct {
 	client *connect.Client
 	// staff returns the server for commands that a person sends, which few scripts need.
 	staff func() (*staff, error)
+	// openedStaff is nil until the first call of staff.
+	openedStaff *staff
 
 	work   *scan.Work
 	expiry *scan.Expiry
 	// lateExpiry finds what is due but indexed for later.
 	lateExpiry *scan.Expiry
-
-	// swaps counts how often the engine has got the rows of a node.
-	swaps uint64
 }
 
-// swappedStore makes the API forget the automatic campaigns between steps, because the next step may be another node's.
-type swappedStore struct {
-	*store.Store
-	services *services
-}
-
-func (s swappedStore) AutomaticChanges(tenant string) uint64 {
-	return s.Store.AutomaticChanges(tenant) + s.services.swaps
+// forgetOffers makes the API forget the automatic campaigns between steps, because the next step may be another node's.
+func (s *services) forgetOffers() {
+	s.api.ForgetOffers()
+	if s.openedStaff != nil {
+		s.openedStaff.api.ForgetOffers()
+	}
 }
 
 func (s *services) open(format uint64) (err error) {
@@ -89,19 +86,17 @@ func (s *services) open(format uint64) (err error) {
 }
 
 func (s *services) openAPI(registered *payments.Payments) (err error) {
-	st := s.store
 	config := server.DefaultConfig()
 	config.DefaultTenant, config.Reflection = tenant, false
 
-	deps := server.Deps{
-		Executor: s.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
-		Limits: st.Limits, Approvals: st.Approvals, Cases: st.Cases, Orders: st.Reconciler, Reports: st.Reports(),
-		Facts: s.chain.Facts, FactLists: st.Due, Payments: registered, PaymentStore: st.Due, Queue: st.Due,
-		Coupons: st.Coupons, CodeChecker: swappedStore{st, s}, Imports: st, Privacy: st.Privacy, RecordsResent: st.DB().RecordsResent,
-		Status:    func(context.Context) server.Status { return server.Status{} },
-		TestClock: s, Outermost: s.intercept, Log: zerolog.Nop(),
-	}
-	s.staff = sync.OnceValues(func() (*staff, error) { return openStaff(config, deps) })
+	deps := server.BareDeps(s.store, s.chain.Internal)
+	deps.Facts, deps.Payments = s.chain.Facts, registered
+	deps.TestClock, deps.Outermost, deps.Log = s, s.intercept, zerolog.Nop()
+
+	s.staff = sync.OnceValues(func() (_ *staff, err error) {
+		s.openedStaff, err = openStaff(config, deps)
+		return s.openedStaff, err
+	})
 
 	s.api, err = server.NewServer(config, deps)
 	if err == nil {

@@ -35,7 +35,7 @@ func withCapture(deps *Deps, interceptors []connect.ServerInterceptor) []connect
 			}
 
 			call := map[string]any{
-				"method": strings.TrimPrefix(spec.Procedure, "/coffer.v1."), "time": deps.Reader.Now().UTC(),
+				"method": strings.TrimPrefix(spec.Procedure, "/coffer.v1."), "time": deps.Store.Now().UTC(),
 				"tenant": by.tenant, "person": by.Person, "roles": uint16(by.roles),
 			}
 			keep := func(name string) func(any) error {

@@ -110,12 +110,10 @@ func (p *product) open() *connect.Client {
 
 	apiConfig := server.DefaultConfig()
 	apiConfig.DefaultTenant, apiConfig.Reflection = tenant, false
-	server, err := server.NewServer(apiConfig, server.Deps{
-		Executor: p.chain.Internal, Reader: st.Auditor(), Maintainer: st.Auditor(), Lists: st.Lists, Previewer: st,
-		Cases: st.Cases, Orders: st.Reconciler, Facts: p.chain.Facts, FactLists: st.Due, Payments: registered, PaymentStore: st.Due,
-		Coupons: st.Coupons, CodeChecker: st, Status: func(context.Context) server.Status { return server.Status{} }, Log: log,
-		RecordsResent: st.DB().RecordsResent, RequireLive: func(ctx context.Context) error { return st.DB().Read(ctx, st.DB().RequireLive) },
-	})
+	deps := server.BareDeps(st, p.chain.Internal)
+	deps.Facts, deps.Payments = p.chain.Facts, registered
+	deps.WaitsForLive, deps.Log = true, log
+	server, err := server.NewServer(apiConfig, deps)
 	p.must(err)
 	return server.InProcess()
 }
