@@ -91,7 +91,7 @@ var domain = rapid.MakeConfig{
 		},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
 		// The receiver routes again, and has its own call.
-		reflect.TypeFor[ledger.Command](): {"Cart": none, "Step": none, "Grant": none, "BudgetGuessed": none, "CallErr": none},
+		reflect.TypeFor[ledger.Command](): {"Order": none, "Step": none, "Grant": none, "BudgetGuessed": none, "CallErr": none},
 	},
 }
 
