@@ -111,13 +111,13 @@ func (s *Keys) FactsIn(tenant string, st fact.State) Key {
 	return FactsByState.Prefix(s, tenant, uint64(st))
 }
 
-// ReadFactState parses a key built by FactState.
+// ReadFactState parses a key of FactsByState.
 func (s *Keys) ReadFactState(k []byte) (order string, id fact.ID, received time.Time, err error) {
 	f, err := FactsByState.Parse(s, k)
 	return f.Order, f.ID, f.Received, err
 }
 
-// ListState parses a key built by FactState and returns the fact's state.
+// ListState parses a key of FactsByState and returns the fact's state.
 func (s *Keys) ListState(k []byte) (st fact.State, ok bool) {
 	r := s.Read(k, TableFact)
 	r.Str()  // tenant
