@@ -1,5 +1,5 @@
 // Package bench benchmarks Coffer against baselines, with workloads, an open-loop load generator, targets, checks and
-// reports. It is internal to the server and not public API. The caller supplies storage engines and nodes through
+// reports. The caller supplies storage engines and nodes through
 // [Deps].
 //
 //   - Load is open loop. Arrival times do not depend on responses, and latency counts from the intended start, so a

@@ -1,5 +1,5 @@
 // Package fdbserver runs a private FoundationDB cluster for a benchmark, optionally behind a delaying proxy. It uses
-// the installed fdbserver and fdbcli. It is not public API.
+// the installed fdbserver and fdbcli.
 //
 // A proxy cannot be put in front of an existing cluster, because clients connect to the addresses that its processes
 // advertise. The private process therefore advertises the proxy's address and listens on another.

@@ -1,4 +1,4 @@
-// Package pgserver runs a private PostgreSQL server with durable defaults for a benchmark. It is not public API.
+// Package pgserver runs a private PostgreSQL server with durable defaults for a benchmark.
 package pgserver
 
 import (

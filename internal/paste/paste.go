@@ -1,4 +1,4 @@
-// Package paste recognizes common mistakes in text copied from a web page or a chat. It is not public API.
+// Package paste recognizes common mistakes in text copied from a web page or a chat.
 package paste
 
 import (

@@ -1,4 +1,4 @@
-// Package redact hides the credentials in URLs: passwords and query values. It is not public API.
+// Package redact hides the credentials in URLs: passwords and query values.
 package redact
 
 import (

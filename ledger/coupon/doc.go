@@ -1,5 +1,5 @@
 // Package coupon defines coupon codes: their canonical form, terms, patterns, claims and batches. It has no clock or
-// I/O, and takes random bytes from its caller. It is not public API.
+// I/O, and takes random bytes from its caller.
 //
 //	import, issue ─▶ PENDING ─┬▶ IN_STOCK ── claim ────────────▶ ACTIVE ◀─ create
 //	                 generate ┘      │                             │

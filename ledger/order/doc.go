@@ -1,4 +1,4 @@
-// Package order runs the commands on a whole order as steps on single benefits. It is pure. It is not public API.
+// Package order runs the commands on a whole order as steps on single benefits. It is pure.
 // Package revision decides what a payment buys and what the order must hold; this package moves the money.
 //
 // An order's benefits are in different buckets, often on different nodes. If several of those are busy, one transaction

@@ -1,4 +1,4 @@
-// Package report defines accounting periods and the roll-forward of budgets. It is pure, and not public API.
+// Package report defines accounting periods and the roll-forward of budgets. It is pure.
 //
 // A roll-forward explains how a balance changed over a month:
 //

@@ -7,7 +7,7 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// NewPeriodic returns a scanner that calls pass once per interval. It is not public API.
+// NewPeriodic returns a scanner that calls pass once per interval.
 func NewPeriodic(name string, interval time.Duration, pass func(context.Context) error, log zerolog.Logger) Scanner {
 	p := &periodic{}
 	p.loop = newLoop(name, interval, noStall, func(ctx context.Context) (bool, error) { return false, pass(ctx) }, log)

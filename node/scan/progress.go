@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Scanner is a background loop that runs on the leader. It is not public API.
+// Scanner is a background loop that runs on the leader.
 type Scanner interface {
 	// Run runs passes until ctx is done.
 	Run(ctx context.Context) error

@@ -1,5 +1,5 @@
 // Package bulk defines how the columns of an ExecuteBulk request map to commands. The server and the Go client share
-// it. It is not public API.
+// it.
 package bulk
 
 import (

@@ -1,5 +1,5 @@
 // Package search answers the search box of the console and "coffer order find". It uses only the API, so it finds what the
-// caller's roles may read. It is not public API.
+// caller's roles may read.
 package search
 
 import (

@@ -1,5 +1,5 @@
 // Package orders drives the commands on whole orders that need more than one transaction, and keeps them
-// in sequence with the other commands of their order. It is not public API.
+// in sequence with the other commands of their order.
 //
 // The store replies to such a command with the steps of its current phase (see package ledger/order). [Executor] runs
 // the steps and resends the command until it gets a final reply:

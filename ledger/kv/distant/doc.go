@@ -1,5 +1,5 @@
 // Package distant simulates the network latency and client rules of a remote FoundationDB cluster on top of any
-// kv.Store. It is for tests and is not public API.
+// kv.Store. It is for tests.
 //
 // A [Store] adds and counts one round trip for each of the following:
 //

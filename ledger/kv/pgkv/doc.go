@@ -1,4 +1,4 @@
-// Package pgkv implements [kv.Store] on PostgreSQL 14 or later. It is not public API.
+// Package pgkv implements [kv.Store] on PostgreSQL 14 or later.
 //
 // A transaction reads from a REPEATABLE READ snapshot, which holds one connection. Reads are sent when the caller first
 // waits, all in one round trip. Writes are buffered, and the commit is one call of a procedure in routines.sql. It locks

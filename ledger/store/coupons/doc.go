@@ -1,5 +1,5 @@
 // Package coupons stores coupon codes, their stock and the batches that create them. The rules live in ledger/coupon,
-// and a code's uses are counted by package limits. It is not public API.
+// and a code's uses are counted by package limits.
 //
 // # Design decisions
 //

@@ -1,3 +1,3 @@
 // Package facts stores the facts that other systems report about orders. The rules live in ledger/fact, and
-// shard/facts applies facts through ordinary commands; this package never changes a balance. It is not public API.
+// shard/facts applies facts through ordinary commands; this package never changes a balance.
 package facts

@@ -1,5 +1,5 @@
 // Package queues stores tasks (called jobs in the API) with their leases and dead letters. The rules live in
-// ledger/queue. It is not public API.
+// ledger/queue.
 //
 // All task writes go through Store.put, which also updates the indexes, counters and wake-up signal.
 //

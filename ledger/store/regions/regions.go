@@ -1,5 +1,5 @@
 // Package regions stores a region's view of the other regions: their addresses, their last reported shares of
-// budgets, and pending transfers to them. It is not public API.
+// budgets, and pending transfers to them.
 //
 // Amounts sent and received are counted in the transaction of the command that moves them ([Regions.RecordTransfer]),
 // so these totals always agree with this region's balances.

@@ -1,6 +1,5 @@
 // Package reports reads a tenant's entries, orders, codes and roll-forwards (opening balance, movements, closing
-// balance) for a period, from the store and the archive. It also keeps the log of administrative calls. It is not
-// public API.
+// balance) for a period, from the store and the archive. It also keeps the log of administrative calls.
 //
 // A read takes many short transactions and passes its results to a callback, so its memory use does not grow with the
 // period. The result is still consistent, because the read first finalizes the cutoff in every budget that it covers:

@@ -1,3 +1,3 @@
 // Package sagas stores sagas, and enqueues their queue steps in the same transaction. The rules live in ledger/saga and
-// the service in shard/sagas. This package is not public API.
+// the service in shard/sagas.
 package sagas

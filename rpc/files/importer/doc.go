@@ -1,5 +1,5 @@
 // Package importer reads another system's export of codes, balances or past usage, and sends it to ImportService. The
-// command line and the console share it. It is not public API.
+// command line and the console share it.
 //
 // A file is read anew in each step, and never held in memory:
 //

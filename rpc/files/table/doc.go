@@ -1,4 +1,4 @@
-// Package table reads tabular files exported by banks, payment providers, shops and spreadsheets. It is not public API.
+// Package table reads tabular files exported by banks, payment providers, shops and spreadsheets.
 //
 // A file passes through these stages:
 //

@@ -1,4 +1,4 @@
-// Package tabular streams rows as CSV or Parquet, in bounded memory. It is not public API.
+// Package tabular streams rows as CSV or Parquet, in bounded memory.
 //
 // A row is a struct of string, int32 and int64 fields. Their parquet tags name the columns in every format:
 //

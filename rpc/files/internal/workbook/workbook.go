@@ -1,4 +1,4 @@
-// Package workbook reads one sheet of an Excel workbook (xlsx) as typed cells. It is not public API.
+// Package workbook reads one sheet of an Excel workbook (xlsx) as typed cells.
 //
 // [Convert] writes a line for each row, which is quick to read again and can be copied like any text file. [ParseLine]
 // returns its cells.
