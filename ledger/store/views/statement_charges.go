@@ -1,21 +1,12 @@
 package views
 
 import (
-	"context"
 	"slices"
-	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 )
-
-// StatementByCharge is like [Views.Statement], but has one row for each charge or order, with its net cost in the
-// period. Holds are not costs, so the Available amount of every balance includes held credits.
-func (s *Views) StatementByCharge(ctx context.Context, id ledger.BudgetID, from, cutoff time.Time, p db.Page) (*Statement, string, error) {
-	return s.QueryStatement(ctx, StatementQuery{Wallet: id, From: from, Cutoff: cutoff, ByCharge: true}, p)
-}
 
 // startsRow reports whether an entry can start a row of the statement.
 func (q *StatementQuery) startsRow(en *ledger.Entry) bool {

@@ -4129,7 +4129,7 @@ components:
             $ref: '#/components/schemas/ReportRow'
           type: array
         missing_regions:
-          description: The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares, and funds that are not known to have reached them count as in transit.
+          description: The regions that did not report, because they are unreachable. The rows lack their shares, and funds that are not known to have reached them count as in transit.
           items:
             type: string
           type: array

@@ -1,5 +1,5 @@
 // Package codec decodes request messages, names the offending field when decoding fails, and accounts for a message's
-// memory before it is allocated. It is internal to the server and not public API.
+// memory before it is allocated.
 //
 // [CallMemory] counts the request body as it is read, gzip decompresses it, and the binary or JSON codec decodes it.
 // Large messages are throttled. These measures are needed because a small request can use a lot of memory: a kilobyte

@@ -1,4 +1,4 @@
-// Package convert converts between API messages and domain types. It is internal to the server and not public API.
+// Package convert converts between API messages and domain types.
 // Its error table (errors.go) is the only place that assigns status codes to rejections.
 //
 // Conversions are pure. A value that the domain cannot represent, such as a time before 1970, is rejected with the

@@ -32,7 +32,7 @@ cmd/coffer/internal/cli: cmd/coffer/internal/commandline cmd/coffer/internal/sto
 cmd/coffer/internal/commandline:
 cmd/coffer/internal/demo: cmd/coffer/internal/storage cmd/coffer/internal/terminal ledger ledger/kv ledger/payment ledger/saga ledger/store/... node proto/gen rpc/client rpc/receiver
 cmd/coffer/internal/display: cmd/coffer/internal/cli cmd/coffer/internal/terminal ledger proto/gen rpc/client rpc/discount
-cmd/coffer/internal/evidence: ledger ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
+cmd/coffer/internal/evidence: ledger ledger/kv ledger/store/audit ledger/store/schema ledger/store/views proto/gen rpc/client rpc/server/convert
 cmd/coffer/internal/heap:
 cmd/coffer/internal/history: cmd/coffer/internal/storage ledger/kv ledger/store/db node proto/gen rpc/client
 cmd/coffer/internal/ingest: cmd/coffer/internal/terminal ledger ledger/payment proto/gen rpc/files/table
@@ -42,6 +42,8 @@ cmd/coffer/internal/storage: cmd/coffer/internal/procs ledger ledger/kv ledger/k
 cmd/coffer/internal/storecopy: ledger/kv ledger/store/cluster ledger/store/db ledger/store/schema
 cmd/coffer/internal/terminal: ledger/money proto/gen rpc/client
 internal/bounds:
+internal/breaks:
+internal/breaks/filter: internal/breaks
 internal/capped:
 internal/invariant:
 internal/long:
@@ -122,10 +124,9 @@ ledger/store/sagas: ledger ledger/casefile ledger/kv ledger/queue ledger/saga le
 ledger/store/schema: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/internal/account ledger/internal/basket ledger/internal/lots ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga
 ledger/store/storetest: ledger ledger/archive ledger/kv ledger/kv/embedded ledger/kv/testengine ledger/report ledger/store ledger/store/...
 ledger/store/views: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/difference ledger/fact ledger/internal/revision ledger/kv ledger/money ledger/order ledger/payment ledger/report ledger/saga ledger/store/calls ledger/store/cases ledger/store/db ledger/store/due ledger/store/internal/catalog ledger/store/internal/charges ledger/store/internal/hints ledger/store/internal/history ledger/store/schema
-node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/queue ledger/region ledger/store/... node node/asker node/console node/faults node/internal/assign node/internal/backup node/internal/certs node/internal/health node/internal/locate node/internal/oidc node/internal/outbound node/regions node/relay node/sagas rpc/server rpc/server/access shard shard/executors shard/facts shard/orders shard/payments shard/record
-node/asker: ledger ledger/payment node/internal/outbound rpc/receiver
+node: ledger ledger/archive ledger/casefile ledger/coupon ledger/kv ledger/queue ledger/region ledger/store/... node node/console node/faults node/internal/assign node/internal/backup node/internal/certs node/internal/health node/internal/locate node/internal/oidc node/internal/outbound node/internal/outbound/channels node/internal/outbound/participants node/internal/outbound/regions node/relay rpc/server rpc/server/access shard shard/executors shard/facts shard/orders shard/payments shard/record shard/sagas
 node/blobstore: ledger ledger/archive ledger/kv ledger/store/schema ledger/store/views node/internal/backup
-node/console: ledger ledger/approval ledger/coupon ledger/money ledger/store/privacy ledger/store/schema proto/gen rpc/discount rpc/files/importer rpc/files/table rpc/files/tabular rpc/launch rpc/search rpc/server rpc/server/access rpc/server/convert
+node/console: ledger ledger/approval ledger/coupon ledger/money ledger/store/privacy ledger/store/schema proto/gen rpc/discount rpc/files/importer rpc/files/table rpc/files/tabular rpc/launch rpc/search rpc/server rpc/server/convert
 node/faults: ledger ledger/event ledger/store/schema node/relay node/relay/sink proto/gen rpc/client rpc/server/convert
 node/internal/assign: ledger/kv ledger/store ledger/store/db ledger/store/schema
 node/internal/backup: ledger/kv
@@ -134,10 +135,11 @@ node/internal/health: ledger/kv ledger/store/schema
 node/internal/locate: ledger ledger/casefile ledger/coupon ledger/fact ledger/kv ledger/region ledger/store ledger/store/db ledger/store/schema proto/gen rpc/server/convert
 node/internal/oidc: ledger rpc/server/access
 node/internal/outbound: rpc/receiver
-node/regions: ledger ledger/region proto/gen rpc/client rpc/server/convert
+node/internal/outbound/channels: ledger ledger/payment node/internal/outbound rpc/receiver
+node/internal/outbound/participants: ledger/saga node/internal/outbound rpc/receiver shard/sagas
+node/internal/outbound/regions: ledger ledger/region proto/gen rpc/client rpc/server/convert
 node/relay: ledger ledger/event ledger/store/... node/internal/health node/internal/outbound node/relay/sink
 node/relay/sink: ledger/event node/internal/outbound rpc/receiver
-node/sagas: ledger/saga node/internal/outbound rpc/receiver shard/sagas
 proto/gen: proto/gen
 proto/openapi:
 rpc/bulk: ledger proto/gen

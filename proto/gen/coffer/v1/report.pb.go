@@ -908,7 +908,7 @@ type GetReportResponse struct {
 	Regions []*ReportRow `protobuf:"bytes,8,rep,name=regions,proto3" json:"regions,omitempty"`
 	// One row per shared budget and month, for all regions and the funds in transit together.
 	AllRegions []*ReportRow `protobuf:"bytes,9,rep,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
-	// The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares,
+	// The regions that did not report, because they are unreachable. The rows lack their shares,
 	// and funds that are not known to have reached them count as in transit.
 	MissingRegions []string `protobuf:"bytes,10,rep,name=missing_regions,json=missingRegions,proto3" json:"missing_regions,omitempty"`
 	// The deferred revenue of wallets and of gift cards, per month and currency.

@@ -5531,8 +5531,8 @@ class GetReportResponse(TypedDict):
     regions: List[ReportRow]
     #: One row per shared budget and month, for all regions and the funds in transit together.
     all_regions: List[ReportRow]
-    #: The regions that did not report, because they are unreachable or run an earlier release. The rows lack their
-    #: shares, and funds that are not known to have reached them count as in transit.
+    #: The regions that did not report, because they are unreachable. The rows lack their shares, and funds that are
+    #: not known to have reached them count as in transit.
     missing_regions: List[str]
     #: The deferred revenue of wallets and of gift cards, per month and currency.
     revenue: List[RevenueRow]

@@ -1,4 +1,4 @@
-// Package shedding keeps new work from delaying paid orders, and a flood from lowering the sales. It is not public API.
+// Package shedding keeps new work from delaying paid orders, and a flood from lowering the sales.
 //
 // On a saturated node every call waits for the processor and the store, where no queue of ours can reorder it. A [Gate]
 // therefore lets only as many checks and holds run as keep the node busy. The others wait at the gate, where they cost

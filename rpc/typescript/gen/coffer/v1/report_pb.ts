@@ -537,7 +537,7 @@ export type GetReportResponse = Message<"coffer.v1.GetReportResponse"> & {
   allRegions: ReportRow[];
 
   /**
-   * The regions that did not report, because they are unreachable or run an earlier release. The rows lack their shares,
+   * The regions that did not report, because they are unreachable. The rows lack their shares,
    * and funds that are not known to have reached them count as in transit.
    *
    * @generated from field: repeated string missing_regions = 10;
