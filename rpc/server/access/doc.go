@@ -1,5 +1,5 @@
-// Package access defines access tokens, their roles and the file that lists them. It is internal to the server and
-// not public API. Package rpc/server decides which roles may make each call. This package neither reads the clock nor watches
+// Package access defines access tokens, their roles and the file that lists them.
+// Package rpc/server decides which roles may make each call. This package neither reads the clock nor watches
 // files.
 //
 // A token has the form coffer_ID_SECRET, with a secret of 43 characters.
