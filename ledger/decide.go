@@ -111,7 +111,11 @@ func decideOnAttempt(v *View, c *Command) Decision {
 	case OpReverse:
 		return reverse(v, c, a)
 	default: // OpReinstate
-		return reinstate(v, c, a)
+		d := reinstate(v, c, a)
+		if c.Step != nil && c.Step.Retake {
+			d = unlessCardRevoked(v, a, d)
+		}
+		return d
 	}
 }
 

@@ -28,6 +28,7 @@ type Step struct {
 	// budget or the coupon code, or against limit counters that the old hold already uses.
 	Continues *Attempt
 	// Retake makes an Adjust hold an ended amount again for a commit, if the budget's LateCommit policy allows it.
+	// On a Reinstate, it says that the money is spent again for a new payment, and not because its return was undone.
 	// Reported is set if that commit is for a reported success, which has a case of its own if the step is rejected.
 	Retake, Reported bool
 	// Reclaim is set for the retake of a repair. A person has decided on it, so the policy does not apply.

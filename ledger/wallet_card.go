@@ -22,12 +22,12 @@ func (v *View) withCard(c *Command) *View {
 	return &viewCopy
 }
 
-// unlessCardRevoked returns d, the decision on a commit or a reclaim of a, unless it would spend from a revoked gift card.
+// unlessCardRevoked returns d, the decision on a payment with a, unless it would spend from a revoked gift card.
 //
 // A thief's cart holds 50 of a stolen card, and support revokes the card. Those 50 are the owner's, so the thief's payment
 // leaves the order underpaid by 50. A revoked coupon still pays, because the shop has promised its own money.
 func unlessCardRevoked(v *View, a *Attempt, d Decision) Decision {
-	spends := d.Entry != nil && d.Entry.Delta.Committed > 0
+	spends := d.Entry != nil && d.Entry.Delta.Committed > d.Entry.Delta.Reversed
 	if !spends || v.Budget.Kind != KindWallet {
 		return d
 	}

@@ -125,6 +125,7 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 			step = o.step(ledger.OpCommit, home, heir)
 			step.ID, step.Amount, step.Increase = o.History.Refunds.StepID(r), s.Amount, true
 		case r.Undone: // the refund's receipt has the amount and the lines
+			step.Step.Retake = !r.Cancelled()
 		case s.Lines != 0:
 			step.Lines = s.Lines.Of(r.Request.Lines)
 		default:

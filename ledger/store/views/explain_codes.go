@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/internal/ownid"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -44,6 +45,8 @@ func describeCode(code string, rc *ledger.Receipt) string {
 		return "; " + rc.CodeReason.Describe(code)
 	case rc.Op.Opens():
 		return "; with code " + code
+	case rc.ID == ownid.Revocation:
+		return fmt.Sprintf("; code %s was revoked", code)
 	case rc.Outcome.Seq > 0 && !state.HoldsMoney():
 		return fmt.Sprintf("; the use of code %s is restored", code)
 	}
