@@ -47,6 +47,11 @@ func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Comm
 		setErrorReply(err, reply)
 		return
 	}
+	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && res.Order.Bill.Verdict == ledger.VerdictUnderpaid {
+		// A later step may ship. The payment stands, so the step must be cancelled unless a retry finds the order paid.
+		reply.Answer, reply.Text = saga.NoResponse, "the order is underpaid"
+		return
+	}
 	amounts, total := map[string]string{}, int64(0)
 	for i := range res.Order.Benefits {
 		b := &res.Order.Benefits[i]

@@ -129,6 +129,46 @@ func TestResultOfACommitOmitsALaterEdit(t *testing.T) {
 	}
 }
 
+func TestUnderpaidOrderDoesNotShip(t *testing.T) {
+	t.Parallel()
+	st, to := storetest.New(t), &services{}
+	budget(st)
+	to.Before = func(saga.Body) int {
+		t.Error("the order ships")
+		return 0
+	}
+
+	key := ledger.OrderKey{Tenant: tenant, Order: "o"}
+	hold := ledger.Command{Op: ledger.OpHoldOrder, Key: key, TTL: storetest.Reserve("", "", 0).TTL}
+	hold.Order = &ledger.OrderCommand{
+		Revision: 1, Total: new(int64(10000)), Currency: "BRL",
+		Benefits: []ledger.CartBenefit{{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 700, Currency: "BRL"}},
+	}
+	key.Benefit = "coupon"
+	release := ledger.Command{Op: ledger.OpRelease, Key: key, Attempt: 1, ID: "$revoked"}
+
+	n := newNode(t, st, to, func(next sagas.Executor) sagas.Executor {
+		shop := orders.New(next, st.Store)
+		for _, c := range []ledger.Command{hold, release} {
+			if err := shop.DoAll(t.Context(), []ledger.Command{c})[0].Err; err != nil {
+				t.Fatal(err)
+			}
+		}
+		st.Must(storetest.OnBudget(ledger.OpDefund, "SPRING", "d", 100_000))
+		return shop
+	})
+
+	steps := `{"name":"x","steps":[{"name":"pay","command":"commit_order","with":{"revision":1,"paid":true}},` +
+		`{"name":"shipment","url":"https://ship.example"}]}`
+	if _, _, err := n.Start(t.Context(), request(t, "o", steps)); err != nil {
+		t.Fatal(err)
+	}
+	if s := n.finish(t, st, "o"); s.Status() != saga.Compensated {
+		t.Errorf("the saga is %s\n%s", s.Status(), story(s))
+	}
+	st.Audit()
+}
+
 func TestCancelledCommitLeavesATotalUnpaid(t *testing.T) {
 	t.Parallel()
 	st, to := storetest.New(t), &services{}
