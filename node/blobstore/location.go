@@ -13,6 +13,12 @@ const recordsDir = ".stores"
 // nothing: the directory of a disk that is not mounted is missing or empty too, but a node may not write there.
 func (s *Snapshots) Prepare() error { return s.place.makeDir(recordsDir) }
 
+// Used reports whether a store has ever backed up here.
+func (s *Snapshots) Used(ctx context.Context) (bool, error) {
+	records, err := s.place.names(ctx, recordsDir, "")
+	return len(records) > 0, err
+}
+
 // Location returns a reader of the stores that back up here, which tells their owner.
 func (s *Snapshots) Location() *backup.Location {
 	return &backup.Location{

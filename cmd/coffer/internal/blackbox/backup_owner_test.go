@@ -74,6 +74,12 @@ func TestNodeWithoutItsStoreRefusesToServe(t *testing.T) {
 		n.check(os.Mkdir(n.dir, 0o700))
 		n.wantRefusal("has no store")
 		n.wantRoles("owner")
+
+		snapshots, _ := filepath.Glob(filepath.Join(n.location, "2*"))
+		for _, snapshot := range snapshots {
+			n.check(os.RemoveAll(snapshot))
+		}
+		n.wantRefusal("has no store", "no complete snapshot")
 	})
 }
 

@@ -33,7 +33,14 @@ Check the store's path, and that its disk is mounted. If the store is lost, rest
 To start a new, empty ledger instead, set backup.files to an unused location`, dir, location)
 	}
 
-	if err := cmp.Or(prepareErr, listErr); err != nil {
+	used, usedErr := backups.Used(ctx)
+	if used {
+		return fmt.Errorf(`%s has no store, but another store has used backup.files, which holds no complete snapshot
+Check the store's path, and that its disk is mounted. If the store is lost, look for a copy of its snapshots.
+To start a new, empty ledger instead, set backup.files to an unused location`, dir)
+	}
+
+	if err := cmp.Or(prepareErr, listErr, usedErr); err != nil {
 		return fmt.Errorf(`%s has no store, and backup.files is unreadable: %w
 The node creates no ledger until it has seen that %s holds no backup.
 Check that the backup's disk is mounted or its bucket exists, and that the node may write there`, dir, err, location)
