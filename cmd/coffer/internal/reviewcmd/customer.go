@@ -145,6 +145,9 @@ func showErasure(c *cli.Context, task *cofferv1.Erasure) error {
 		for _, reason := range task.GetWaitingFor() {
 			c.Printf("  waiting: %s\n", reason)
 		}
+		if len(task.GetWaitingFor()) > 0 {
+			c.Printf("  it continues by itself; an erasure with --ignore-balances and a new --id does not wait for a wallet\n")
+		}
 		for _, place := range task.GetNotReached() {
 			c.Printf("  not reached: %s\n", place)
 		}
