@@ -1,11 +1,10 @@
 package app
 
 import (
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/benchcmd"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/budgetcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/codecmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/eventcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/fundscmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/importcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/nodecmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ordercmd"
@@ -13,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/queuecmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/reportcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/reviewcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storecmd"
 )
 
 // command is a top-level command or command group.
@@ -33,12 +33,12 @@ func everydayCommands() []command {
 		{"demo", "Get started", new(nodecmd.Demo), "Simulate a promotion on three nodes, with failures, and audit it."},
 		{"serve", "Get started", new(nodecmd.Serve), "Run a production node."},
 
-		{"campaign", "Promotions, checkout and credits", new(budgetcmd.Budget), "Launch, fund and inspect campaigns."},
+		{"campaign", "Promotions, checkout and credits", new(fundscmd.Budget), "Launch, fund and inspect campaigns."},
 		{"code", "Promotions, checkout and credits", new(codecmd.Code), "Create, assign and revoke coupon codes."},
-		{"limit", "Promotions, checkout and credits", new(budgetcmd.Limit), "Limit usage per customer, per code or globally."},
-		{"card", "Promotions, checkout and credits", new(budgetcmd.Card), "Sell, extend and replace gift cards."},
+		{"limit", "Promotions, checkout and credits", new(fundscmd.Limit), "Limit usage per customer, per code or globally."},
+		{"card", "Promotions, checkout and credits", new(fundscmd.Card), "Sell, extend and replace gift cards."},
 		{"order", "Promotions, checkout and credits", new(ordercmd.Order), "Price carts, commit payments, and enter returns and payouts."},
-		{"wallet", "Promotions, checkout and credits", new(budgetcmd.Wallet), "Create wallets, grant credits and read statements."},
+		{"wallet", "Promotions, checkout and credits", new(fundscmd.Wallet), "Create wallets, grant credits and read statements."},
 		{"charge", "Promotions, checkout and credits", new(ordercmd.Charge), "Charge usage to a wallet, at once or after a hold."},
 
 		{"report", "Finance and review", new(reportcmd.Report), "Show the monthly figures of campaigns, wallets and gift cards."},
@@ -46,7 +46,7 @@ func everydayCommands() []command {
 		{"reconcile", "Finance and review", new(importcmd.Reconcile), "Check balances, and compare orders with payments and your records."},
 		{"case", "Finance and review", new(reviewcmd.Case), "Review discrepancies and work that has failed."},
 		{"approval", "Finance and review", new(reviewcmd.Approval), "Manage approval requests and rules."},
-		{"audit", "Finance and review", new(auditcmd.Audit), "Check every invariant of a server or a store."},
+		{"audit", "Finance and review", new(storecmd.Audit), "Check every invariant of a server or a store."},
 	}
 }
 
@@ -58,7 +58,7 @@ func otherCommands() []command {
 		{"usage", "Events and data", new(importcmd.Usage), "Import past uses of codes and limits."},
 		{"statement", "Events and data", new(importcmd.Statement), "Reconcile payments against channel statements."},
 		{"customer", "Events and data", new(reviewcmd.Customer), "Export or erase a customer's personal data."},
-		{"ledger", "Events and data", new(auditcmd.Ledger), "Read, replay and verify the ledger."},
+		{"ledger", "Events and data", new(storecmd.Ledger), "Read, replay and verify the ledger."},
 
 		{"token", "Access", new(nodecmd.Token), "Create and list access tokens."},
 		{"key", "Access", new(nodecmd.Key), "Create, rotate and revoke API keys."},
@@ -67,10 +67,10 @@ func otherCommands() []command {
 
 		{"health", "Operations", new(nodecmd.Health), "Check whether the local node is ready."},
 		{"cluster", "Operations", new(nodecmd.Cluster), "Show the leader and nodes, or drain a node."},
-		{"store", "Operations", new(auditcmd.Store), "Check, snapshot, restore, copy and recount a store."},
-		{"archive", "Operations", new(auditcmd.Archive), "Inspect and verify archived orders."},
-		{"expiry", "Operations", new(auditcmd.Expiry), "Repair the expiry index."},
-		{"region", "Operations", new(budgetcmd.Region), "Manage regions and the campaigns they share."},
+		{"store", "Operations", new(storecmd.Store), "Check, snapshot, restore, copy and recount a store."},
+		{"archive", "Operations", new(storecmd.Archive), "Inspect and verify archived orders."},
+		{"expiry", "Operations", new(storecmd.Expiry), "Repair the expiry index."},
+		{"region", "Operations", new(fundscmd.Region), "Manage regions and the campaigns they share."},
 
 		{"payment", "Payments and workflows", new(paymentcmd.Payment), "Register payments, and track those with unknown outcomes."},
 		{"fact", "Payments and workflows", new(paymentcmd.Fact), "Submit and inspect external events: payments, refunds, results of charges."},

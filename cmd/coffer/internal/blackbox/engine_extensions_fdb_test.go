@@ -3,8 +3,8 @@
 package blackbox
 
 import (
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storecmd"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 )
 
-var _ auditcmd.VersionReporter = (*fdbkv.Store)(nil)
+var _ storecmd.VersionReporter = (*fdbkv.Store)(nil)

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/auditcmd"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storecmd"
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
@@ -257,7 +257,7 @@ func TestStoreCheckNeverHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		stuck, left := make(chan struct{}), make(chan struct{})
-		s := auditcmd.StoreFlags{Store: "embedded:x", Timeout: time.Second}
+		s := storecmd.StoreFlags{Store: "embedded:x", Timeout: time.Second}
 		start := time.Now()
 		err := s.WithTimeout(&cli.Context{Ctx: t.Context()}, func(_ *cli.Context, step func(string)) error {
 			defer close(left)
@@ -268,8 +268,8 @@ func TestStoreCheckNeverHangs(t *testing.T) {
 		if err == nil || storage.Problem(err) != "TIMEOUT" || !strings.Contains(err.Error(), "stuck at step: wait for a disk") {
 			t.Errorf("got %v", err)
 		}
-		if took := time.Since(start); took != s.Timeout+auditcmd.HangGrace {
-			t.Errorf("it took %s, want %s", took, s.Timeout+auditcmd.HangGrace)
+		if took := time.Since(start); took != s.Timeout+storecmd.HangGrace {
+			t.Errorf("it took %s, want %s", took, s.Timeout+storecmd.HangGrace)
 		}
 		close(stuck)
 		<-left

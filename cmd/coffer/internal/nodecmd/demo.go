@@ -10,8 +10,8 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/demo"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/demo/history"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/history"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 )

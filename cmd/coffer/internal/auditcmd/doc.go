@@ -1,2 +1,0 @@
-// Package auditcmd implements the commands that verify and repair stored data: audit, ledger, archive, expiry and store.
-package auditcmd

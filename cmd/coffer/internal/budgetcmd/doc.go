@@ -1,2 +1,0 @@
-// Package budgetcmd implements the commands that manage funds: budget, limit, wallet and region.
-package budgetcmd

@@ -1,0 +1,165 @@
+package fundscmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/launch"
+)
+
+// maxNamedOverrides is the number of codes, and of batches, that a warning names.
+const maxNamedOverrides = 10
+
+// discountFlags holds the terms of a campaign's discount.
+type discountFlags struct {
+	Percent      float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
+	AmountOff    string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
+	Buy          uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"0 to 1000"`
+	Get          uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"0 to 1000"`
+	FreeShipping bool     `help:"Pay for the shipping, alone or beside a discount on the goods."`
+	Minimum      string   `help:"The least that the selected goods must cost." type:"decimal" placeholder:"50.00" range:"0 or more"`
+	Cap          string   `help:"The most that a percentage, a bundle or free shipping takes off." type:"decimal" placeholder:"30.00" range:"0 or more"`
+	Only         []string `help:"Select the goods that have one of these tags; repeatable." placeholder:"TAG"`
+	Except       []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
+	Requires     []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
+	Combines     bool     `help:"Apply beside other discounts. A cart gets at most one that does not combine."`
+	Automatic    bool     `help:"Apply without a code, to the carts that ask for automatic discounts."`
+
+	// given has the names of the command's flags that were given.
+	given map[string]bool
+}
+
+func (f *discountFlags) givesAny(flags ...string) bool {
+	return slices.ContainsFunc(flags, func(flag string) bool { return f.given[flag] })
+}
+
+// namesGoodsDiscount reports whether the flags say how the goods are lowered.
+func (f *discountFlags) namesGoodsDiscount() bool {
+	return f.givesAny("percent", "amount-off", "buy", "get")
+}
+
+func (f *discountFlags) isGiven() bool {
+	return f.namesGoodsDiscount() || f.givesConditions() || f.givesAny("free-shipping", "combines", "automatic")
+}
+
+func (f *discountFlags) givesConditions() bool {
+	return f.givesAny("minimum", "cap", "only", "except", "requires")
+}
+
+func (f *discountFlags) takesSomethingOff() bool {
+	return f.Percent != 0 || f.AmountOff != "" || f.Buy != 0 || f.Get != 0 || f.FreeShipping
+}
+
+// applyTo returns a copy of a discount, which may be nil, with the terms that the flags name.
+func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*cofferv1.Discount, error) {
+	d := &cofferv1.Discount{}
+	proto.Merge(d, current)
+
+	var invalid error
+	minor := func(flag, major string) int64 {
+		amount, err := terminal.ParseMajor(flag, cmp.Or(major, "0"), currency)
+		invalid = cmp.Or(invalid, err)
+		return amount
+	}
+
+	// A bundle keeps its other terms, or --percent 40 for its third unit would take 40 % off everything.
+	staysBundle := discount.IsBundle(current) && !f.given["amount-off"]
+	if f.namesGoodsDiscount() && !staysBundle {
+		d.Percent, d.AmountMinor, d.Buy, d.Get = 0, minor("--amount-off", f.AmountOff), 0, 0
+	}
+	if f.givesAny("cap", "amount-off") { // a fixed amount has no cap
+		d.CapMinor = minor("--cap", f.Cap)
+	}
+
+	setIf(f.given["percent"], &d.Percent, f.Percent)
+	setIf(f.given["buy"], &d.Buy, f.Buy)
+	setIf(f.given["get"], &d.Get, f.Get)
+	setIf(f.given["minimum"], &d.MinimumMinor, minor("--minimum", f.Minimum))
+	setIf(f.given["free-shipping"], &d.FreeShipping, f.FreeShipping)
+	setIf(f.given["only"], &d.Only, discount.CleanTags(f.Only))
+	setIf(f.given["except"], &d.Except, discount.CleanTags(f.Except))
+	setIf(f.given["requires"], &d.Requires, discount.CleanTags(f.Requires))
+	setIf(f.given["combines"], &d.Combines, f.Combines)
+	setIf(f.given["automatic"], &d.Automatic, f.Automatic)
+
+	if err := cmp.Or(invalid, launch.CheckDiscount(d)); err != nil {
+		return nil, cli.Usage(err)
+	}
+	return d, nil
+}
+
+func setIf[T any](given bool, field *T, value T) {
+	if given {
+		*field = value
+	}
+}
+
+// clearPayloadsAlone gives the shared codes the discount that their campaign has. req is what the other flags ask for.
+func (b *budgetUpdate) clearPayloadsAlone(ctx context.Context, c *cli.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
+	noChange := &cofferv1.UpdateBudgetRequest{Budget: req.GetBudget(), IdempotencyKey: req.GetIdempotencyKey(), Policy: &cofferv1.BudgetPolicy{}}
+	if !proto.Equal(req, noChange) {
+		return cli.Usagef("pass --clear-payloads alone, or together with the discount that the codes are to give")
+	}
+
+	got, err := s.GetBudget(ctx, b.Budget)
+	if err != nil {
+		return s.ExplainUnsent(display.Noun(c)+" "+b.Budget, err)
+	}
+	if got.GetBudget().GetDiscount() == nil {
+		return cli.Usagef("campaign %s has no discount; pass --clear-payloads together with the one that its codes are to give", b.Budget)
+	}
+
+	if err := b.reviewPayloads(ctx, c, s); err != nil {
+		return err
+	}
+	return c.Show(got, func() { c.Printf("%s\n", display.DiscountText(got.GetBudget())) })
+}
+
+// reviewPayloads names the codes that do not follow a campaign's discount, and may first clear the shared ones.
+func (b *budgetUpdate) reviewPayloads(ctx context.Context, c *cli.Context, s *cli.Server) error {
+	overrides, err := launch.FindOverrides(ctx, s, b.Budget)
+	if err != nil {
+		return s.ExplainError(err)
+	}
+	shared := listNames(overrides.Shared, (*cofferv1.Coupon).GetCode)
+
+	switch {
+	case shared == "":
+	case b.ClearPayloads && b.DryRun:
+		c.Notef("these codes would lose their payload, and give the campaign's discount: %s\n", shared)
+	case b.ClearPayloads:
+		if err := overrides.ClearShared(ctx, s); err != nil {
+			return s.ExplainError(err)
+		}
+		c.Notef("these codes now give the campaign's discount: %s\n", shared)
+	default:
+		c.Notef("warning: these codes keep their own payload: %s; --clear-payloads gives them the campaign's discount\n", shared)
+	}
+
+	if batches := listNames(overrides.Batches, (*cofferv1.CodeBatch).GetBatchId); batches != "" {
+		c.Notef("warning: the codes of these batches keep their own payload: %s\n", batches)
+	}
+	return nil
+}
+
+func listNames[T any](items []T, nameOf func(T) string) string {
+	var names []string
+	for _, item := range items[:min(len(items), maxNamedOverrides)] {
+		names = append(names, nameOf(item))
+	}
+
+	if rest := len(items) - len(names); rest > 0 {
+		names = append(names, fmt.Sprintf("and %d more", rest))
+	}
+	return strings.Join(names, ", ")
+}

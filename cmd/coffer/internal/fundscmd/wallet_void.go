@@ -1,0 +1,148 @@
+package fundscmd
+
+import (
+	"context"
+	"errors"
+
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+type walletVoid struct {
+	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Grant       string `arg:"" help:"The grant's --key, or its name in: coffer wallet grants."`
+	KeepSpent   bool   `help:"Remove only the unspent credits." xor:"spent"`
+	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
+	IntoDebt    bool   `help:"Let --amount reach expired and forfeited credits too, and then spent ones, which become a debt." xor:"spent"`
+	UpTo        bool   `help:"With --into-debt, take what is left if that is less than --amount."`
+	changeFlags `embed:""`
+}
+
+// Check requires --amount for --into-debt, and that for --up-to.
+func (walletVoid) Check(given map[string]bool) error {
+	if given["into-debt"] && !given["amount"] {
+		return errors.New("--into-debt requires --amount")
+	}
+	if given["up-to"] && !given["into-debt"] {
+		return errors.New("--up-to requires --into-debt")
+	}
+	return nil
+}
+
+func (walletVoid) Help() string {
+	return `The spent part of the grant is taken from the wallet's other credits; any shortfall becomes
+debt, even beyond the debt cap. What had expired no longer counts as expired in this month's
+report. "coffer wallet undo-void" reverses a void.
+
+A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
+wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
+--keep-spent requires a grant that is free or has an expiry, a start, a priority or kinds.
+
+Examples:
+  coffer wallet void acme invoice-2026-05
+  coffer wallet void acme invoice-2026-05 --amount 30 --key refund-7
+  coffer wallet void acme invoice-2026-05 --amount 50 --into-debt --key dispute-2
+  coffer wallet void acme welcome --keep-spent`
+}
+
+func (w *walletVoid) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)
+		if err != nil {
+			return err
+		}
+
+		done := " voided, "
+		if amount != 0 {
+			done = " reduced, "
+		}
+
+		req := &cofferv1.VoidGrantRequest{
+			Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent,
+			AmountMinor: amount, IntoDebt: w.IntoDebt, UpTo: w.UpTo,
+		}
+		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
+			currency := res.GetWallet().GetCurrency()
+			heading := "grant " + w.Grant + done + balanceChange(res.GetRemovedMinor(), currency, "removed")
+			if expired := res.GetExpiredMinor(); expired != 0 {
+				heading += "; " + terminal.Money(expired, currency) + " of expired or forfeited credits voided"
+			}
+			return heading
+		})
+	})
+}
+
+// balanceChange describes what a void or its undo has moved. A grant that has not started is in no balance yet.
+func balanceChange(amount int64, currency, verb string) string {
+	if amount == 0 {
+		return "the balance is unchanged"
+	}
+	return terminal.Money(amount, currency) + " " + verb
+}
+
+// partOfGrant parses --amount in the wallet's currency. It returns 0, the whole grant, only if the flag is not set.
+func partOfGrant(ctx context.Context, s *cli.Server, wallet, text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+
+	current, err := currentWallet(ctx, s, wallet)
+	if err != nil {
+		return 0, err
+	}
+
+	amount, err := terminal.ParseMajor("--amount", text, current.GetCurrency())
+	switch {
+	case err != nil:
+		return 0, cli.Usage(err)
+	case amount == 0:
+		return 0, cli.Usagef("--amount is 0 (allowed: more than 0)")
+	}
+	return amount, nil
+}
+
+type walletUndoVoid struct {
+	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Grant       string `arg:"" help:"The grant that was voided."`
+	Amount      string `help:"Give back this much of what partial voids have taken, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
+	UpTo        bool   `help:"Give back what they have taken if that is less than --amount."`
+	changeFlags `embed:""`
+}
+
+// Check requires --amount for --up-to.
+func (walletUndoVoid) Check(given map[string]bool) error {
+	if given["up-to"] && !given["amount"] {
+		return errors.New("--up-to requires --amount")
+	}
+	return nil
+}
+
+func (walletUndoVoid) Help() string {
+	return `Name the same grant and amount as in the void. The credits return with their terms, in every
+wallet that had them. The void's debt is cancelled, and credits that have repaid it return
+too. What would have expired in the meantime expires at once.
+
+Examples:
+  coffer wallet undo-void acme invoice-2026-05
+  coffer wallet undo-void acme invoice-2026-05 --amount 50 --key dispute-2-won`
+}
+
+func (w *walletUndoVoid) Run(c *cli.Context) error {
+	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
+		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)
+		if err != nil {
+			return err
+		}
+
+		req := &cofferv1.UndoVoidRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount, UpTo: w.UpTo}
+		return sendChange(ctx, c, s, &w.changeFlags, s.UndoVoid, req, func(res *cofferv1.UndoVoidResponse) string {
+			currency := res.GetWallet().GetCurrency()
+			heading := "void of grant " + w.Grant + " undone, " + balanceChange(res.GetRestoredMinor(), currency, "restored")
+			if expired := res.GetExpiredMinor(); expired != 0 {
+				heading += "; " + terminal.Money(expired, currency) + " more have expired or were forfeited"
+			}
+			return heading
+		})
+	})
+}
