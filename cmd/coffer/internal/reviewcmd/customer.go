@@ -136,7 +136,7 @@ func showErasure(c *cli.Context, task *cofferv1.Erasure) error {
 	return c.Show(task, func() {
 		if task.GetNobodyFound() {
 			c.Printf("erasure %s found nobody, and erased nothing\n", task.GetErasureId())
-			c.Printf("  check the spelling; for a guest or a team's member, pass --by ATTRIBUTE and a new --id\n")
+			c.Printf("  check the spelling, and that --by names the attribute of a guest or a team's member; then use a new --id\n")
 		} else {
 			state := strings.TrimPrefix(task.GetState().String(), "ERASURE_STATE_")
 			c.Printf("erasure %s is %s; records changed: %d\n", task.GetErasureId(), state, task.GetChangedRecords())
