@@ -111,7 +111,8 @@ func (p *product) loseStore(backup *position) {
 	p.print("# A restore loses", p.at.last.visit.back, "events. Calls are marked as resent until the store goes live.")
 	p.restore(backup.rows)
 	p.at.now = p.at.now.Add(time.Hour)
-	_, _, err := p.store.Cluster.NextIncarnation(p.t.Context())
+	p.restores++
+	_, err := p.store.Cluster.SetIncarnation(p.t.Context(), 1+p.restores)
 	p.must(err)
 	p.sleep(time.Minute)
 

@@ -59,6 +59,8 @@ type product struct {
 	// exec is replaced whenever the rows are, because it caches budgets.
 	exec   *shard.Executor
 	expiry *scan.Expiry
+	// restores gives each restore an unused incarnation. The clock cannot, because it goes back with the search.
+	restores uint64
 
 	orders   cofferv1connect.ReservationServiceClient
 	budgets  cofferv1connect.BudgetServiceClient
