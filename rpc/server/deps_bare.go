@@ -1,22 +1,17 @@
 package server
 
-import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+import (
+	"context"
+	"errors"
+	"time"
 
-import "github.com/coffer-ledger/coffer/ledger/region"
-
-import "time"
-
-import "errors"
-
-import "github.com/coffer-ledger/coffer/ledger/store/archiver"
-
-import "github.com/coffer-ledger/coffer/shard"
-
-import "github.com/coffer-ledger/coffer/ledger"
-
-import "context"
-
-import "github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/region"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/archiver"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/shard"
+)
 
 // BareDeps returns the dependencies of a server that has a store and an executor but no node, as in the benchmark of the
 // RPC stack and in tests. Such a server knows no other region, logs no refusals and wakes no event stream. Calls that

@@ -86,7 +86,6 @@ func (s *limitService) ListLimits(ctx context.Context, m *cofferv1.ListLimitsReq
 func (s *limitService) ListLimitExceptions(
 	ctx context.Context, m *cofferv1.ListLimitExceptionsRequest,
 ) (*cofferv1.ListLimitExceptionsResponse, error) {
-
 	page, next, err := s.limits.ListExceptions(ctx, tenantOf(ctx), m.GetLimit(), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err

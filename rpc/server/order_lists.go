@@ -15,7 +15,6 @@ import (
 func (s *reservationService) ListOwingOrders(
 	ctx context.Context, m *cofferv1.ListOwingOrdersRequest,
 ) (*cofferv1.ListOwingOrdersResponse, error) {
-
 	debts, next, err := s.store.Debts(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
@@ -41,7 +40,6 @@ func (s *reservationService) ListOwingOrders(
 func (s *reservationService) ListOrdersToCollect(
 	ctx context.Context, m *cofferv1.ListOrdersToCollectRequest,
 ) (*cofferv1.ListOrdersToCollectResponse, error) {
-
 	open, next, err := s.store.Collections(ctx, tenantOf(ctx), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err

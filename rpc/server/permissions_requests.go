@@ -237,22 +237,22 @@ func (g *requestGuard) budgetOf(
 			return none, err
 		}
 	}
-	switch {
-	case name == "budget", name == "wallet", name == "reversal_sink":
+	switch name {
+	case "budget", "wallet", "reversal_sink":
 		return ledger.ParseBudget(tenant, value), nil
-	case name == "code_id":
+	case "code_id":
 		code, err := g.store.Coupons.Get(ctx, tenant, value)
 		if err != nil {
 			return none, err
 		}
 		return code.Budget, nil
-	case name == "batch_id":
+	case "batch_id":
 		batch, err := g.store.Coupons.Batch(ctx, tenant, value)
 		if err != nil {
 			return none, err
 		}
 		return batch.Budget, nil
-	case name == "approval_id":
+	case "approval_id":
 		r, err := g.store.Approvals.Get(ctx, tenant, value)
 		if err != nil || !r.Command.Op.OnBudget() {
 			return none, err

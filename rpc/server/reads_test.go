@@ -1,28 +1,21 @@
 package server
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
 
-import "google.golang.org/protobuf/types/known/timestamppb"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
-import "github.com/coffer-ledger/coffer/ledger/kv"
-
-import "google.golang.org/protobuf/proto"
-
-import "slices"
-
-import "google.golang.org/protobuf/types/known/durationpb"
-
-import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-
-import "github.com/coffer-ledger/coffer/ledger/store/schema"
-
-import "github.com/coffer-ledger/coffer/rpc/client"
-
-import "time"
-
-import "github.com/coffer-ledger/coffer/ledger"
-
-import "testing"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
 
 func TestReadViews(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, *testEnv, *client.Client){

@@ -1,22 +1,17 @@
 package server
 
-import "errors"
+import (
+	"errors"
+	"strings"
+	"testing"
 
-import "strings"
-
-import cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-
-import "github.com/coffer-ledger/coffer/ledger"
-
-import "github.com/coffer-ledger/coffer/ledger/store/outbox"
-
-import "github.com/coffer-ledger/coffer/ledger/event"
-
-import "github.com/coffer-ledger/coffer/ledger/store/schema"
-
-import "github.com/coffer-ledger/coffer/ledger/store/storetest"
-
-import "testing"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/event"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
 
 // blankDrivers shows every sink without a configuration.
 type blankDrivers struct{ SinkDrivers }

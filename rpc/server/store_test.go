@@ -1,22 +1,17 @@
 package server
 
-import "time"
+import (
+	"bytes"
+	"context"
+	"sync/atomic"
+	"testing"
+	"time"
 
-import "bytes"
-
-import "github.com/coffer-ledger/coffer/ledger"
-
-import "testing"
-
-import "context"
-
-import "github.com/coffer-ledger/coffer/ledger/store"
-
-import "github.com/coffer-ledger/coffer/ledger/store/storetest"
-
-import "sync/atomic"
-
-import "github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+)
 
 // hookedEngine calls a hook with the first key of each read. The hook may wait, or return the error of that read.
 type hookedEngine struct {

@@ -1,18 +1,15 @@
 package schema
 
-import "github.com/coffer-ledger/coffer/ledger/queue"
+import (
+	"time"
 
-import "github.com/coffer-ledger/coffer/ledger/saga"
-
-import "github.com/coffer-ledger/coffer/ledger/payment"
-
-import "github.com/coffer-ledger/coffer/ledger/fact"
-
-import "time"
-
-import "github.com/coffer-ledger/coffer/ledger/casefile"
-
-import "github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/queue"
+	"github.com/coffer-ledger/coffer/ledger/saga"
+)
 
 // The store writes these keys through the declarations of its tables. As methods of Keys, they are pinned by TestGoldenKeys.
 
