@@ -29,7 +29,7 @@ type Options struct {
 // MaxThreads is the maximum of Options.Threads.
 const MaxThreads = 32
 
-// Errors returned by Open and Check, for use with errors.Is.
+// Errors returned by Open, for use with errors.Is.
 var (
 	// ErrNotBuilt means that the binary was built without FoundationDB support.
 	ErrNotBuilt = errors.New("this build has no FoundationDB engine; build coffer with -tags fdb on a machine " +

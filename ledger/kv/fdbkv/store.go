@@ -79,12 +79,6 @@ func Open(ctx context.Context, opt Options) (kv.Store, error) {
 	return s, nil
 }
 
-// Check returns an error that explains why the cluster is unusable, or nil if it is usable.
-func Check(ctx context.Context, opt Options) error {
-	_, err := Open(ctx, opt)
-	return err
-}
-
 func open(opt Options) (*Store, error) {
 	opt = opt.withDefaults()
 	if opt.Threads > MaxThreads {

@@ -10,6 +10,3 @@ import (
 
 // Open fails with ErrNotBuilt.
 func Open(context.Context, Options) (kv.Store, error) { return nil, ErrNotBuilt }
-
-// Check fails with ErrNotBuilt.
-func Check(context.Context, Options) error { return ErrNotBuilt }

@@ -94,7 +94,7 @@ func TestTypeChecksWithoutTheLibrary(t *testing.T) {
 	fset := token.NewFileSet()
 	imp := &cgoImporter{t: t, fset: fset, other: importer.ForCompiler(fset, "gc", exportData())}
 	p := check(t, fset, ".", "github.com/coffer-ledger/coffer/ledger/kv/fdbkv", imp)
-	for _, name := range []string{"Open", "Check", "Store"} {
+	for _, name := range []string{"Open", "Store"} {
 		if p == nil || p.Scope().Lookup(name) == nil {
 			t.Errorf("the engine built with -tags fdb has no %s", name)
 		}
