@@ -88,7 +88,7 @@ var ErrRefused = errors.New("refused")
 // workflow engine must retry with the same order.
 func Refused(err error) bool {
 	reason := client.ReasonOf(err)
-	return errors.Is(err, ErrRefused) || reason != "" && !reason.SendAgain() && !errors.Is(err, client.ErrOutcomeUnknown)
+	return errors.Is(err, ErrRefused) || reason != "" && !reason.Retryable() && !errors.Is(err, client.ErrOutcomeUnknown)
 }
 
 // Payment represents the rest of your shop. It must give the same guarantees as Discount.
