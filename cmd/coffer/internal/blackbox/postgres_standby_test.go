@@ -198,7 +198,7 @@ func TestCodesOutliveALostSecret(t *testing.T) {
 	must(t, "code", "get", "FIRST10", server)
 
 	pair.failOver()
-	w.order(1)
+	w.resend(1) // the store has lost commits, so it is in standby
 	must(t, "code", "create", "B", "LATER10", server)
 	must(t, "code", "get", "LATER10", "--server="+w.nodes[1].url)
 }
