@@ -58,18 +58,12 @@ func (s *Store) RaiseFormat() {
 func NewAtFormat(t testengine.TB, format uint64) *Store {
 	t.Helper()
 	s := &Store{}
-	onCommit := func() embedded.Fault {
-		if f := s.commitHook.Load(); f != nil {
-			return (*f)()
-		}
-		return embedded.Fault{}
-	}
 	if testengine.Name() != "embedded" {
 		engine, prefix := testengine.Open(t)
-		s.open(t, testengine.Faulty(t, engine, onCommit), &Clock{}, store.Options{Prefix: prefix, MaxFormat: format})
+		s.open(t, testengine.Faulty(t, engine, s.commitFault), &Clock{}, store.Options{Prefix: prefix, MaxFormat: format})
 		return s
 	}
-	engine := testengine.Embedded(t, vfs.NewMem(), &embedded.Faults{OnCommit: onCommit})
+	engine := testengine.Embedded(t, vfs.NewMem(), &embedded.Faults{OnCommit: s.commitFault})
 	s.open(t, engine, &Clock{}, store.Options{MaxFormat: format})
 	return s
 }
@@ -134,6 +128,13 @@ func (s *Store) OnCommit(hook func() embedded.Fault) {
 		return
 	}
 	s.commitHook.Store(&hook)
+}
+
+func (s *Store) commitFault() embedded.Fault {
+	if hook := s.commitHook.Load(); hook != nil {
+		return (*hook)()
+	}
+	return embedded.Fault{}
 }
 
 // NextCommits injects the given faults into the next transactions that commit writes, one fault per commit.
