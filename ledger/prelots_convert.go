@@ -10,7 +10,7 @@ import (
 
 // A wallet gets its lots in the first decision that needs them. Each grant becomes a lot whose number is the grant's Seq,
 // and the general balance becomes the pool or one debt. These lots are pooled, since nobody knows how much of them was
-// spent. The wallet keeps its old lists, with which wallet_format4_adopt.go reads the receipts of earlier charges.
+// spent. The wallet keeps its old lists, with which prelots_adopt.go reads the receipts of earlier charges.
 
 // Conversion records how a wallet stood when it got its lots.
 type Conversion struct {
