@@ -11,8 +11,8 @@ import (
 
 // validateMaxFormat rejects a format that this version cannot write.
 func (c Cluster) validateMaxFormat(problems *configErrors) {
-	if c.MaxFormat != 0 && (c.MaxFormat < schema.Format2 || c.MaxFormat > schema.MaxFormat) {
-		problems.add("cluster.max_format", fmt.Sprint(c.MaxFormat), fmt.Sprintf("%d to %d, or 0 for the newest", schema.Format2, schema.MaxFormat))
+	if c.MaxFormat != 0 && (c.MaxFormat < schema.OldestFormat || c.MaxFormat > schema.MaxFormat) {
+		problems.add("cluster.max_format", fmt.Sprint(c.MaxFormat), fmt.Sprintf("%d to %d, or 0 for the newest", schema.OldestFormat, schema.MaxFormat))
 	}
 }
 

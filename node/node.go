@@ -176,6 +176,9 @@ func (n *Node) prepareStore(ctx context.Context, p *components) error {
 	if err := n.startFormat(ctx, p); failed(err) {
 		return err
 	}
+	if err := n.finishMigration(ctx, p); failed(err) {
+		return err
+	}
 	if err := n.proposeKey(ctx, p.ledger); failed(err) {
 		return err
 	}

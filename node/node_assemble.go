@@ -162,6 +162,9 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 		KeepAttributes: n.cfg.Privacy.Kept(),
 	}
 
+	// Only one process can open an embedded store, so no node of an older release is running.
+	options.Migration = store.MigrationOptions{Offline: n.deps.StoreKind == embeddedKind, Report: logMigration(n.log)}
+
 	monitored := health.Config{
 		Node:      n.cfg.NodeID,
 		Heartbeat: n.cfg.Cluster.Heartbeat,
@@ -179,6 +182,9 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 		}
 	}
 
+	if err := n.snapshotBeforeUpgrade(ctx, p.engine, options); err != nil {
+		return err
+	}
 	if p.ledger, err = store.Open(ctx, p.engine, options); err != nil {
 		return err
 	}

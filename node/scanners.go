@@ -8,11 +8,9 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/outbound/channels"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
@@ -108,14 +106,7 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		if err := p.ledger.MigrateCases(ctx); err != nil && ctx.Err() == nil {
-			log.Warn().Err(err).Msg("could not add review items from an earlier version to the list of cases")
-		}
-		return nil
-	})
-	g.Go(func() error {
-		p.backfill(ctx, log, schema.Format7, p.ledger.Due.IndexEarlierCommits)
-		p.backfill(ctx, log, schema.Format8, p.ledger.Due.ListEarlierOrders)
+		p.migrateAfterRaise(ctx, log)
 		return nil
 	})
 	for _, s := range p.scanners() {
@@ -130,24 +121,6 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 		})
 	}
 	return g.Wait()
-}
-
-// backfill waits for a store format, and then repeats the step that indexes the orders from before it.
-func (p *components) backfill(ctx context.Context, log zerolog.Logger, format uint64, step func(context.Context) (bool, error)) {
-	for ctx.Err() == nil {
-		if p.ledger.DB().KnownFormat() < format {
-			pause.For(ctx, time.Second)
-			continue
-		}
-
-		switch more, err := step(ctx); {
-		case err != nil && ctx.Err() == nil:
-			log.Warn().Err(err).Msg("could not index the payments from an earlier version; will retry")
-			pause.For(ctx, time.Minute)
-		case !more:
-			return
-		}
-	}
 }
 
 // startIndex builds the order index of a new cluster. After a failure, the index's follower does so.

@@ -25,6 +25,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/vault"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	"github.com/coffer-ledger/coffer/ledger/store/lists"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/queues"
@@ -55,8 +56,10 @@ type Options struct {
 	// Archive provides the archive files. If nil, archived data cannot be read.
 	Archive archive.Files
 	// MaxFormat is the format of a new store and the highest format that this process allows an existing store to be
-	// raised to. The default is schema.MaxFormat. Open never raises the format.
+	// raised to. The default is schema.MaxFormat. Open never raises a store above schema.OldestFormat.
 	MaxFormat uint64
+	// Migration says how Open migrates the rows of older releases.
+	Migration MigrationOptions
 	// KeyFile, if set, is the path of the file with the keys that encrypt codes and secrets; see [Store.ProposeKey].
 	KeyFile string
 	// KeepAttributes names the attributes that are not personal data.
@@ -83,6 +86,8 @@ type Store struct {
 	Reconciler *reconciler.Reconciler
 	// Privacy exports and erases personal data.
 	Privacy *privacy.Store
+	// Migration has the steps that wait for a raise of the format. Open has taken the others.
+	Migration *migrate.Migration
 
 	vault *vault.Vault
 	keep  []string // see Options.KeepAttributes
@@ -112,8 +117,9 @@ type testHooks = hooks.Holder //nolint:unused // Store embeds it
 // Retries returns the number of command transaction retries, caused by conflicts or other retryable engine errors.
 func (s *Store) Retries() uint64 { return s.retries.Load() }
 
-// Open opens the ledger under opt.Prefix, creating an empty one if necessary. The caller remains responsible for
-// closing engine.
+// Open opens the ledger under opt.Prefix, creating an empty one if necessary. It returns
+// [schema.ErrUnmigrated] if the store needs a migration that the options do not allow. The caller remains responsible
+// for closing engine.
 func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	if opt.Prefix == nil {
 		opt.Prefix = []byte(schema.DefaultPrefix)
@@ -156,6 +162,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	s.Coupons.UseApprovals(approvalStore)
 	s.Regions = regions.New(database, caseStore, s.Views, s.Limits, s.Coupons)
 	s.Privacy, s.keep = privacy.New(database, s.Views, s.Lists, opt.KeepAttributes), opt.KeepAttributes
+	s.Migration = migrate.New(database, s.Views, caseStore)
 	var err error
 	if s.vault, err = vault.Install(database, opt.KeyFile); err != nil {
 		return nil, err
@@ -174,6 +181,10 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 		return nil, fmt.Errorf("open ledger store: %w", err)
 	}
 	database.ObserveFormat(in.Format)
+
+	if err := s.migrate(ctx, opt.Migration); err != nil {
+		return nil, fmt.Errorf("open ledger store: %w", err)
+	}
 	return s, nil
 }
 

@@ -13,7 +13,6 @@ var benefitFilters = []string{"budget", "with", "state", "age"}
 type orderList struct {
 	Customer, From, To string
 	Paid               []paidOrderRow
-	Incomplete         bool
 	Next               string
 }
 
@@ -38,7 +37,6 @@ func showOrderList(v *visit) (*page, error) {
 	}
 
 	d.Paid, err = v.paidOrderRows(res)
-	d.Incomplete = res.GetIncomplete()
 	d.Next = newListPage(v, res.GetOrders(), res.GetNextPageToken()).Next
 	return &page{Title: "Orders", Area: "Orders", Name: "paid-orders", Data: d, CLI: "coffer order list"}, err
 }

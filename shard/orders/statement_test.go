@@ -95,11 +95,6 @@ func TestStatementsFindThePaymentsOfFormat6(t *testing.T) {
 	wantValue(t, "payments found before the raise", s.book(charges[:200], payment.Agrees), 0)
 
 	s.RaiseFormat()
-	for more := true; more; {
-		var err error
-		more, err = s.Due.IndexEarlierCommits(t.Context())
-		s.check(err)
-	}
 
 	for batch := range slices.Chunk(charges, 200) {
 		wantValue(t, "payments found", s.book(batch, payment.Agrees), len(batch))

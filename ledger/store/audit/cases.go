@@ -38,7 +38,7 @@ func (a *audit) foundCase(id caseID) {
 // flags were read in an earlier phase, so a missing case cannot be the result of a race.
 func (a *audit) readCases(ctx context.Context) error {
 	err := tableAudit[casefile.Case]{
-		Table: schema.Cases, phase: "cases", check: checkCases, valid: (*casefile.Case).Check, related: a.visitCase, other: a.visitLegacyCase,
+		Table: schema.Cases, phase: "cases", check: checkCases, valid: (*casefile.Case).Check, related: a.visitCase,
 		state: func(c *casefile.Case) fmt.Stringer { return c.State },
 	}.run(ctx, a)
 	if err != nil {
@@ -51,17 +51,6 @@ func (a *audit) readCases(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// visitLegacyCase marks a late-commit case that is stored in the format of an earlier release as found.
-func (a *audit) visitLegacyCase(_ kv.Reader, row kv.KeyValue, f *findings) (bool, error) {
-	f.checked(checkCases)
-	k, attempt, _, ok := a.s.keys.ReadLegacyCase(row.Key)
-	if ok {
-		f.checked(checkReadable)
-		a.foundCase(caseID{k.Tenant, casefile.SubjectOf(k, attempt)})
-	}
-	return ok, nil
 }
 
 // visitCase checks that the subject of an open case exists.

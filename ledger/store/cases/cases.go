@@ -79,15 +79,6 @@ func (s *Cases) Prefetch(tx kv.Tx, oldCases, newCases []casefile.Case) error {
 	return err
 }
 
-// Reindex rebuilds the index rows of the case with key k, which was stored by an earlier release.
-func (s *Cases) Reindex(tx kv.Tx, k []byte) error {
-	c, err := schema.Cases.Get(s.keys, tx, k)
-	if c != nil {
-		schema.Cases.Put(s.keys, tx, nil, c)
-	}
-	return err
-}
-
 // queueNote queues a note about c for its budget's ledger. It skips approval cases, for which package approvals
 // writes more detailed notes.
 func (s *Cases) queueNote(tx kv.Tx, c *casefile.Case, noteType string, now time.Time) {

@@ -91,16 +91,8 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		if err != nil {
 			return err
 		}
-		if st.Format < schema.Format5 && st.Allowed >= schema.Format5 {
-			tx.Set(s.keys.Meta(schema.MetaRaised), nil)
-		}
-		if st.Format < schema.Format8 && st.Allowed >= schema.Format8 {
-			tx.Set(s.keys.Meta(schema.MetaPaidOrders), s.keys.Relative(s.keys.Table(schema.TableReservation)))
-			tx.Set(s.keys.Meta(schema.MetaRaisedTo8), schema.Plus(s.db.Now().UnixMilli()))
-		}
 		st.Format = st.Allowed
-		tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(st.Format))
-		tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(info.Incarnation, st.Format))
+		s.SetFormat(tx, info.Incarnation, st.Format)
 		return nil
 	})
 	if err != nil {
@@ -108,6 +100,12 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 	}
 	s.db.ObserveFormat(st.Format)
 	return st, nil
+}
+
+// SetFormat writes the store's format to both rows that have it.
+func (s *Cluster) SetFormat(tx kv.Tx, incarnation, format uint64) {
+	tx.Set(s.keys.Meta(schema.MetaFormat), schema.EncodeFormat(format))
+	tx.Set(s.keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(incarnation, format))
 }
 
 // advertiseFormats stores this process's supported formats alongside heartbeat m.

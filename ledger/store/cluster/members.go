@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -114,13 +115,35 @@ func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 			return err
 		}
 		if cur.Run == m.Run && cur.Beat == m.Beat {
-			tx.Clear(s.keys.Member(schema.MemberRows, m.Node))
-			tx.Clear(s.keys.Member(schema.MemberDrain, m.Node))
-			tx.Clear(s.keys.Member(schema.MemberFormat, m.Node))
-			tx.Clear(s.keys.Member(schema.MemberHealth, m.Node))
+			s.DeleteMember(tx, m.Node)
 		}
 		return nil
 	})
+}
+
+// DeleteMember deletes a node's heartbeat and the rows beside it.
+func (s *Cluster) DeleteMember(tx kv.Tx, node string) {
+	tx.Clear(s.keys.Member(schema.MemberRows, node))
+	tx.Clear(s.keys.Member(schema.MemberDrain, node))
+	tx.Clear(s.keys.Member(schema.MemberFormat, node))
+	tx.Clear(s.keys.Member(schema.MemberHealth, node))
+}
+
+// Heartbeats reads the heartbeats of all nodes.
+func (s *Cluster) Heartbeats(r kv.Reader) ([]schema.Member, error) {
+	rows := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
+	return db.MemberRows(s.db, rows, schema.DecodeMember)
+}
+
+// RequireSilent fails if a heartbeat is not among the earlier ones, because its node is then running.
+func RequireSilent(heartbeats, earlier []schema.Member) error {
+	for _, m := range heartbeats {
+		same := func(o schema.Member) bool { return o.Node == m.Node && o.Run == m.Run && o.Beat == m.Beat }
+		if !slices.ContainsFunc(earlier, same) {
+			return fmt.Errorf("node %s is running at %s; stop every node, then run the command again", m.Node, m.Address)
+		}
+	}
+	return nil
 }
 
 // MarkDrain sets or clears a node's drain request.

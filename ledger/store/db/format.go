@@ -130,7 +130,7 @@ func (s *DB) AllowedFormat() uint64 {
 	if s.MaxFormat == 0 {
 		return schema.MaxFormat
 	}
-	return min(max(s.MaxFormat, schema.Format2), schema.MaxFormat)
+	return min(max(s.MaxFormat, schema.OldestFormat), schema.MaxFormat)
 }
 
 // NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. If a node's current process has

@@ -238,10 +238,15 @@ func (c change) changesState() bool {
 	return c.old != nil && c.next != nil && c.old.State != c.next.State
 }
 
+// DeadLettersCase returns the case for a queue that has dead letters.
+func DeadLettersCase(p queue.Place) casefile.Case {
+	return casefile.Case{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}
+}
+
 // UpdateDeadLetterCase opens a queue's review case if the queue has dead letters and closes the case otherwise. Call it
 // after changing the dead-letter index.
 func (s *Store) UpdateDeadLetterCase(tx kv.Tx, p queue.Place) error {
-	c := []casefile.Case{{Tenant: p.Tenant, Kind: casefile.DeadLetters, Subject: p.Queue, Evidence: "jobs of the queue failed permanently"}}
+	c := []casefile.Case{DeadLettersCase(p)}
 	rows, _, err := tx.Range(s.keys.DeadOf(p).All(), kv.RangeOptions{Limit: 1}).Wait()
 	if err != nil {
 		return err

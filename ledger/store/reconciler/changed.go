@@ -13,16 +13,12 @@ import (
 )
 
 // changedRanges returns the key ranges of the change markers written before the given time. A change marker records
-// that an order's payments or facts changed. The last range holds markers in the layout of store format 2. A node keeps
-// writing that layout until it learns of the format upgrade. Ranges are divided among nodes as partitions are.
+// that an order's payments or facts changed. Ranges are divided among nodes as partitions are.
 func (r *Reconciler) changedRanges(ctx context.Context, before time.Time) (ranges []kv.Range) {
-	for slot, rng := range r.keys.SpreadChangedOrders(before) {
+	for slot, rng := range r.keys.ChangedOrders(before) {
 		if db.Owns(ctx, uint64(slot)%schema.Partitions) {
 			ranges = append(ranges, rng)
 		}
-	}
-	if db.OwnsRest(ctx) {
-		ranges = append(ranges, r.keys.ChangedOrders(before))
 	}
 	return ranges
 }
@@ -35,12 +31,7 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 		p = Part{}
 		pending := make([]kv.Rows, len(ranges))
 		for i, rng := range ranges {
-			limit := pageOrders
-			ofFormat2 := db.OwnsRest(ctx) && i == len(ranges)-1
-			if !ofFormat2 {
-				limit /= schema.ChangedSlots
-			}
-			pending[i] = tx.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, limit)})
+			pending[i] = tx.Range(rng, kv.RangeOptions{Limit: db.BatchSize(ctx, pageOrders/schema.ChangedSlots)})
 		}
 		var consumed []kv.Range
 		firstChange := map[Key]time.Time{}

@@ -59,9 +59,6 @@ func (s *Reports) SalesWithoutBenefit(ctx context.Context, q Query, visit func(*
 		if err != nil {
 			return err
 		}
-		if page.Incomplete {
-			return ledger.Invalid("all_orders", "true", "once store format 8 has listed the earlier orders", "would leave orders out")
-		}
 
 		for i := range page.Orders {
 			o := &page.Orders[i]

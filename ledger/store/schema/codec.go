@@ -306,7 +306,8 @@ const (
 	MetaMove        = "move"        // the store's part in the latest "coffer store copy"
 	MetaRaised      = "raised"      // present if the store had an earlier format than 5
 	MetaRaisedTo8   = "raised to 8" // when the store got format 8, in Unix milliseconds; absent if it began with it
-	MetaCases       = "cases"       // set once the cases written by earlier releases are indexed
+	MetaCases       = "cases"       // set by a release before 0.10.0 once it had opened the cases of 0.1.0
+	metaMigration   = "migration"   // see Keys.MigrationCursor
 	MetaClock       = "clock"       // milliseconds by which the test clock is ahead; each advance has a row below it, by its key
 )
 

@@ -26,6 +26,8 @@ const (
 	Format9 = 9
 	// Format10 is the format of release 0.10.0.
 	Format10 = 10
+	// OldestFormat is the lowest format that this binary serves. An older store is migrated to it.
+	OldestFormat = Format9
 	// MaxFormat is the highest format that this binary reads.
 	MaxFormat = Format10
 )
@@ -35,6 +37,13 @@ const FormatSealed = 255
 
 // ErrSealed means that a store has FormatSealed.
 var ErrSealed = errors.New("the store is sealed: its ledger was moved to another store, or a copy is unfinished")
+
+// ErrUnmigrated means that a store has rows of an older release that must be migrated before this one serves it.
+var ErrUnmigrated = errors.New("the store must be migrated")
+
+// MigrationCursor returns the key of the row that holds the next key of a migration's step, without the store's prefix.
+// The row is absent before the step starts, and empty once it is done.
+func (s *Keys) MigrationCursor(step string) Key { return s.Meta(metaMigration).Str(step) }
 
 // EncodeFormat encodes the format row. Format 2 is stored as 1, the only value that release 0.2.0 accepts.
 func EncodeFormat(format uint64) []byte {

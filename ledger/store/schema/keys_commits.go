@@ -3,7 +3,8 @@ package schema
 // PaymentCommits is the sub-table of TablePayment that holds [Commits] (format 7).
 const PaymentCommits = 17
 
-// MetaCommits is the next key from which to add the payments of earlier formats to [Commits]. It is empty once all are.
+// MetaCommits is the cursor with which releases 0.7.0 to 0.9.0 added older payments to [Commits]. It is empty if they
+// have finished.
 const MetaCommits = "commits"
 
 // Commit leads a statement from a payment that is not registered to its order.

@@ -165,6 +165,15 @@ func (s *Keys) ReadTrimmedBlock(k []byte) (ledger.BucketID, error) {
 // ParkedOf returns the key prefix of a sink's parked and skipped events.
 func (s *Keys) ParkedOf(id SinkID) Key { return s.Table(tableParked).Str(id.Tenant).Str(id.Name) }
 
+// AllParked returns the range of all that any sink has parked.
+func (s *Keys) AllParked() kv.Range { return s.Table(tableParked).All() }
+
+// ReadParkedSink returns the sink of a key that begins with [Keys.ParkedOf].
+func (s *Keys) ReadParkedSink(k []byte) SinkID {
+	r := s.Read(k, tableParked)
+	return SinkID{Tenant: r.Str(), Name: r.Str()}
+}
+
 // ParkedKeysOf returns the key prefix of a sink's parked ordering keys (see [ParkedKey]) in a partition.
 func (s *Keys) ParkedKeysOf(id SinkID, partition uint64) Key {
 	return s.ParkedOf(id).Uint(ParkedKeys).Uint(partition)

@@ -44,19 +44,8 @@ func (s *Keys) ReconcileCursor(partition uint64) Key {
 	return s.Table(tableReconcile).Uint(reconcileCursors).Uint(partition)
 }
 
-// ChangedOrder returns the format 2 key that records a change to an order's payments or facts.
+// ChangedOrder returns the key of the marker that records a change to an order's payments or facts.
 func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
-	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(keyMillis(at)).Str(tenant).Str(order)
-}
-
-// ChangedOrders returns the range of the format 2 markers that were written before a time.
-func (s *Keys) ChangedOrders(before time.Time) kv.Range {
-	k := s.Table(tableReconcile).Uint(reconcileChanged)
-	return kv.Range{Begin: k.All().Begin, End: k.Uint(keyMillis(before))}
-}
-
-// SpreadChangedOrder is the format 3 form of ChangedOrder.
-func (s *Keys) SpreadChangedOrder(at time.Time, tenant, order string) Key {
 	return s.changedSlot(changedSlotOf(tenant, order)).Uint(keyMillis(at)).Str(tenant).Str(order)
 }
 
@@ -68,8 +57,8 @@ func changedSlotOf(tenant, order string) uint64 {
 	return ledger.Hash64(0, tenant, order) % ChangedSlots
 }
 
-// SpreadChangedOrders returns the ranges of the format 3 markers that were written before a time, one for each slot.
-func (s *Keys) SpreadChangedOrders(before time.Time) []kv.Range {
+// ChangedOrders returns the ranges of the markers that were written before a time, one for each slot.
+func (s *Keys) ChangedOrders(before time.Time) []kv.Range {
 	out := make([]kv.Range, ChangedSlots)
 	for slot := range uint64(ChangedSlots) {
 		k := s.changedSlot(slot)
@@ -78,12 +67,15 @@ func (s *Keys) SpreadChangedOrders(before time.Time) []kv.Range {
 	return out
 }
 
-// AllChangedOrders returns the ranges of all markers of both formats.
-func (s *Keys) AllChangedOrders() []kv.Range {
-	return []kv.Range{s.Table(tableReconcile).Uint(reconcileChanged).All(), s.Table(tableReconcile).Uint(reconcileSpread).All()}
+// AllChangedOrders returns the range of all markers.
+func (s *Keys) AllChangedOrders() kv.Range { return s.Table(tableReconcile).Uint(reconcileSpread).All() }
+
+// UnspreadChangedOrders returns the range of the markers of format 2, which have no slot.
+func (s *Keys) UnspreadChangedOrders() kv.Range {
+	return s.Table(tableReconcile).Uint(reconcileChanged).All()
 }
 
-// ReadChangedOrder parses a key built by ChangedOrder or SpreadChangedOrder.
+// ReadChangedOrder parses a key built by ChangedOrder, or one of UnspreadChangedOrders.
 func (s *Keys) ReadChangedOrder(k []byte) (at time.Time, tenant, order string, err error) {
 	r := s.Read(k, tableReconcile)
 	sub, slot := r.Uint(), uint64(0)

@@ -16,8 +16,8 @@ import (
 //	n, 3, tenant, correlation, order   the commit of an order without a benefit (format 9)
 const tableOrderKeys = "n"
 
-// MetaPaidOrders is like [MetaCommits] for the keys of the orders that were paid before format 8. The raise starts
-// it, so a store that began with that format has none.
+// MetaPaidOrders is like [MetaCommits] for the keys of the orders that were paid before format 8. The raise from an
+// earlier format starts it, so a store that began with format 8 has none.
 const MetaPaidOrders = "paid orders"
 
 var alwaysSpread = spreadBy(orderID, func(*order.Row) bool { return true })

@@ -133,6 +133,6 @@ func LoadSaved(t testengine.TB, saved Saved) *Store {
 
 	clock := &Clock{}
 	clock.Advance(saved.Now.Sub(Start))
-	s.open(t, engine, clock, store.Options{Prefix: prefix})
+	s.open(t, engine, clock, store.Options{Prefix: prefix, Migration: store.MigrationOptions{Offline: true}})
 	return s
 }

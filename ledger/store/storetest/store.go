@@ -45,18 +45,26 @@ func NewFormat2(t testengine.TB) *Store {
 	return NewAtFormat(t, schema.Format2)
 }
 
-// RaiseFormat raises the store to the current format, as another node would.
+// RaiseFormat raises the store to the current format and finishes its migration, as another node would.
 func (s *Store) RaiseFormat() {
 	s.Helper()
-	st, err := s.OpenPeer(s.Engine, store.Options{}).Cluster.RaiseFormat(context.Background())
+	peer := s.OpenPeer(s.Engine, store.Options{})
+	st, err := peer.Cluster.RaiseFormat(context.Background())
 	if err != nil || st.Format != schema.MaxFormat {
 		s.Fatalf("raise the format: %+v, %v", st, err)
+	}
+	if err := peer.Migration.Run(context.Background(), st.Format, nil); err != nil {
+		s.Fatal(Causes(err))
 	}
 }
 
 // NewAtFormat is like New but the store has the given format until the test calls RaiseFormat.
 func NewAtFormat(t testengine.TB, format uint64) *Store {
 	t.Helper()
+	if format < schema.OldestFormat {
+		t.Fatalf("format %d cannot be written; open a saved store", format)
+	}
+
 	s := &Store{}
 	if testengine.Name() != "embedded" {
 		engine, prefix := testengine.Open(t)

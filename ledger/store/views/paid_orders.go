@@ -78,30 +78,14 @@ type PaidOrder struct {
 	order.Sale
 }
 
-// OrderPage is one page of paid orders. Incomplete is set until those from before store format 8 are all listed.
+// OrderPage is one page of paid orders.
 type OrderPage struct {
-	Orders     []PaidOrder
-	Next       string
-	Incomplete bool
+	Orders []PaidOrder
+	Next   string
 }
 
 // PaidOrders lists paid orders, newest first.
 func (s *Views) PaidOrders(ctx context.Context, q OrderQuery, p db.Page) (page OrderPage, err error) {
-	err = s.db.Read(ctx, func(r kv.Reader) error {
-		backfill := r.Get(s.keys.Meta(schema.MetaPaidOrders))
-		format8, err := s.db.AtLeast(r, schema.Format8).Wait()
-		if err != nil {
-			return err
-		}
-
-		cursor, _, err := backfill.Wait()
-		page.Incomplete = !format8 || len(cursor) > 0
-		return err
-	})
-	if err != nil {
-		return page, err
-	}
-
 	orders, next, err := s.readPaidOrders(ctx, &q, p)
 	if err != nil {
 		return page, err

@@ -95,14 +95,6 @@ func (d orderDesk) found(id string) []string {
 	return res.GetOrderIds()
 }
 
-func (d orderDesk) backfill() {
-	for more := true; more; {
-		var err error
-		more, err = d.Due.ListEarlierOrders(d.t.Context())
-		d.check(err)
-	}
-}
-
 // tablesWith returns the table of each row that has the text in its key.
 func (d orderDesk) tablesWith(text string) (tables string) {
 	for _, row := range d.Rows(schema.Key(d.Keys.Prefix).All()) {
@@ -160,7 +152,6 @@ func TestBackfillListsEarlierOrders(t *testing.T) {
 	_, err := d.rowsOf("", &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset_EXPORT_DATASET_SALES, AllOrders: true})
 	d.expect("an export of all orders before the backfill", rpcDetail(err).GetField(), "all_orders")
 
-	d.backfill()
 	d.expect("the orders", d.listed(&cofferv1.ListOrdersRequest{}), "new ann 100 0 0, busy ann 60 6 36, plain  60 0 40, coupon ann 100 10 0")
 	d.expect("the order of an earlier return", d.found("return-plain"), "[plain]")
 	d.Audit()

@@ -87,14 +87,8 @@ func (w release) storyOfLines() {
 	}
 }
 
-// wantListed checks that the backfill lists the story's orders with their debts.
+// wantListed checks that the list has the story's orders with their debts.
 func (w release) wantListed() {
-	for more := true; more; {
-		var err error
-		more, err = w.store.Due.ListEarlierOrders(w.Context())
-		w.must(nil, err)
-	}
-
 	page, err := w.client.ListOrders(w.Context(), &cofferv1.ListOrdersRequest{})
 	w.must(nil, err)
 	for _, h := range itemizedHistories {

@@ -1,11 +1,9 @@
 package blackbox
 
 import (
-	"encoding/hex"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -90,12 +89,7 @@ func openReleased(t *testing.T, version string) release {
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(releasedStores, version))); err != nil {
 		t.Fatal(err)
 	}
-	w := storyWorld(t, loadRows(t, dir), dir)
-	w.store.Clock.Advance(storyEnd + time.Second)
-	if err := w.store.MigrateCases(t.Context()); err != nil { // as a new leader would
-		t.Fatal(err)
-	}
-	return w
+	return storyWorldAt(t, loadRows(t, dir), dir, storetest.Start.Add(storyEnd+time.Second))
 }
 
 // loadRows returns an engine with the rows that a release saved in dir.
@@ -106,24 +100,7 @@ func loadRows(t *testing.T, dir string) kv.Store {
 		t.Fatal(err)
 	}
 	engine, _ := testengine.Open(t)
-	_, err = kv.Transact(t.Context(), engine, kv.Options{Timeout: time.Minute}, func(tx kv.Tx, _ kv.Attempt) error {
-		for line := range strings.Lines(string(rows)) {
-			k, v, _ := strings.Cut(strings.TrimSpace(line), " ")
-			key, err := hex.DecodeString(k)
-			if err != nil {
-				return err
-			}
-			value, err := hex.DecodeString(v)
-			if err != nil {
-				return err
-			}
-			tx.Set(slices.Concat([]byte(storyPrefix), key), value)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	storetest.Saved{Rows: storetest.ParseRows(t, string(rows))}.LoadInto(t, engine, []byte(storyPrefix))
 	return engine
 }
 

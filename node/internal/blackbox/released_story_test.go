@@ -140,12 +140,21 @@ type release struct{ *world }
 // storyWorld opens a store whose archive is below dir.
 func storyWorld(t *testing.T, engine kv.Store, dir string) release {
 	t.Helper()
+	return storyWorldAt(t, engine, dir, storetest.Start)
+}
+
+// storyWorldAt opens the store at a time, and migrates it if it is old.
+func storyWorldAt(t *testing.T, engine kv.Store, dir string, now time.Time) release {
+	t.Helper()
 	archive, err := blobstore.New(filepath.Join(dir, "archive"), func(string) string { return "" })
 	if err != nil {
 		t.Fatal(err)
 	}
 	clock := &storetest.Clock{}
-	st := storetest.Open(t, engine, store.Options{Prefix: []byte(storyPrefix), Now: clock.Now, Archive: archive})
+	clock.Advance(now.Sub(storetest.Start))
+	st := storetest.Open(t, engine, store.Options{
+		Prefix: []byte(storyPrefix), Now: clock.Now, Archive: archive, Migration: store.MigrationOptions{Offline: true},
+	})
 	st.Clock = clock
 	w := newWorld(t, st)
 	w.client = w.client.ForTenant("t1")
@@ -315,7 +324,6 @@ func (w release) storyOfEvents() {
 
 func (w release) storyOfNodes() {
 	ctx, nodes := w.Context(), w.store.Cluster
-	w.must(nil, w.store.MigrateCases(ctx))
 	term, err := nodes.ClaimNext(ctx, "n1")
 	w.must(nil, err)
 	w.must(nil, nodes.Beat(db.WithTerm(ctx, term)))

@@ -7,7 +7,7 @@ import (
 
 // OrderPageOf converts a page of paid orders.
 func OrderPageOf(page *views.OrderPage) *cofferv1.ListOrdersResponse {
-	m := &cofferv1.ListOrdersResponse{NextPageToken: page.Next, Incomplete: page.Incomplete}
+	m := &cofferv1.ListOrdersResponse{NextPageToken: page.Next}
 	for i := range page.Orders {
 		o := &page.Orders[i]
 		m.Orders = append(m.Orders, &cofferv1.PaidOrder{

@@ -28,13 +28,6 @@ func follow(n *node, _ []string) (err error) {
 	return err
 }
 
-func backfill(n *node, _ []string) (err error) {
-	for more := true; more && err == nil; {
-		more, err = n.store.Due.ListEarlierOrders(n.ctx)
-	}
-	return err
-}
-
 func runErasures(n *node, _ []string) (err error) {
 	for found := true; found && err == nil; {
 		found, err = n.store.Privacy.Advance(n.ctx)

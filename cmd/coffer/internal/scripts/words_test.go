@@ -38,7 +38,6 @@ var words = map[string]func(n *node, args []string) error{
 	"wait":     wait,
 
 	"archive":         archiveBudget,
-	"backfill":        backfill,
 	"delete-carts":    deleteCarts,
 	"drop-attributes": dropAttributes,
 	"erasures":        runErasures,

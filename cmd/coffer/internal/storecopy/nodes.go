@@ -1,14 +1,14 @@
 package storecopy
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -17,21 +17,14 @@ const evictedAddress = "coffer store copy (the ledger has moved to another store
 
 // heartbeats returns the heartbeats of the nodes that are not evicted.
 func (s *Side) heartbeats(r kv.Reader) ([]schema.Member, error) {
-	rows := r.Range(s.keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
-	members, err := db.MemberRows(s.db, rows, schema.DecodeMember)
+	members, err := cluster.New(s.db).Heartbeats(r)
 	return slices.DeleteFunc(members, func(m schema.Member) bool { return m.Address == evictedAddress }), err
 }
 
 // requireSilent fails if a node has a heartbeat other than the given ones.
 func (s *Side) requireSilent(r kv.Reader, silent []schema.Member) error {
 	members, err := s.heartbeats(r)
-	for _, m := range members {
-		same := func(o schema.Member) bool { return o.Node == m.Node && o.Run == m.Run && o.Beat == m.Beat }
-		if !slices.ContainsFunc(silent, same) {
-			return fmt.Errorf("node %s is running at %s; stop every node, then run the command again", m.Node, m.Address)
-		}
-	}
-	return err
+	return cmp.Or(err, cluster.RequireSilent(members, silent))
 }
 
 // awaitSilence returns the heartbeats that killed nodes have left, and fails if one changes within the given time.

@@ -1,10 +1,8 @@
 package blackbox
 
 import (
-	"bytes"
 	"context"
 	_ "embed"
-	"encoding/hex"
 	"testing"
 	"time"
 
@@ -20,10 +18,10 @@ import (
 // value per line. Never regenerate the files, because real stores contain these encodings.
 var (
 	//go:embed testdata/story-first-form.txt
-	firstForm []byte
+	firstForm string
 	// secondForm has the compact encodings of reservations, blocks and expiry rows.
 	//go:embed testdata/story-second-form.txt
-	secondForm []byte
+	secondForm string
 )
 
 // A ledger written by an older release passes the audit and accepts new commands.
@@ -34,15 +32,9 @@ func TestLedgerOfAnEarlierVersionGoesOn(t *testing.T) {
 	t.Run("second form", func(t *testing.T) { goesOn(t, secondForm) })
 }
 
-func goesOn(t *testing.T, rows []byte) {
-	b := newBench(t)
-	b.Tamper(func(tx kv.Tx) {
-		for line := range bytes.Lines(rows) {
-			k, v, _ := bytes.Cut(bytes.TrimSpace(line), []byte(" "))
-			tx.Set(b.Keys.Absolute(unhex(t, k)), unhex(t, v))
-		}
-	})
-	b.Clock.Advance(16 * time.Minute)
+func goesOn(t *testing.T, rows string) {
+	saved := storetest.Saved{Now: storetest.Start.Add(16 * time.Minute), Rows: storetest.ParseRows(t, rows)}
+	b := &bench{Store: storetest.LoadSaved(t, saved)}
 	b.Audit()
 
 	// Duplicates match their stored receipts.
@@ -61,13 +53,7 @@ func goesOn(t *testing.T, rows []byte) {
 	if got := b.history("spring", 10); len(got) != 1 || got[0] != "1 u1 UPDATE policy.late_commit:RECLAIM>CASE" {
 		t.Errorf("the history of spring is %q", got)
 	}
-	b.Clock.Advance(time.Hour)
-	for range 2 { // the second run is a no-op
-		if err := b.MigrateCases(context.Background()); err != nil {
-			t.Fatal(storetest.Causes(err))
-		}
-	}
-	if c, err := b.Cases.Case(context.Background(), "t1", "LATE_COMMIT/case/coupon"); err != nil || c.Amount != 40 || c.State != casefile.Open || c.Opened.Equal(b.Now()) {
+	if c, err := b.Cases.Case(context.Background(), "t1", "LATE_COMMIT/case/coupon"); err != nil || c.Amount != 40 || c.State != casefile.Open || !c.Opened.Before(saved.Now) {
 		t.Errorf("the case of a late commit is %+v, %v", c, err)
 	}
 	rep := b.Audit()
@@ -83,13 +69,4 @@ func goesOn(t *testing.T, rows []byte) {
 			t.Errorf("%s has form %d and %+v (%v)", order, v[0], r, err)
 		}
 	}
-}
-
-func unhex(t *testing.T, b []byte) []byte {
-	t.Helper()
-	out := make([]byte, hex.DecodedLen(len(b)))
-	if _, err := hex.Decode(out, b); err != nil {
-		t.Fatal(err)
-	}
-	return out
 }

@@ -32,20 +32,13 @@ func (s *shop) occupied(ranges ...kv.Range) (n int) {
 	return n
 }
 
-// Markers keep their format 2 keys until the raise and are spread after it. One round of reads drains both forms.
-func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
+// Markers are spread over ranges, which one round of reads drains.
+func TestChangedOrdersAreSpread(t *testing.T) {
 	t.Parallel()
-	s := &shop{storetest.NewFormat2(t), t.Context()}
+	s := openShop(t)
 	later := storetest.Start.Add(time.Hour)
-	old, spread := s.Keys.ChangedOrders(later), s.Keys.SpreadChangedOrders(later)
+	spread := s.Keys.ChangedOrders(later)
 	s.pay("old", payment.ResultUnknown)
-	if a, b := s.occupied(old), s.occupied(spread...); a != 1 || b != 0 {
-		t.Fatalf("format 2 uses %d old and %d spread ranges", a, b)
-	}
-	s.RaiseFormat()
-	if raised, err := s.Cluster.AtLeast(s.ctx, schema.Format3); err != nil || !raised {
-		t.Fatal(raised, err)
-	}
 	s.Clock.Advance(time.Second)
 	const orders = 100
 	for i := range orders {
@@ -66,8 +59,8 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 	if err := r.Done(s.ctx, &p); err != nil {
 		t.Fatal(err)
 	}
-	if n := s.occupied(s.Keys.AllChangedOrders()...); n != 0 {
-		t.Errorf("%d forms of markers remain", n)
+	if n := s.occupied(s.Keys.AllChangedOrders()); n != 0 {
+		t.Error("markers remain")
 	}
 	s.pay("skipped", payment.ResultUnknown)
 	if err := r.Skip(s.ctx, later); err != nil || s.occupied(spread...) != 0 {
@@ -78,7 +71,7 @@ func TestChangedOrdersAreSpreadAfterTheRaise(t *testing.T) {
 func TestAuditFindsUnreadableMarker(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	key := s.Keys.SpreadChangedOrder(storetest.Start, "t1", "o1")
+	key := s.Keys.ChangedOrder(storetest.Start, "t1", "o1")
 	key[len(key)-2]++ // another order, which belongs in another slot
 	s.Set(key, nil)
 	rep, err := s.Auditor().Audit(s.ctx, nil)

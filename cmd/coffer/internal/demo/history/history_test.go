@@ -12,7 +12,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/internal/long"
-	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -164,9 +163,6 @@ func shopFigures(t *testing.T, shop *client.Client, now time.Time) (f figures) {
 	var orders []*cofferv1.PaidOrder
 	for req := new(cofferv1.ListOrdersRequest); ; {
 		res := must(shop.ListOrders(t.Context(), req))(t)
-		if res.Incomplete && pause.For(t.Context(), scanInterval) {
-			continue
-		}
 		orders = append(orders, res.Orders...)
 		if req.PageToken = res.NextPageToken; req.PageToken == "" {
 			break

@@ -1,0 +1,19 @@
+// Package migrate brings the rows of older releases into the shape that today's rules expect. Apart from the decoders
+// and the audit, it is the only code that knows the formats before [schema.OldestFormat].
+//
+// A migration has two parts:
+//
+//  1. [Migration.RaiseOldStore] gives an older store the oldest format that nodes serve, in one transaction. All nodes
+//     must have stopped, and no older release can write afterwards.
+//  2. [Migration.Run] takes the steps in steps.go, in order. A step reads a range of keys in pages, and saves its
+//     cursor in the transaction that writes a page. A migration that is killed therefore resumes where it was.
+//
+// Progress is tracked by step and not by format, because earlier releases raised a store first and converted its rows
+// later, or only when a command touched them.
+//
+// A step writes nothing above its own format, and may run beside nodes that serve that format. Those of the oldest
+// format finish before a node of this release serves. The others wait for the raise, and run while nodes serve.
+//
+// History stays as it is: no step rewrites a block, an archive file, or the payers of a charge. Indexes that
+// "coffer store reindex" can drop are built in the background, and have no step.
+package migrate

@@ -1,0 +1,70 @@
+package migrate
+
+import (
+	"cmp"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// step migrates one range of keys.
+type step struct {
+	// name is part of the cursor's key, and so never changes.
+	name string
+	// format is the store format that the step writes, and waits for.
+	format uint64
+	// needed reports whether a store of that origin can have rows to migrate. Other stores skip the step without a write.
+	needed func(origin) bool
+	rows   kv.Range
+	// page migrates some of the rows, and changes nothing if it is repeated. They were read without a conflict, so it
+	// reads again what a command may have changed.
+	page func(tx kv.Tx, rows []kv.KeyValue) error
+}
+
+// steps lists the steps in their order.
+func (m *Migration) steps() []step {
+	table := func(name string) kv.Range { return m.keys.Table(name).All() }
+
+	return []step{
+		{"cases", schema.Format9, origin.lacksCases, table(schema.TableCase), m.migrateCases},
+		{"exceptions", schema.Format9, origin.lacksCases, table(schema.TableFact), m.openExceptionCases},
+		{"dead letters", schema.Format9, origin.lacksCases, table(schema.TableDead), m.openDeadLetterCases},
+		{"parked events", schema.Format9, origin.lacksCases, m.keys.AllParked(), m.openParkedCases},
+		{"changed orders", schema.Format9, origin.predatesLots, m.keys.UnspreadChangedOrders(), m.spreadChangedOrders},
+
+		// An order's row only moves from a reservation to its own key, so none is missed in this sequence.
+		{"payments of carts", schema.Format9, origin.lacksPaymentKeys, table(schema.TableReservation), m.indexPayments},
+		{"payments of orders", schema.Format9, origin.lacksPaymentKeys, table(schema.TableOrder), m.indexPayments},
+		{"paid carts", schema.Format9, origin.lacksOrderKeys, table(schema.TableReservation), m.listOrders},
+		{"paid orders", schema.Format9, origin.lacksOrderKeys, table(schema.TableOrder), m.listOrders},
+	}
+}
+
+// origin is what the metadata says about a store's past. A store that began in format 8 or later needs no step.
+type origin struct {
+	beforeFormat5 bool
+	// ordersUnlisted is set if the store had a format below 8, and no leader of an earlier release has listed its orders.
+	ordersUnlisted bool
+	// casesOpened and paymentsIndexed are set if such a leader has done the work of those steps.
+	casesOpened, paymentsIndexed bool
+}
+
+func (o origin) predatesLots() bool     { return o.beforeFormat5 }
+func (o origin) lacksCases() bool       { return o.beforeFormat5 && !o.casesOpened }
+func (o origin) lacksPaymentKeys() bool { return o.ordersUnlisted && !o.paymentsIndexed }
+func (o origin) lacksOrderKeys() bool   { return o.ordersUnlisted }
+
+func (m *Migration) readOrigin(r kv.Reader) (origin, error) {
+	raisedRead := r.Get(m.keys.Meta(schema.MetaRaised))
+	casesRead := r.Get(m.keys.Meta(schema.MetaCases))
+	paymentsRead := r.Get(m.keys.Meta(schema.MetaCommits))
+	ordersRead := r.Get(m.keys.Meta(schema.MetaPaidOrders))
+
+	_, raised, raisedErr := raisedRead.Wait()
+	_, casesOpened, casesErr := casesRead.Wait()
+	_, paymentsIndexed, paymentsErr := awaitCursor(paymentsRead)
+	nextOrder, _, ordersErr := awaitCursor(ordersRead)
+
+	o := origin{beforeFormat5: raised, ordersUnlisted: len(nextOrder) > 0, casesOpened: casesOpened, paymentsIndexed: paymentsIndexed}
+	return o, cmp.Or(raisedErr, casesErr, paymentsErr, ordersErr)
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/internal/pause"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// migrationLogRows is about the number of rows between two messages on a step's progress.
+const migrationLogRows = 100_000
+
+// snapshotBeforeUpgrade takes a snapshot of an embedded store that this start will migrate or raise, because the
+// previous release cannot open it afterwards.
+func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, options store.Options) error {
+	e, ok := engine.(snapshotter)
+	if !ok {
+		return nil
+	}
+
+	options.ReadOnly = true
+	st, err := store.Open(ctx, engine, options)
+	willMigrate := errors.Is(err, schema.ErrUnmigrated)
+	willRaise := err == nil && st.DB().KnownFormat() < st.DB().AllowedFormat()
+	if !willMigrate && !willRaise { // opening the store for writing reports any other error
+		return nil
+	}
+
+	path, size, err := e.Snapshot(ctx, n.cfg.Snapshots, func(int64, int64) {})
+	if err == nil {
+		path, err = filepath.Abs(path)
+	}
+	if err != nil {
+		return fmt.Errorf("take a snapshot before the upgrade: %w; the store is unchanged: "+
+			"fix the cause, or set snapshots to another directory, and start again", err)
+	}
+
+	n.log.Info().Str("path", path).Int64("size_bytes", size).Str("to_return", ReturnSteps(path)).
+		Msg("took a snapshot before upgrading the store; delete it once you no longer need it")
+	return nil
+}
+
+// ReturnSteps tells an operator how to undo the upgrade of an embedded store, given the snapshot from before it.
+func ReturnSteps(snapshot string) string {
+	return "stop the node, move the store's directory away, and run this with the previous release: coffer store restore " + snapshot + " DIR"
+}
+
+// finishMigration takes the steps that the store's raise has allowed, before the node serves.
+func (n *Node) finishMigration(ctx context.Context, p *components) error {
+	return p.ledger.Migration.Run(ctx, p.ledger.DB().KnownFormat(), logMigration(n.log))
+}
+
+// migrateAfterRaise takes those steps if the format rises while the node leads.
+func (p *components) migrateAfterRaise(ctx context.Context, log zerolog.Logger) {
+	for p.ledger.DB().KnownFormat() < schema.MaxFormat {
+		if !pause.For(ctx, time.Second) {
+			return
+		}
+	}
+
+	for {
+		err := p.ledger.Migration.Run(ctx, schema.MaxFormat, logMigration(log))
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+
+		log.Warn().Err(err).Msg("the store's migration was interrupted; will retry")
+		pause.For(ctx, time.Minute)
+	}
+}
+
+// logMigration returns a function that logs the end of each step, and the progress of a long one.
+func logMigration(log zerolog.Logger) func(migrate.Progress) {
+	var logged uint64
+
+	return func(p migrate.Progress) {
+		switch {
+		case p.Done:
+			logged = 0
+			log.Info().Str("step", p.Step).Uint64("rows", p.Rows).Msg("finished a step of the store's migration")
+		case p.Rows >= logged+migrationLogRows:
+			logged = p.Rows
+			log.Info().Str("step", p.Step).Uint64("rows", p.Rows).Msg("migrating the store")
+		}
+	}
+}
