@@ -45,7 +45,7 @@ func (n *Node) wireFollowers(p *components) {
 		{Name: indexFollower, Run: p.lists.Run, LeaderOnly: !n.cfg.Lists.Enabled},
 		{Name: integrityFollower, Run: p.integrityScanner.Run, LeaderOnly: !integrity.Enabled || integrity.Rate != 0},
 		{Name: reconcileFollower, Run: p.reconciler.Run, LeaderOnly: !reconcile.Enabled || reconcile.Rate != 0},
-		{Name: archiveFollower, Run: p.archive.Run, LeaderOnly: archive.Files == "" || archive.Rate != 0, DividedFrom: schema.Format7},
+		{Name: archiveFollower, Run: p.archive.Run, LeaderOnly: archive.Files == "" || archive.Rate != 0},
 	}
 	p.followers = assign.New(assign.Config{
 		Node: n.cfg.NodeID, Interval: n.cfg.Cluster.Heartbeat, Followers: followers,

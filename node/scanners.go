@@ -25,7 +25,7 @@ func (n *Node) newScanners(p *components, exec server.Executor) (err error) {
 	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Due, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {
 		return err
 	}
-	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger.DB().KnownFormat, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
+	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
 		return err
 	}
 	if p.integrityScanner, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.log.With().Str("part", "integrity").Logger()); err != nil {

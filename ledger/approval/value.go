@@ -30,7 +30,7 @@ func (r *Rule) exceededBy(v Value) bool {
 	return v.InBudget > r.Above || r.DailyCap > 0 && v.Today > r.DailyCap
 }
 
-// Capped reports whether a rule has a daily cap or a ceiling, which require store format 4.
+// Capped reports whether a rule has a daily cap or a ceiling.
 func (p *Policy) Capped() bool {
 	return slices.ContainsFunc(p.Rules, func(r Rule) bool { return r.capped() })
 }

@@ -9,7 +9,7 @@
 // for byte as stored. The hash chain therefore runs through the file and continues in the store ([Cut]). The
 // file also holds the orders whose last entry is in this or an earlier file.
 //
-// From store format 5, a tenant's wallets share files ([Shared]). Each wallet keeps its own chain. A list of them would be
+// A tenant's wallets share files ([Shared]). Each wallet keeps its own chain. A list of them would be
 // as large as their blocks, so there is none: the blocks are sorted by key, and readers search for it ([File.BlocksUnder]).
 //
 // A file is written only once. If a writer repeats the work, after a crash or concurrently with another writer, it

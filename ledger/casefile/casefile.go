@@ -46,7 +46,7 @@ const (
 	BookedTwice                     // statements contain the payment more than once
 	MissingThere                    // a succeeded payment is missing from the statements
 	MissingHere                     // a statement has bookings that match no payment
-	UnappliedReport                 // a report, refund or chargeback waits for its payment or refund (store format 3)
+	UnappliedReport                 // a report, refund or chargeback waits for its payment or refund
 )
 
 // Kinds raised by reconciling the ledger with itself and with orders, payments and refunds.
@@ -62,11 +62,11 @@ const (
 	ReversedNotRefunded                  // the benefit was reversed, but the customer was not refunded
 	SagaStuck                            // a saga step is stuck
 	LateCommit                           // a commit arrived after the hold expired and needs review
-	PaymentDiffers                       // an order file has other amounts than the order (store format 3)
-	NotInStatement                       // the statements of a commit's channel lack its payment (store format 7)
+	PaymentDiffers                       // an order file has other amounts than the order
+	NotInStatement                       // the statements of a commit's channel lack its payment
 
 	// PaidWhileHeld is PaidNotCommitted as a warning. The two have one name, so a case keeps its ID when it becomes
-	// critical. It requires store format 8.
+	// critical.
 	PaidWhileHeld
 )
 
@@ -80,37 +80,33 @@ const (
 	TransferLate                   // a transfer to another region is overdue
 )
 
-// RegionOverspent is the kind of case in which a region spent funds that another region had already taken over. It
-// requires store format 3.
+// RegionOverspent is the kind of case in which a region spent funds that another region had already taken over.
 const RegionOverspent Kind = 96
 
-// StoreRestored is the kind of case in which the engine may have lost acknowledged commits. It requires store format 4.
+// StoreRestored is the kind of case in which the engine may have lost acknowledged commits.
 const StoreRestored Kind = 97
 
 // CardSoldTwice is the kind of case in which two regions have each sold a gift card with the same code. Its subject is
-// the code's ID. It requires store format 6.
+// the code's ID.
 const CardSoldTwice Kind = 98
 
 // PaidTwice is the kind of case in which a second payment has paid for one cart. Its subject is a fact, like that of a
-// FactException. It requires store format 5.
+// FactException.
 const PaidTwice Kind = 104
 
-// Kinds of cases in which an order cannot be shipped as it is paid. Their subject is a fact too. They require store
-// format 6.
+// Kinds of cases in which an order cannot be shipped as it is paid. Their subject is a fact too.
 const (
 	Underpaid         Kind = iota + 105 // the customer has given less than the total
 	Overpaid                            // the customer has given more
 	OrderUnclear                        // an amount is unknown, or a problem is outside the total
-	RefundOwed                          // the customer has been owed money for too long (store format 7)
-	CollectionOverdue                   // money was not collected by its date (store format 9)
+	RefundOwed                          // the customer has been owed money for too long
+	CollectionOverdue                   // money was not collected by its date
 )
 
-// RefundUnusable is the kind of case in which a refund has returned value that its customer cannot spend. It requires store
-// format 8.
+// RefundUnusable is the kind of case in which a refund has returned value that its customer cannot spend.
 const RefundUnusable Kind = 120
 
-// SoldCardUnpaid is the kind of case in which a customer has bought a gift card, and has got its price back. It requires store
-// format 9.
+// SoldCardUnpaid is the kind of case in which a customer has bought a gift card, and has got its price back.
 const SoldCardUnpaid Kind = 121
 
 // OfFact reports whether the subject of such a case is a fact.
@@ -273,7 +269,7 @@ type Case struct {
 	Amount   int64
 	Currency string
 	// Refund is the ID of the one refund that a ReversedNotRefunded case is about, or "" if it is about all refunds of its
-	// benefit. It requires store format 6.
+	// benefit.
 	Refund string
 	// Evidence describes the problem.
 	Evidence string

@@ -1,5 +1,5 @@
 package casefile
 
 // TermsDiffer is the kind of case in which a shared code or a limit differs between the regions of a budget, or cannot
-// be copied. Its subject is the budget and the code or limit. It requires store format 6.
+// be copied. Its subject is the budget and the code or limit.
 const TermsDiffer Kind = 99

@@ -9,7 +9,7 @@ import (
 )
 
 // WalletHistory is the kind of case in which a wallet may have forgotten a void, an extension or an expiry that a
-// refund or a late success depends on. It requires store format 4.
+// refund or a late success depends on.
 const WalletHistory Kind = 112
 
 // OfWalletHistory returns the WalletHistory case that a decision on the view v calls for, or nil. after is the attempt

@@ -115,7 +115,7 @@ type Code struct {
 	Changes, FirstTerms uint64
 	// Successor is the ID of a later code with the same text. In the first of them, it names the latest.
 	Successor string
-	// AllRegions makes the other regions of the budget create a copy, which also has Copied set (format 6).
+	// AllRegions makes the other regions of the budget create a copy, which also has Copied set.
 	AllRegions, Copied bool
 }
 

@@ -33,9 +33,9 @@ type Origin struct {
 	Digest uint64
 	// Uses is the record's maximum. The code's own maximum differs once uses have moved between regions.
 	Uses int64
-	// Implied is the part of the imported uses that only the record's state stood for (format 5).
+	// Implied is the part of the imported uses that only the record's state stood for.
 	Implied int64
-	// Paused is set if the record paused the code, so that a later one may resume it (format 5).
+	// Paused is set if the record paused the code, so that a later one may resume it.
 	Paused bool
 }
 

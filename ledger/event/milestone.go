@@ -24,14 +24,14 @@ type Milestone struct {
 	// Amount, in minor units of Currency, is that of a payment.
 	Amount   int64
 	Currency string
-	// Total is that of the revision that OrderPaid announces, if it states one. It requires store format 7.
+	// Total is that of the revision that OrderPaid announces, if it states one.
 	Total *int64
 	// Benefits holds what each benefit of an order's revision costs, or what a refund or its undo has moved.
 	Benefits    []ledger.BenefitAmount
 	Correlation string
 	// LimitAlert is set for LimitThresholdReached.
 	LimitAlert *LimitAlert
-	// Resent is set if a resent call has caused the milestone. It requires store format 8.
+	// Resent is set if a resent call has caused the milestone.
 	Resent bool
 }
 
@@ -48,7 +48,7 @@ const (
 	PaymentFailed
 	CustomerErased        // has no order; its Correlation is the ID of the erasure
 	LimitThresholdReached // its Order is the order or job that has raised the usage
-	OrderOwed             // its Amount is what the order now owes its customer; requires store format 7
+	OrderOwed             // its Amount is what the order now owes its customer
 )
 
 const (

@@ -10,7 +10,7 @@ import (
 )
 
 // OfArchivedRefund returns the fact that reports a provider's RefundOrder, or its undo, for an archived order. No
-// history can keep such a request, so this fact is all that remains of it. It requires store format 5.
+// history can keep such a request, so this fact is all that remains of it.
 func OfArchivedRefund(tenant, order, refund string, undo bool) Fact {
 	kind := RefundSucceeded
 	if undo {

@@ -6,7 +6,7 @@ import (
 )
 
 // OfMisdirected returns the fact that keeps a provider's report about another region's order, until that region has
-// heard it too. ref is the ID of the payment or refund. It requires store format 6.
+// heard it too. ref is the ID of the payment or refund.
 func OfMisdirected(tenant, order string, kind Kind, ref string, revision uint64) Fact {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%d/%d/%d/%s/%s", kind, revision, len(order), order, ref))
 	id := ID{Tenant: tenant, Source: SourcePayment, Event: fmt.Sprintf("%x-misdirected", digest[:16])}

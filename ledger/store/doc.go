@@ -44,7 +44,7 @@
 //	schema      keys and codecs; the only package that knows the stored bytes
 //	db          fenced transactions, paging, scans and the clock
 //	cluster     leadership, membership and the incarnation
-//	jobs        queues, facts, payments and sagas
+//	due         queues, facts, payments and sagas
 //	outbox      events, sinks and their cursors
 //	calls       duplicate and rejected commands
 //	views       read models for operators and services
@@ -53,6 +53,7 @@
 //	regions     other regions, their parts of shared budgets, and transfers
 //	lists       order indexes by budget, state, age and external ID
 //	reconciler  comparison of orders with external records, and the resulting cases
+//	migrate     the steps that bring the rows of older releases up to date
 //	audit       verification of stored data and rebuilding of derived data
 //
 // # Round trips

@@ -232,7 +232,7 @@ func (v *visit) submit(a action) {
 	}
 	// Use a new idempotency key for the next attempt, unless this attempt may have taken effect.
 	if !problem.outcomeUnknown {
-		v.key = v.newKey()
+		v.key = newKey()
 	}
 	form, err := a.confirm(v)
 	if err != nil { // the action's target no longer exists

@@ -68,10 +68,6 @@ func (v *visit) assignedWallet(customer string) (string, error) {
 // naming returns how a new goodwill wallet is named. A shop that began with an earlier release may charge it by the
 // customer's ID, so that stays its default.
 func (v *visit) naming() (string, error) {
-	if !v.erasable() {
-		return namedByCustomer, nil
-	}
-
 	upgraded, err := v.server.Privacy().PredatesAssignedWallets(v.ctx)
 	if upgraded {
 		return cmp.Or(v.arg("naming"), namedByCustomer), nil
@@ -115,7 +111,7 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 			form.Text = "The credit counts as free, and goes to " + v.NameOf(wallet) + "."
 		}
 		form.Fields[1].Options, form.Fields[1].Hint = []string{w.GetCurrency()}, ""
-	case v.erasable():
+	default:
 		naming, err := v.naming()
 		if err != nil {
 			return nil, err
@@ -127,8 +123,6 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 			Name: "naming", Label: "Wallet name", Value: naming, Options: []string{namedAtRandom, namedByCustomer},
 			Hint: "The name can never be erased. Choose the ID only if your checkout charges wallets by customer ID",
 		})
-	default:
-		form.Text += "the wallet " + id + ". That wallet will be created."
 	}
 	form.Fields = append(form.Fields, reasonField(v, "Shown in the wallet's statement"))
 	form.Fields = append(form.Fields, folded("More options", rare...)...)

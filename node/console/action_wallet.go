@@ -189,7 +189,7 @@ func (v *visit) setDebt() (string, error) {
 	}
 
 	m := &cofferv1.UpdateWalletRequest{Wallet: w.GetWallet(), IdempotencyKey: key, DebtCapMinor: &debtCap}
-	// An option that stays off is left out, so that the form also works below store format 5.
+	// An option that stays off is left out, so that the request names only what the form changes.
 	if intoDebt := v.arg("settle") == withinDebtCap; intoDebt || w.GetPolicy().GetSettleIntoDebt() {
 		m.SettleIntoDebt = &intoDebt
 	}

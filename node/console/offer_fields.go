@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
@@ -157,16 +156,9 @@ func checkOffer(d *cofferv1.Discount) error {
 	return formError(fmt.Sprintf("%s %s %s (allowed: %s).", subject, r.Value, r.Message, r.Limit))
 }
 
-const errDiscountNeedsUpgrade = formError("A campaign can have its own discount only after an operator has upgraded the store to format 9. " +
-	"Until then, only a code can have one: a percentage, an amount or free shipping, with a minimum and a cap.")
-
-// checkDiscountAllowed returns an error if the store or the user's key rules out a discount. The campaign need not exist.
+// checkDiscountAllowed returns an error if the user's key rules out a discount. The campaign need not exist.
 func (v *visit) checkDiscountAllowed(id string, d *cofferv1.Discount) error {
 	update := &cofferv1.UpdateBudgetRequest{Budget: id, Discount: d, IdempotencyKey: v.key}
-	res, err := v.reservations.Preview(v.ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: update}})
-
-	if detail := cmp.Or(res.GetResult().GetError().GetDetail(), detailOf(err)); detail.GetReason() == string(ledger.UpgradeRequired) {
-		return errDiscountNeedsUpgrade
-	}
+	_, err := v.reservations.Preview(v.ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: update}})
 	return ignoreNotFound(err)
 }

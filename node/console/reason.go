@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"unicode/utf8"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -18,16 +17,12 @@ import (
 const (
 	// keyLength is the length of a form's key, and of a reason's ID.
 	keyLength = 13
-	// erasableMark, which is no digit of base 32, begins the key of a form that keeps personal data out of the ledger.
-	// The form decides, so that submitting it again sends the same command even if the store's format has risen since.
+	// erasableMark begins each form's key. Without it, a node of release 0.9.0 that receives the form during a rolling
+	// upgrade would write the reason into the ledger, where it cannot be erased.
 	erasableMark = "8"
 	// maxBudgetBytes is the maximum length of "funder/key".
 	maxBudgetBytes = 2*maxIDBytes + 1
 )
-
-func (v *visit) erasable() bool {
-	return strings.HasPrefix(v.key, erasableMark)
-}
 
 // reasonField returns the form field for the reason of a change.
 func reasonField(v *visit, hint string) field {
@@ -36,7 +31,7 @@ func reasonField(v *visit, hint string) field {
 
 // reason returns the form's reason, with its author and what it concerns.
 func (v *visit) reason() *schema.Reason {
-	r := &schema.Reason{Tenant: v.Tenant, ID: v.key, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
+	r := &schema.Reason{Tenant: v.Tenant, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
 	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath}, v.Path())
@@ -52,11 +47,9 @@ func (v *visit) reason() *schema.Reason {
 	}
 
 	// Another text is another reason. The session's secret keeps the ID from confirming a guess of an erased text.
-	if v.erasable() {
-		mac := hmac.New(sha256.New, []byte(v.secret))
-		_, _ = mac.Write([]byte(v.key + " " + r.Text))
-		r.ID = base32.StdEncoding.EncodeToString(mac.Sum(nil))[:keyLength]
-	}
+	mac := hmac.New(sha256.New, []byte(v.secret))
+	_, _ = mac.Write([]byte(v.key + " " + r.Text))
+	r.ID = base32.StdEncoding.EncodeToString(mac.Sum(nil))[:keyLength]
 	return r
 }
 
@@ -70,7 +63,7 @@ func (v *visit) attributedReason() (string, error) {
 		return "", formError("Enter a reason; it is recorded with the ledger entry.")
 	case len(r.Text) > maxBytes || !utf8.ValidString(r.Text):
 		return "", formError(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(r.Text), maxBytes))
-	case !v.submitting || !v.erasable():
+	case !v.submitting:
 		return r.String(), nil
 	}
 

@@ -44,7 +44,7 @@ type visit struct {
 func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *server.Person, secret string) *visit {
 	tenant := cmp.Or(r.FormValue("tenant"), person.Home(), c.tenant)
 	return &visit{
-		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: c.server.Now().UTC(), zone: zoneOf(r), key: c.newKey(), Tenant: tenant,
+		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: c.server.Now().UTC(), zone: zoneOf(r), key: newKey(), Tenant: tenant,
 	}
 }
 
@@ -108,13 +108,7 @@ func (v *visit) UserName() string { return v.person.Name }
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 
 // newKey returns a random idempotency key.
-func (c *Console) newKey() string {
-	key := rand.Text()
-	if c.server.Privacy().KeepsApart() {
-		key = erasableMark + key
-	}
-	return key[:keyLength]
-}
+func newKey() string { return (erasableMark + rand.Text())[:keyLength] }
 
 // FormToken returns the CSRF token of the page's form.
 func (v *visit) FormToken() string { return formToken(v.secret, v.key) }

@@ -78,7 +78,7 @@ type ArchiveStatus struct {
 }
 
 // Archive is the scanner that archives data older than its retention period, one file at a time. Call Run on the
-// leader, or from store format 7 on each node with its partitions. The other methods are safe for concurrent use.
+// leader, or each node with its partitions. The other methods are safe for concurrent use.
 // Every step is idempotent, so two scanners may overlap.
 type Archive struct {
 	cfg ArchiveConfig
@@ -235,8 +235,7 @@ func (a *Archive) finishNewest(ctx context.Context) error {
 		return err
 	}
 	if !archiver.Assigned(ctx, f.Budget) { // the leader started it before the nodes divided the work
-		_, err := a.archiver.Park(ctx, f.Number)
-		return err
+		return a.archiver.Park(ctx, f.Number)
 	}
 	if parked, err := a.finishOrPark(ctx, f.Number, false); !parked {
 		return err
@@ -266,8 +265,8 @@ func (a *Archive) finishOrPark(ctx context.Context, number uint64, isNew bool) (
 	if _, err = a.finish(ctx, number, isNew); ignoreTransient(err) == nil || ctx.Err() != nil || isFenced(err) {
 		return false, err
 	}
-	parked, opErr := a.archiver.Park(ctx, number)
-	return parked && opErr == nil, errors.Join(err, opErr)
+	opErr := a.archiver.Park(ctx, number)
+	return opErr == nil, errors.Join(err, opErr)
 }
 
 // startFiles archives each budget that has enough old entries. It skips stuckBudgets, which have a parked file.

@@ -27,8 +27,7 @@ const maxCachedBudgets = 8192
 type Rebalance struct {
 	cfg    RebalanceConfig
 	adapt  shard.Adapting
-	nodes  func() int    // number of nodes that accept commands
-	format func() uint64 // of the store; 0 if unknown
+	nodes  func() int // number of nodes that accept commands
 	walker budgetWalker
 	exec   Executor
 	loop   loop
@@ -69,10 +68,9 @@ type RebalanceStatus struct {
 	SincePass time.Duration
 }
 
-// NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands, and format
-// returns the format of the store.
+// NewRebalance returns a rebalancer. nodes returns the number of nodes that currently accept commands.
 func NewRebalance(
-	cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, format func() uint64, source Budgets, exec Executor, log zerolog.Logger,
+	cfg RebalanceConfig, adapt shard.Adapting, nodes func() int, source Budgets, exec Executor, log zerolog.Logger,
 ) (*Rebalance, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("rebalance config: %w", err)
@@ -85,7 +83,6 @@ func NewRebalance(
 		cfg:    cfg,
 		adapt:  adapt,
 		nodes:  nodes,
-		format: format,
 		walker: budgetWalker{read: source.Campaigns, limit: cfg.PassLimit, rate: cfg.Rate, concurrent: true},
 		exec:   exec,
 		log:    log,
@@ -170,9 +167,9 @@ func (r *Rebalance) rebalanceBudget(ctx context.Context, v *views.Budget) (int, 
 
 // nextEpoch returns the number of buckets for a budget with the given rate, and whether it must be resharded.
 func (r *Rebalance) nextEpoch(current ledger.Epoch, rate float64) (buckets int, due bool) {
-	nodes, format := r.nodes(), r.format()
+	nodes := r.nodes()
 	buckets = r.adapt.TargetBuckets(int(current.Buckets), nodes, rate)
-	if rate < float64(r.adapt.BusyRate) || format < schema.Format6 {
+	if rate < float64(r.adapt.BusyRate) {
 		return buckets, buckets != int(current.Buckets)
 	}
 
@@ -180,7 +177,7 @@ func (r *Rebalance) nextEpoch(current ledger.Epoch, rate float64) (buckets int, 
 	if multiple := (buckets + nodes - 1) / nodes * nodes; multiple <= ledger.MaxBuckets {
 		buckets = multiple
 	}
-	return buckets, buckets != int(current.Buckets) || current.Outdated(format)
+	return buckets, buckets != int(current.Buckets) || current.Outdated(schema.MaxFormat)
 }
 
 // send runs cmds and counts their outcomes. It increments *applied for each command that takes effect.

@@ -92,7 +92,7 @@ func alone() int { return 1 }
 
 func (b *testLedger) rebalance(cfg RebalanceConfig, adapt shard.Adapting) *Rebalance {
 	b.t.Helper()
-	r, err := NewRebalance(cfg, adapt, alone, b.store.DB().KnownFormat, b.store, b.Executor, zerolog.Nop())
+	r, err := NewRebalance(cfg, adapt, alone, b.store, b.Executor, zerolog.Nop())
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -280,7 +280,7 @@ func TestAdaptFollowsTheLoad(t *testing.T) {
 		cfg := quick()
 		cfg.Enabled = false
 		nodes := 3
-		r, err := NewRebalance(cfg, shard.DefaultAdapting(), func() int { return nodes }, unknownFormat, p, p, zerolog.Nop())
+		r, err := NewRebalance(cfg, shard.DefaultAdapting(), func() int { return nodes }, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -325,7 +325,7 @@ func TestRebalanceRefusals(t *testing.T) {
 		p.view.Budget = ledger.Budget{ID: bookID("b"), State: ledger.BudgetOpen, Epoch: ledger.Epoch{Number: 1, Buckets: 2}}
 		p.view.Total = ledger.Balances{Funded: 100, Available: 100}
 		p.view.Buckets = []ledger.Bucket{{Balances: p.view.Total}, {ID: ledger.BucketID{Index: 1}}}
-		r, err := NewRebalance(quick(), shard.DefaultAdapting(), alone, unknownFormat, p, p, zerolog.Nop())
+		r, err := NewRebalance(quick(), shard.DefaultAdapting(), alone, p, p, zerolog.Nop())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -341,11 +341,11 @@ func TestRebalanceRefusals(t *testing.T) {
 	}
 	off, adaptOff := DefaultRebalanceConfig(), shard.DefaultAdapting()
 	off.Enabled, adaptOff.Enabled = false, false
-	r, err := NewRebalance(off, adaptOff, alone, unknownFormat, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
+	r, err := NewRebalance(off, adaptOff, alone, &fakeLoad{}, &fakeLoad{}, zerolog.Nop())
 	if err != nil || r.Run(t.Context()) != nil {
 		t.Errorf("a loop that is off: %v", err)
 	}
-	if _, err := NewRebalance(RebalanceConfig{}, shard.Adapting{}, alone, unknownFormat, nil, nil, zerolog.Nop()); err == nil {
+	if _, err := NewRebalance(RebalanceConfig{}, shard.Adapting{}, alone, nil, nil, zerolog.Nop()); err == nil {
 		t.Error("a zero configuration is taken")
 	}
 }

@@ -63,7 +63,7 @@ func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirm
 		return nil, nil, err
 	}
 	return s.confirm(ctx, id, func(own, other *region.Share) bool {
-		// A store older than format 3 records no changes. No region then counts as confirmed.
+		// A limit that has never changed has no recorded changes. No region then counts as confirmed.
 		changes := own.Settings.Of(name)
 		return len(changes) > 0 && len(other.Settings.Missing(changes)) == 0
 	})

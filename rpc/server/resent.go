@@ -47,19 +47,11 @@ func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// markInterceptor passes the mark of a resent call on to the ledger. It is the format gate of every row that records it.
+// markInterceptor passes the mark of a resent call on to the ledger.
 func (g restoreGuard) markInterceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		// A node without restore.wait ignores a mark that the caller may not set.
-		if resent, _ := g.isResent(ctx); !resent {
-			return next(ctx, spec, stream)
-		}
-
-		records, err := g.db.RecordsResent(ctx)
-		if err != nil {
-			return err
-		}
-		if records {
+		if resent, _ := g.isResent(ctx); resent {
 			callerFrom(ctx).Resent = true
 			ctx = db.WithResent(ctx)
 		}

@@ -11,17 +11,12 @@ import (
 )
 
 // AddAliases records names that the identity provider has given for a person, so that votes count them all as that
-// person. Earlier names stay, up to schema.MaxAliases. Below format 5, it records nothing.
+// person. Earlier names stay, up to schema.MaxAliases.
 func (s *Approvals) AddAliases(ctx context.Context, person string, names []string) error {
 	key := s.keys.Aliases(person)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate := s.db.AtLeast(tx, schema.Format5)
 		known, err := awaitAliases(tx.Get(key))
 		if err != nil {
-			return err
-		}
-		mayWrite, err := gate.Wait()
-		if err != nil || !mayWrite {
 			return err
 		}
 

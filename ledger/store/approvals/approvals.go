@@ -59,20 +59,8 @@ var noteTypes = map[approval.Act]string{
 // Put writes r, updates its indexes and case, and queues a note for its budget's ledger. old is the stored request,
 // or nil if r is new.
 func (s *Approvals) Put(tx kv.Tx, now time.Time, old, r *approval.Request) error {
-	if r.Command.Quote != nil {
-		if err := s.db.Require(tx, schema.Format4, "a proposal with a quote"); err != nil {
-			return err
-		}
-	}
-	if r.Command.Op == ledger.OpCreate {
-		if err := s.db.Require(tx, schema.Format4, "the approval of a new wallet's overdraft or debt cap"); err != nil {
-			return err
-		}
-	}
 	schema.Approvals.Put(s.keys, tx, old, r)
-	if err := s.queueRelease(tx, now, old, r); err != nil {
-		return err
-	}
+	s.queueRelease(tx, now, old, r)
 	if !r.Budget.IsZero() {
 		latestAction := r.Story[len(r.Story)-1]
 		tx.Set(s.keys.Note(&ledger.Noted{Budget: r.Budget, What: noteTypes[latestAction.Act], About: r.ID, At: latestAction.At}), nil)
@@ -120,11 +108,6 @@ func (s *Approvals) SetPolicy(ctx context.Context, p approval.Policy, by ledger.
 // setPolicy tries to replace the active policy cur with p. request is the stored request to change the policy, or nil.
 // setPolicy writes any update to that request and returns the policy that is active afterwards.
 func (s *Approvals) setPolicy(tx kv.Tx, now time.Time, cur *approval.Policy, request *approval.Request, p approval.Policy, by ledger.Caller) (active *approval.Policy, rejection *ledger.Rejection, err error) {
-	if p.Capped() {
-		if err := s.db.Require(tx, schema.Format4, "a daily cap or a ceiling"); err != nil {
-			return nil, nil, err
-		}
-	}
 	next, changed, rejection := approval.SetPolicy(now, cur, request, p, by)
 	if changed != nil {
 		if err := s.Put(tx, now, request, changed); err != nil {

@@ -30,25 +30,20 @@ func payingOrder(r *approval.Request) string {
 }
 
 // queueRelease makes the request next due now if it ends the redemption old, or takes its place under the same key.
-func (s *Approvals) queueRelease(tx kv.Tx, now time.Time, old, next *approval.Request) error {
+func (s *Approvals) queueRelease(tx kv.Tx, now time.Time, old, next *approval.Request) {
 	if old == nil || payingOrder(old) == "" {
-		return nil
+		return
 	}
 
 	// Another command that needs no approval leaves the request done, so DONE proves no grant.
 	stillWaits := next.State == approval.Open && payingOrder(next) != ""
 	if old.State != approval.Open || stillWaits {
-		return nil
+		return
 	}
 
-	// An older node would close the case of any request that is due.
-	allowed, err := s.db.AtLeast(tx, schema.Format6).Wait()
-	if allowed {
-		due := *next
-		due.Expires = now
-		tx.Set(s.keys.ApprovalDue(&due), nil)
-	}
-	return err
+	due := *next
+	due.Expires = now
+	tx.Set(s.keys.ApprovalDue(&due), nil)
 }
 
 // Expire handles up to n due entries of due.LaneApprovals of a tenant. It closes the cases of expired requests, and

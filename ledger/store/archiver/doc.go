@@ -12,14 +12,14 @@
 //
 // # Wallets
 //
-// From store format 5, the wallets of one tenant and retention share files, and a queue by age finds those that are due.
+// The wallets of one tenant and retention share files, and a queue by age finds those that are due.
 // A shared file takes the same steps. Its plan stores only the cutoff: Write chooses and verifies the wallets, and the
 // later steps read them from the file. One wallet gets the CHECKPOINT, since an entry in each would be as large as what
 // leaves. A wallet that is large, or needs another cutoff, is planned like a campaign.
 //
 // # Several nodes
 //
-// From store format 7, each node archives the budgets of its partitions (db.WithPartitions), and a shared file records from
+// Each node archives the budgets of its partitions (db.WithPartitions), and a shared file records from
 // which partitions it takes wallets. Such a file is parked from the start. The row that parks it is also a lock: no other
 // file can take the same budget, even after the partitions have moved. The node that has the budget with the file's
 // CHECKPOINT finishes the file.

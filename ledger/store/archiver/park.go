@@ -12,21 +12,18 @@ import (
 )
 
 // Park sets an unfinished file aside so that other budgets can be archived. The file's own budget starts no new file
-// until the parked file is finished. Below store format 3, which allows only the newest file to be unfinished, Park
-// does nothing and returns false.
-func (a *Archiver) Park(ctx context.Context, number uint64) (parked bool, err error) {
-	err = a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		isFormat3 := a.db.AtLeast(tx, schema.Format3)
+// until the parked file is finished.
+func (a *Archiver) Park(ctx context.Context, number uint64) error {
+	return a.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		f, err := a.file(tx, number)
 		if err != nil {
 			return err
 		}
-		if parked, err = isFormat3.Wait(); parked && f.Step != schema.ArchiveDone {
+		if f.Step != schema.ArchiveDone {
 			tx.Set(a.parkedKey(f), schema.EncodeSeen(number))
 		}
-		return err
+		return nil
 	})
-	return parked, err
 }
 
 // Parked returns the numbers of all parked files.

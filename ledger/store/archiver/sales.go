@@ -8,7 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // readSales returns, for each candidate, the account that its stub is to keep, or nil. An order's history is deleted and not
@@ -16,7 +15,7 @@ import (
 func (a *Archiver) readSales(r kv.Reader, candidates []candidate) ([]*order.Sale, error) {
 	return db.Gather(r, candidates, func(r kv.Reader, c candidate) (*order.Sale, error) {
 		mayBeSale := c.eligibility == eligible && c.InCart && c.isPaid()
-		if !mayBeSale || a.db.KnownFormat() < schema.Format7 {
+		if !mayBeSale {
 			return nil, nil
 		}
 

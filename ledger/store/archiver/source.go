@@ -139,7 +139,7 @@ func (s *source) orderKeys(ctx context.Context) ([]ledger.OrderKey, error) {
 
 // loadEligible reads several batches at once, and returns their eligible orders.
 func (s *source) loadEligible(ctx context.Context, batches [][]ledger.OrderKey) ([]*archive.Order, error) {
-	apart, keep := s.a.db.KnownFormat() >= schema.Format4, strings.Fields(s.a.keep)
+	keep := strings.Fields(s.a.keep)
 	found, throttle := make([][]*archive.Order, len(batches)), s.throttle.serialized()
 
 	err := overlap(ctx, len(batches), func(n int) error {
@@ -150,9 +150,7 @@ func (s *source) loadEligible(ctx context.Context, batches [][]ledger.OrderKey) 
 			}
 
 			o := &candidates[i].Order
-			if apart {
-				o.Anonymized, err = schema.Anonymized(o, keep)
-			}
+			o.Anonymized, err = schema.Anonymized(o, keep)
 			found[n] = append(found[n], o)
 		}
 

@@ -123,9 +123,7 @@ type marker struct {
 
 func (a *Archiver) mark(tx kv.Tx, m marker) {
 	tx.Set(m.key, []byte{schema.CodecVersion})
-	if a.db.KnownFormat() >= schema.Format5 { // a wallet without entries has left the queue
-		a.keys.QueueForArchive(tx, nil, m.budget)
-	}
+	a.keys.QueueForArchive(tx, nil, m.budget) // a wallet without entries has left the queue
 }
 
 // oldRejections finds the orders in rows that were rejected earlier than cutoffOf(budget).

@@ -27,7 +27,7 @@ const (
 	maxSelectedBytes = 32 << 20
 )
 
-// SharesFiles reports whether wallets go into shared files, which requires store format 5 and a complete queue.
+// SharesFiles reports whether wallets go into shared files, which requires a complete queue.
 func (a *Archiver) SharesFiles(ctx context.Context) (bool, error) { return catalog.Complete(ctx, a.db) }
 
 // PredatesSharedFiles reports whether the store was raised from a format in which small wallets were never archived.
@@ -39,10 +39,10 @@ func (a *Archiver) PredatesSharedFiles(ctx context.Context) (raised bool, err er
 	return raised, err
 }
 
-// QueueWallets queues the wallets of earlier store formats, once the format allows it.
+// QueueWallets completes the queue, which lacks the wallets from before store format 5.
 func (a *Archiver) QueueWallets(ctx context.Context) error {
 	complete, err := a.SharesFiles(ctx)
-	for more := !complete && a.db.KnownFormat() >= schema.Format5; more && err == nil; {
+	for more := !complete; more && err == nil; {
 		more, err = catalog.Backfill(ctx, a.db)
 	}
 	return err

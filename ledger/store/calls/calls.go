@@ -46,24 +46,11 @@ func (c *Calls) Add(ctx context.Context, calls []schema.Calls) error {
 			if err != nil {
 				return err
 			}
-			if c.db.KnownFormat() >= formatOf(&calls[i]) {
-				c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
-			}
+			c.put(tx, &ring, prev, &calls[i], a.MayHaveCommitted)
 		}
 		tx.Set(c.keys.CallRing(), schema.EncodeCallRing(ring))
 		return nil
 	})
-}
-
-// formatOf returns the store format from which all nodes can read a call, or 0 if they always can.
-func formatOf(call *schema.Calls) uint64 {
-	switch {
-	case call.Op.RefundsOrder():
-		return schema.Format4
-	case call.Op.OnOrder():
-		return schema.Format3
-	}
-	return 0
 }
 
 // writePosition returns the log's write position. The log is a ring buffer of segments called generations; if the

@@ -23,19 +23,14 @@ type Refusal struct {
 	Calls schema.Calls
 }
 
-// AddRefusals merges up to MaxAdded rejections into the log. It drops counts for budgets that do not exist, and writes
-// nothing below store format 3.
+// AddRefusals merges up to MaxAdded rejections into the log. It drops counts for budgets that do not exist.
 func (c *Calls) AddRefusals(ctx context.Context, refusals []Refusal) error {
 	return c.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		isFormat3 := c.db.AtLeast(tx, schema.Format3)
 		budgetReads, countReads := make([]kv.Value, len(refusals)), make([]kv.Value, len(refusals))
 		for i := range refusals {
 			if r := &refusals[i]; r.Customer == "" {
 				budgetReads[i], countReads[i] = tx.Snapshot().Get(c.keys.Budget(r.Budget)), tx.Get(c.keys.RefusalCount(&r.RefusalKey))
 			}
-		}
-		if allowed, err := isFormat3.Wait(); err != nil || !allowed {
-			return err
 		}
 		ring, err := c.writePosition(tx)
 		if err != nil {

@@ -16,11 +16,6 @@ const sessionSweepSize = 256
 func (s *Cluster) OpenSession(ctx context.Context, hash [32]byte, v schema.Session) error {
 	now := s.db.Now()
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if v.Person != "" {
-			if err := s.db.Require(tx, schema.Format4, "a login through OpenID Connect"); err != nil {
-				return err
-			}
-		}
 		rows, _, err := tx.Snapshot().Range(s.keys.SessionsFrom(hash), kv.RangeOptions{Limit: sessionSweepSize}).Wait()
 		if err != nil {
 			return err

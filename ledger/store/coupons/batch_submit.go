@@ -44,9 +44,6 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 		if rej != nil {
 			return rej
 		}
-		if err := s.checkFormat(tx, &spec.Terms); err != nil {
-			return err
-		}
 		duplicate := old != nil
 		if b = next; spec.Kind != coupon.Generate {
 			if duplicate, err = s.upload(tx, now, secret, b, offset, rows); err != nil {

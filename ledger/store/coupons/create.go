@@ -9,19 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// checkFormat rejects terms that need a later store format.
-func (s *Store) checkFormat(r kv.Reader, t *coupon.Terms) error {
-	if !t.Fold && !t.NoClaims {
-		return nil
-	}
-	return s.db.Require(r, schema.Format4, "a code with fold or no_claims")
-}
-
 // makeRoom checks that the store can hold the new code c, and retires former, which had its text and may be nil.
 func (s *Store) makeRoom(tx kv.Tx, b *ledger.Budget, former, c *coupon.Code) error {
-	if err := s.checkFormat(tx, &c.Terms); err != nil {
-		return err
-	}
 	if err := s.checkCopyable(tx, c); err != nil {
 		return err
 	}
@@ -33,9 +22,6 @@ func (s *Store) makeRoom(tx kv.Tx, b *ledger.Budget, former, c *coupon.Code) err
 
 // retire hands the text of former over to a successor in budget b.
 func (s *Store) retire(tx kv.Tx, b *ledger.Budget, former *coupon.Code, successor string) error {
-	if err := s.db.Require(tx, schema.Format4, "reusing the text of a code"); err != nil {
-		return err
-	}
 	tenant, now := b.ID.Tenant, s.db.Now()
 	earlier, err := db.Gather(tx, former.Lineage(), func(r kv.Reader, id string) (*coupon.Code, error) {
 		return s.find(r, tenant, id)

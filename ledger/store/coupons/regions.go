@@ -17,10 +17,6 @@ func (s *Store) checkCopyable(r kv.Reader, c *coupon.Code) error {
 	if !c.AllRegions {
 		return nil
 	}
-	if err := s.db.Require(r, schema.Format6, "a code for all regions"); err != nil {
-		return err
-	}
-
 	entries, _, err := r.Range(s.keys.CodesOf(c.Budget, coupon.Shared).All(), kv.RangeOptions{Limit: region.MaxReportedCodes}).Wait()
 	switch {
 	case err != nil:
@@ -55,7 +51,7 @@ func tooManyCodes(b ledger.BudgetID, limit string) *ledger.Rejection {
 }
 
 // AdoptUnlimited removes the maximum of a budget's shared code, given by its [region.CodeName], if that is 0 and no
-// region has set it. It does nothing below store format 4.
+// region has set it.
 func (s *Store) AdoptUnlimited(ctx context.Context, b ledger.BudgetID, name string) error {
 	id, err := s.ID(ctx, b.Tenant, strings.TrimPrefix(name, region.CodePrefix))
 	if err != nil {
@@ -63,9 +59,6 @@ func (s *Store) AdoptUnlimited(ctx context.Context, b ledger.BudgetID, name stri
 	}
 
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if raised, err := s.db.AtLeast(tx, schema.Format4).Wait(); err != nil || !raised {
-			return err
-		}
 		settings, err := schema.AwaitSettings(tx.Get(s.keys.LimitSettings(b.Tenant, name)), name)
 		if err != nil || settings.Find(region.SettingMax) != nil {
 			return err

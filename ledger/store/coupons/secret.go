@@ -66,14 +66,10 @@ func (s *Store) SecretIn(r kv.Reader) (*coupon.Secret, error) {
 }
 
 // EnsureSecret returns the store's secret, and creates it in tx if there is none. A new secret is not cached,
-// because tx may not commit. Creating the secret requires store format 3. Every transaction that creates codes calls
-// EnsureSecret first, so no code can be created in an older format.
+// because tx may not commit.
 func (s *Store) EnsureSecret(tx kv.Tx) (*coupon.Secret, error) {
 	if secret, err := s.SecretIn(tx); err != nil || secret != nil {
 		return secret, err
-	}
-	if err := s.db.Require(tx, schema.Format3, "a coupon code"); err != nil {
-		return nil, err
 	}
 	var secret coupon.Secret
 	rand.Read(secret[:])

@@ -65,9 +65,6 @@ func (s *Store) AdoptSettings(ctx context.Context, b ledger.BudgetID, name strin
 		return err
 	}
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if raised, err := s.db.AtLeast(tx, schema.Format4).Wait(); err != nil || !raised {
-			return err
-		}
 		settingsRead := tx.Get(s.keys.LimitSettings(b.Tenant, name))
 		old, err := schema.LatestCode(s.keys, tx, b.Tenant, id)
 		if old == nil || old.Budget != b || old.Kind != coupon.Shared {

@@ -52,9 +52,6 @@ func (s *Store) update(
 	decide func(kv.Tx) (version uint64, write func(), err error),
 ) error {
 	return s.approvals.Change(ctx, func(tx kv.Tx, _ kv.Attempt) (*approval.Request, func() error, error) {
-		if err := s.db.Require(tx, schema.Format4, "changing a code or a batch"); err != nil {
-			return nil, nil, err
-		}
 		version, write, err := decide(tx)
 		if err != nil || write == nil {
 			return nil, nil, err

@@ -18,7 +18,7 @@ func Actor(ctx context.Context) string {
 
 type resentKey struct{}
 
-// WithResent returns the context of a resent call, for changes to payments and checks of codes. It requires store format 8.
+// WithResent returns the context of a resent call, for changes to payments and checks of codes.
 func WithResent(ctx context.Context) context.Context {
 	return context.WithValue(ctx, resentKey{}, true)
 }

@@ -1,8 +1,6 @@
 package db
 
 import (
-	"context"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -41,15 +39,6 @@ func (s *DB) RequireLive(r kv.Reader) error {
 		Message: "the store was restored or copied, and refuses new spending that is not marked as resent",
 		Instead: "have an operator resend the calls that the backup lacks and run coffer cluster live, then send the request again",
 	}
-}
-
-// RecordsResent reports whether the store's format allows [ledger.Caller.Resent].
-func (s *DB) RecordsResent(ctx context.Context) (allowed bool, err error) {
-	err = s.Read(ctx, func(r kv.Reader) (err error) {
-		allowed, err = s.AtLeast(r, schema.Format8).Wait()
-		return err
-	})
-	return allowed, err
 }
 
 // Incarnation reads the store's incarnation.

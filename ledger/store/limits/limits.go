@@ -79,7 +79,7 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	wrote := false // an earlier attempt of the transaction created the limit
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		limitRead, deletedRead := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
-		if err := s.check(tx, l, l.Exceptions); err != nil {
+		if err := check(l, l.Exceptions); err != nil {
 			return nil, nil, err
 		}
 		raw, ok, err := limitRead.Wait()

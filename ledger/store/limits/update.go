@@ -82,7 +82,7 @@ func (s *Limits) update(
 		if r := change(l); r != nil {
 			return nil, nil, r
 		}
-		if err := s.check(tx, l, folded); err != nil {
+		if err := check(l, folded); err != nil {
 			return nil, nil, err
 		}
 		if bytes.Equal(schema.EncodeLimit(l), schema.EncodeLimit(&old)) {
@@ -112,9 +112,8 @@ func (s *Limits) update(
 	return s.withFirstExceptions(ctx, l)
 }
 
-// check validates a new or changed limit, and that the store's format allows it. changes holds the exceptions that the
-// call sets.
-func (s *Limits) check(r kv.Reader, l *ledger.Limit, changes []ledger.Exception) error {
+// check validates a new or changed limit. changes holds the exceptions that the call sets.
+func check(l *ledger.Limit, changes []ledger.Exception) error {
 	if rejection := l.Check(); rejection != nil {
 		return rejection
 	}
@@ -122,16 +121,6 @@ func (s *Limits) check(r kv.Reader, l *ledger.Limit, changes []ledger.Exception)
 		if rejection := ledger.CheckExceptionChanges(changes); rejection != nil {
 			return rejection
 		}
-	}
-
-	if l.AlertOnSpend {
-		return s.db.Require(r, schema.Format9, "a limit that alerts only on spending")
-	}
-	if feature := l.Format6Feature(); feature != "" {
-		return s.db.Require(r, schema.Format6, feature)
-	}
-	if feature := l.Format3Feature(); feature != "" {
-		return s.db.Require(r, schema.Format3, feature)
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/catalog"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // backlog is the work that Follow has to do.
@@ -19,7 +18,7 @@ type backlog struct {
 	missing, backfill bool
 	// hints is set if rows remain that lack their hints.
 	hints bool
-	// codes is set if codes remain to be backfilled, and no node of an earlier release can add to them.
+	// codes is set if codes remain to be backfilled.
 	codes bool
 	// budgets is the same for the indexes of budgets.
 	budgets bool
@@ -49,26 +48,25 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 
 // readBuilds issues the reads of the backfills' cursors, and returns a function that waits for them.
 func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
-	gate, awaitSums := x.db.AtLeast(r, schema.Format5), x.sums.ReadBacklog(r)
+	awaitSums := x.sums.ReadBacklog(r)
 	blocksRow, codesRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill())
 	catalogRow, hintsRow := r.Get(x.keys.CatalogBackfill()), r.Get(x.keys.HintBackfill())
 	awaitCharges := charges.ReadBacklog(r, x.db)
 
 	return func() (backlog, error) {
-		raised, gateErr := gate.Wait()
 		_, lacksBlocks, blocksErr := blocksRow.Wait()
 		nextCode, codesStarted, codesErr := codesRow.Wait()
 		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
-		lacksHints, hintsErr := x.lacksHints(hintsRow)
+		nextHint, hintsStarted, hintsErr := hintsRow.Wait()
 		ofSums, sumsErr := awaitSums()
 		ofCharges, chargesErr := awaitCharges()
 
 		lacksCodes := !codesStarted || len(nextCode) > 0
+		lacksHints := !hintsStarted || len(nextHint) > 0
 		return backlog{
 			backfill: lacksBlocks, hints: lacksHints, sums: ofSums, charges: ofCharges,
-			codes:   lacksCodes && x.db.KnownFormat() >= schema.Format4,
-			budgets: raised && !cataloged,
-		}, cmp.Or(gateErr, blocksErr, codesErr, catalogErr, hintsErr, sumsErr, chargesErr)
+			codes: lacksCodes, budgets: !cataloged,
+		}, cmp.Or(blocksErr, codesErr, catalogErr, hintsErr, sumsErr, chargesErr)
 	}
 }
 

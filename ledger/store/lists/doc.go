@@ -16,7 +16,7 @@
 // Follow normally reads an attempt's state from its reservation. For a new attempt, it can usually skip that read,
 // because the opening entry and the block's outbox pointer together describe the attempt. Follow must still read the
 // reservation if a clock step gave the block a later time than the attempt, or if the pointer lacks the attributes: they
-// exceed schema.MaxPointerBytes, they belong to a block's only new attempt, or the store has format 2.
+// exceed schema.MaxPointerBytes, they belong to a block's only new attempt, or format 2 wrote the pointer.
 //
 // Package internal/hints adds what exports and erasures need beyond that: rejected and archived orders.
 //

@@ -55,15 +55,6 @@ func hintText[R any](t *schema.Table[R]) func(*schema.Keys, kv.Tx, kv.KeyValue) 
 	}
 }
 
-// lacksHints reports whether backfillHints has work, given a read of its cursor.
-func (x *Lists) lacksHints(cursor kv.Value) (bool, error) {
-	next, started, err := cursor.Wait()
-	if started { // perhaps by another node, and from then on every follower must write hints
-		x.db.ObserveFormat(schema.Format5)
-	}
-	return x.db.KnownFormat() >= schema.Format5 && (!started || len(next) > 0), err
-}
-
 // backfillHints writes the hints of some rows that predate the index or store format 5, and reports whether more remain.
 func (x *Lists) backfillHints(ctx context.Context) (more bool, err error) {
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
@@ -130,7 +121,7 @@ func (x *Lists) firstRowOf(r kv.Reader, tables []hintedTable) ([]byte, error) {
 // hintAttempt files a new attempt by its day, and by the attributes that a search for their folded form would miss.
 func (x indexer) hintAttempt(tx kv.Tx, key ledger.OrderKey, a *ledger.Attempt) {
 	personal := func(at ledger.Attribute) bool { return at.Personal(nil) }
-	if !slices.ContainsFunc(a.Attributes, personal) || x.db.KnownFormat() < schema.Format5 {
+	if !slices.ContainsFunc(a.Attributes, personal) {
 		return
 	}
 
@@ -155,7 +146,7 @@ func (x *Lists) stripPointers(tx kv.Tx, page *outbox.BlockPage) (finish func() e
 	var keys [][]byte
 	var reads []kv.Value
 	for i, pointer := range page.Pointers {
-		if schema.HasAttributes(pointer) && x.db.KnownFormat() >= schema.Format5 {
+		if schema.HasAttributes(pointer) {
 			key := x.keys.PointersFrom(page.Ends[i]).Begin
 			keys, reads = append(keys, key), append(reads, tx.Get(key))
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -87,15 +86,4 @@ func (s *Outbox) ordersOf(r kv.Reader, events []*event.Event) ([]*event.Order, e
 		}
 	}
 	return orders, nil
-}
-
-// checkFilterFormat rejects a filter that requires a newer store format.
-func checkFilterFormat(d *db.DB, r kv.Reader, f *event.Filter) error {
-	if f.WantsMilestones(f.Tenant) {
-		return d.Require(r, schema.Format4, "a sink for the events of orders or payments")
-	}
-	if !f.Attributes {
-		return nil
-	}
-	return d.Require(r, schema.Format3, "a sink with order attributes")
 }

@@ -64,9 +64,6 @@ func (s *Outbox) CreateSink(ctx context.Context, in schema.Sink, from From) (out
 			out, replayed = *old, !a.MayHaveCommitted
 			return nil
 		}
-		if err := checkFilterFormat(s.db, tx, &in.Filter); err != nil {
-			return err
-		}
 		if err := s.checkSinkLimits(tx, in.Tenant); err != nil {
 			return err
 		}
@@ -273,9 +270,6 @@ func (s *Outbox) ChangeSink(ctx context.Context, id schema.SinkID, version uint6
 		}
 		if r := checkSink(&out); r != nil {
 			return r
-		}
-		if err := checkFilterFormat(s.db, tx, &out.Filter); err != nil {
-			return err
 		}
 		out.Version, out.Changed = sink.Version+1, s.db.Now()
 		s.putSink(tx, &out)

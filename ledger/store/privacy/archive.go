@@ -113,7 +113,7 @@ func (r *run) anonymizeArchive(ctx context.Context) error {
 
 // noteNextFile records from which file on the run need not wait. In a busy cluster, some file is always being written.
 func (r *run) noteNextFile(ctx context.Context) error {
-	if r.task.CleanFrom != 0 || r.db.KnownFormat() < schema.Format7 {
+	if r.task.CleanFrom != 0 {
 		return nil
 	}
 

@@ -79,9 +79,6 @@ func (s *Store) Erase(
 		return nil, err
 	}
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.db.Require(tx, schema.Format4, "an erasure"); err != nil {
-			return err
-		}
 		old, err := s.findSame(tx, fresh)
 		task = new(*cmp.Or(old, fresh))
 		if err != nil || !task.Ended.IsZero() {
@@ -167,8 +164,6 @@ func (s *Store) Advance(ctx context.Context) (found bool, err error) {
 		return false, err
 	}
 
-	// The format comes first, so that a raise between the two reads counts.
-	hasOldFormat := !s.KeepsApart()
 	wasRaised, err := s.PredatesAssignedWallets(ctx)
 	if err != nil {
 		return false, err
@@ -182,7 +177,7 @@ func (s *Store) Advance(ctx context.Context) (found bool, err error) {
 	now := s.db.Now()
 	switch {
 	case done:
-		task.Ended, task.Due, task.Remaining = now, time.Time{}, r.unreached(hasOldFormat || wasRaised)
+		task.Ended, task.Due, task.Remaining = now, time.Time{}, r.unreached(wasRaised)
 		task.Values, task.Wallets, task.Stage = nil, nil, ""
 	case stepErr != nil:
 		task.Due = now.Add(minRetry)

@@ -14,7 +14,7 @@ import (
 // countersPerTx is the number of counters whose hints one transaction changes.
 const countersPerTx = 256
 
-func (r *run) writesHints() bool { return r.export == nil && r.db.KnownFormat() >= schema.Format5 }
+func (r *run) writesHints() bool { return r.export == nil }
 
 func (r *run) learnCounters(res *ledger.Reservation) {
 	if r.counters == nil {

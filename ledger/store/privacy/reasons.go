@@ -10,16 +10,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// KeepsApart reports whether this node knows that the store's format allows KeepReason and AssignWallet.
-func (s *Store) KeepsApart() bool { return s.db.KnownFormat() >= schema.Format5 }
-
 // KeepReason stores a reason before a command refers to it. A retry does not bring back one that was erased.
 func (s *Store) KeepReason(ctx context.Context, reason *schema.Reason) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.db.Require(tx, schema.Format5, "an erasable reason"); err != nil {
-			return err
-		}
-
 		_, exists, err := tx.Get(schema.Reasons.Key(s.keys, reason)).Wait()
 		if err == nil && !exists {
 			schema.Reasons.Put(s.keys, tx, nil, reason)
@@ -36,10 +29,6 @@ func (s *Store) KeepRefundReason(ctx context.Context, c *ledger.Command, text, a
 	reason.ID = schema.RefundReasonID(c.Key.Order, c.ID, undo, "")
 
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.db.Require(tx, schema.Format5, "an erasable reason"); err != nil {
-			return err
-		}
-
 		o, err := s.views.ReadOrder(tx, c.Key.Tenant, c.Key.Order)
 		if err != nil {
 			return err

@@ -26,8 +26,8 @@ type Sweep struct {
 	runs []*run
 }
 
-// Sweep prepares to drop the attributes of the orders that were created before the cutoff. The sweep is empty below
-// store format 4 and in standby.
+// Sweep prepares to drop the attributes of the orders that were created before the cutoff. The sweep is empty in
+// standby.
 func (s *Store) Sweep(ctx context.Context, cutoff time.Time) (*Sweep, error) {
 	var standby bool
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
@@ -35,7 +35,7 @@ func (s *Store) Sweep(ctx context.Context, cutoff time.Time) (*Sweep, error) {
 		return err
 	})
 	w := &Sweep{}
-	if err != nil || standby || s.db.KnownFormat() < schema.Format4 {
+	if err != nil || standby {
 		return w, err
 	}
 	if err := hints.FileByDay(ctx, s.db); err != nil {

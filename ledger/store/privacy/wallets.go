@@ -28,10 +28,6 @@ func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (name
 
 	key := s.keys.GoodwillWallet(tenant, customer)
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.db.Require(tx, schema.Format5, "a wallet with a random name"); err != nil {
-			return err
-		}
-
 		stored, exists, err := tx.Get(key).Wait()
 		name = string(stored)
 		if err == nil && !exists {

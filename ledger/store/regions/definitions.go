@@ -12,7 +12,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // CopyCode creates the copy of another region's code.
@@ -55,15 +54,11 @@ func (s *Regions) CopyLimit(ctx context.Context, id ledger.BudgetID, l *ledger.L
 }
 
 // ReportDifferences opens a TERMS_DIFFER case for each difference. If all regions were compared, it also closes the
-// budget's other cases of that kind. It writes only what changes, and nothing below store format 6.
+// budget's other cases of that kind. It writes only what changes.
 func (s *Regions) ReportDifferences(ctx context.Context, id ledger.BudgetID, found region.Differences, comparedAll bool) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate := s.db.AtLeast(tx, schema.Format6)
 		rows, _, err := tx.Range(s.keys.RegionDifferences(id).All(), kv.RangeOptions{}).Wait()
 		if err != nil {
-			return err
-		}
-		if raised, err := gate.Wait(); err != nil || !raised {
 			return err
 		}
 

@@ -13,7 +13,7 @@ import (
 // uses regions exchange.
 const maxRefusalRows = (1 + ledger.MaxLimits + region.MaxCodes) * region.MaxRefusals
 
-// demandRows holds a budget's refusals and rates by name. Its maps are nil below store format 6.
+// demandRows holds a budget's refusals and rates by name.
 type demandRows struct {
 	refusals map[string][]region.Refusal
 	rates    map[string]int64
@@ -24,16 +24,12 @@ type demandRows struct {
 func (s *Regions) readDemand(r kv.Reader, id ledger.BudgetID) (d demandRows, err error) {
 	refusalsRead := r.Range(s.keys.RefusedAmounts(id).All(), kv.RangeOptions{Limit: maxRefusalRows})
 	ratesRead := r.Range(s.keys.LimitRates(id).All(), kv.RangeOptions{})
-	raised, err := s.db.AtLeast(r, schema.Format6).Wait()
-	if err != nil {
-		return d, err
-	}
 	refusals, _, err := refusalsRead.Wait()
 	if err != nil {
 		return d, err
 	}
 	rates, _, err := ratesRead.Wait()
-	if err != nil || !raised {
+	if err != nil {
 		return d, err
 	}
 
@@ -60,10 +56,6 @@ func (s *Regions) readDemand(r kv.Reader, id ledger.BudgetID) (d demandRows, err
 
 // addTo sets the demand of the local share, and of its parts of limits and codes.
 func (d *demandRows) addTo(v *region.Share) {
-	if d.refusals == nil {
-		return
-	}
-
 	v.Demand = &region.Demand{Refusals: d.refusals[""]}
 	for name, part := range v.Limits {
 		part.Rate, part.Demand = d.rates[name], &region.Demand{Refusals: d.refusals[name]}
@@ -72,13 +64,13 @@ func (d *demandRows) addTo(v *region.Share) {
 }
 
 // UpdateDemand replaces this region's hourly usage of a budget's limits and codes, and deletes the refusals that no
-// longer count. It writes only what changes, and nothing below store format 6.
+// longer count. It writes only what changes.
 func (s *Regions) UpdateDemand(ctx context.Context, id ledger.BudgetID, rates map[string]int64) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		// A sold-out sale keeps writing refusals, so this cannot wait for a moment without a conflict. If it deletes one
 		// that was just renewed, the next refusal takes its place.
 		d, err := s.readDemand(tx.Snapshot(), id)
-		if err != nil || d.rates == nil {
+		if err != nil {
 			return err
 		}
 

@@ -47,7 +47,7 @@ func (s *Regions) settingsOf(r kv.Reader, b *ledger.Budget) (combined region.Set
 
 // RecordStateChange records a client's freeze, unfreeze or close of a shared budget for replication, in the command's
 // transaction. b is the budget after the command. An automatic freeze protects only this region's ledger and is not
-// replicated. The store must have format 3.
+// replicated.
 func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, b *ledger.Budget) error {
 	if b.Policy.Region == "" || c.Op != stateOps[b.State] || ledger.CheckCallersKey(c.ID) != nil {
 		return nil //nolint:nilerr // only automatic commands use a key that clients may not use
@@ -64,16 +64,12 @@ func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, 
 // MergeSettings stores the settings that other regions have changed, and applies their limit settings and their
 // updates and revocations of shared codes locally.
 // polledShares holds the shares just polled from other regions. allResponded reports whether every region that is not
-// drained responded. MergeSettings does nothing below store format 3.
+// drained responded.
 func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledShares []region.Share, allResponded bool) error {
 	var local region.Share
 	err := s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		format3, budgetRow := s.db.AtLeast(tx, schema.Format3), tx.Snapshot().Get(s.keys.Budget(id))
-		b, err := views.AwaitBudget(budgetRow, id)
+		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)
 		if err != nil {
-			return err
-		}
-		if supported, err := format3.Wait(); err != nil || !supported {
 			return err
 		}
 		shares, err := s.sharesWith(tx.Snapshot(), id, polledShares)
@@ -111,10 +107,6 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 // displace those; see [region.Backlog]. It is not enough that the others have this region's settings, since one of them
 // may have older changes that a third still lacks.
 func (s *Regions) recordConfirmed(tx kv.Tx, b *ledger.Budget, local region.Settings, polledShares []region.Share) error {
-	if s.db.KnownFormat() < schema.Format6 {
-		return nil
-	}
-
 	return db.Interleave(tx, len(b.Limits), func(r kv.Reader, i int) error {
 		own := local.Of(b.Limits[i])
 		differs := func(polled region.Share) bool {
@@ -197,14 +189,6 @@ func (s *Regions) adoptLimit(tx kv.Tx, r kv.Reader, tenant, name string, shares,
 		return nil //nolint:nilerr // the limit's definition differs in this region, so the change stays unconfirmed
 	}
 
-	// The change also stays unconfirmed until this region's store is raised.
-	hasEnd := merged.Find(region.SettingEndingException) != nil
-	if l.ExceptionRows || hasEnd {
-		if raised, err := s.db.AtLeast(r, schema.Format6).Wait(); err != nil || !raised {
-			return err
-		}
-	}
-
 	l.Max += delta
 	l.Version++
 	s.putSettings(tx, s.keys.LimitSettings(tenant, name), merged)
@@ -277,9 +261,6 @@ func (s *Regions) SharedBudget(ctx context.Context, tenant, limit string) (ledge
 // function does the reverse: given the updated combined limit, it records the update for the other regions and returns
 // the limit to store locally. Whole implements limits.Sharing.
 func (s *Regions) Whole(tx kv.Tx, id ledger.BudgetID, l *ledger.Limit) (split func(next ledger.Limit) *ledger.Limit, err error) {
-	if supported, err := s.db.AtLeast(tx, schema.Format3).Wait(); err != nil || !supported {
-		return nil, err
-	}
 	shares, err := s.shares(tx.Snapshot(), id)
 	if err != nil {
 		return nil, err

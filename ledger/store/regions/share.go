@@ -107,12 +107,7 @@ func (s *Regions) lastReported(r kv.Reader, id ledger.BudgetID, name string) (v 
 // budget's. The local region's share may be stored too, but only its spend rate is read back.
 func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share) error {
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		budgetRow := tx.Snapshot().Get(s.keys.Budget(id))
-		raised, err := s.db.AtLeast(tx, schema.Format6).Wait()
-		if err != nil {
-			return err
-		}
-		b, err := views.AwaitBudget(budgetRow, id)
+		b, err := views.AwaitBudget(tx.Snapshot().Get(s.keys.Budget(id)), id)
 		if err != nil {
 			return err
 		}
@@ -122,7 +117,7 @@ func (s *Regions) Heard(ctx context.Context, id ledger.BudgetID, v region.Share)
 		v.At = s.db.Now()
 		tx.Set(s.keys.SharesOf(id).Str(v.Region), schema.EncodeRegionShare(&v))
 
-		if raised && v.Definitions != nil && v.Region != b.Policy.Region {
+		if v.Definitions != nil && v.Region != b.Policy.Region {
 			tx.Set(s.keys.RegionApprovals(id.Tenant).Str(v.Region), schema.Plus(int64(v.Definitions.Approvals)))
 		}
 		return nil

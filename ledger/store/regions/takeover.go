@@ -8,18 +8,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // ReportOverspending opens, updates or closes a budget's REGION_OVERSPENT case according to its shares. It writes only
-// if the case changes. Below store format 3 it does nothing.
+// if the case changes.
 func (s *Regions) ReportOverspending(ctx context.Context, id ledger.BudgetID, shares []region.Share) error {
 	before := []casefile.Case{{Tenant: id.Tenant, Kind: casefile.RegionOverspent, Subject: id.String()}}
 	after := region.Overspent(id, shares)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if supported, err := s.db.AtLeast(tx, schema.Format3).Wait(); err != nil || !supported {
-			return err
-		}
 		return s.cases.Change(tx, s.db.Now(), before, after, "the region has surrendered all funds that were taken over")
 	})
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Record stores an activity (a record of an administrative call), replacing any earlier version. Below store format 3
-// it stores nothing. It masks the secret codes in a.Subject.
+// Record stores an activity (a record of an administrative call), replacing any earlier version.
 func (s *Reports) Record(ctx context.Context, a *report.Activity) error {
 	masker, err := s.coupons.Masker(ctx, a.Tenant, a.Subject)
 	if err != nil && !schema.IsCorrupt(err) {
@@ -17,11 +16,8 @@ func (s *Reports) Record(ctx context.Context, a *report.Activity) error {
 	}
 	a.Subject = masker.Replace(a.Subject)
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		hasFormat3, err := s.db.AtLeast(tx, schema.Format3).Wait()
-		if hasFormat3 {
-			schema.Activities.Put(&s.db.Keys, tx, nil, a)
-		}
-		return err
+		schema.Activities.Put(&s.db.Keys, tx, nil, a)
+		return nil
 	})
 }
 

@@ -68,7 +68,9 @@ func (s *Keys) ChangedOrders(before time.Time) []kv.Range {
 }
 
 // AllChangedOrders returns the range of all markers.
-func (s *Keys) AllChangedOrders() kv.Range { return s.Table(tableReconcile).Uint(reconcileSpread).All() }
+func (s *Keys) AllChangedOrders() kv.Range {
+	return s.Table(tableReconcile).Uint(reconcileSpread).All()
+}
 
 // UnspreadChangedOrders returns the range of the markers of format 2, which have no slot.
 func (s *Keys) UnspreadChangedOrders() kv.Range {

@@ -6,8 +6,6 @@
 // Every transaction of a follower checks the row and the leader's term, so a node that has lost a partition cannot write.
 // Followers keep their progress in the store, so the next node continues where the last one has committed.
 //
-// Before store format 5 there is no row and the leader does everything, as a leader of an earlier release would.
-//
 // The division ignores a node's speed and its distance from the store, and one node indexes all of a bucket. On each
 // node, a follower serves all of its partitions in shared transactions. A damaged partition does not stop the others.
 // Events stay in the outbox until every enabled follower has read them, even beyond relay.retention.

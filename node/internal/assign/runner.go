@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -25,8 +24,6 @@ type Follower struct {
 	Run func(ctx context.Context) error
 	// LeaderOnly keeps the follower undivided while this node leads.
 	LeaderOnly bool
-	// DividedFrom is the store format below which it stays undivided.
-	DividedFrom uint64
 }
 
 // Config describes a node and its cluster.
@@ -57,7 +54,7 @@ type Runner struct {
 type duty struct {
 	term    uint64
 	leading bool
-	row     string // the stored plan; empty before format 5
+	row     string // the stored plan
 }
 
 // New returns a Runner.
@@ -159,10 +156,7 @@ func (r *Runner) awaitChange(ctx context.Context, current duty) duty {
 
 func (r *Runner) nextDuty(ctx context.Context, current duty) (duty, error) {
 	term := r.cfg.LeaderTerm()
-	switch {
-	case r.store.DB().KnownFormat() < schema.Format5:
-		return duty{term: term, leading: term != 0}, nil
-	case term == 0:
+	if term == 0 {
 		return r.readPlan(ctx)
 	}
 	return r.writePlan(ctx, term, current)
@@ -207,10 +201,7 @@ func (r *Runner) writePlan(ctx context.Context, term uint64, current duty) (duty
 		}
 	}
 
-	format := r.store.DB().KnownFormat()
-	divisible := slices.DeleteFunc(slices.Clone(r.cfg.Followers), func(f Follower) bool { return format < f.DividedFrom })
-
-	row, err := json.Marshal(divide(term, nodes, &relays, divisible))
+	row, err := json.Marshal(divide(term, nodes, &relays, r.cfg.Followers))
 	next := duty{term: term, leading: true, row: string(row)}
 	if err != nil || next == current {
 		return next, err

@@ -167,7 +167,7 @@ func TestErasureWaitsOnlyForEarlierFiles(t *testing.T) {
 
 		f, err := a.Start(ctx, p)
 		w.must(nil, err)
-		w.must(nil, lastError(a.Park(ctx, f.Number)))
+		w.must(nil, a.Park(ctx, f.Number))
 		return f
 	}
 

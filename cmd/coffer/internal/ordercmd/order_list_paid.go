@@ -27,9 +27,6 @@ func (o *orderList) listPaid(c *cli.Context) error {
 	}
 
 	return c.Show(res, func() {
-		if res.GetIncomplete() {
-			c.Printf("orders from before store format 8 are not all listed yet\n\n")
-		}
 		printPaidOrders(c, res.GetOrders())
 		c.PrintNextPage(res.GetNextPageToken())
 	})

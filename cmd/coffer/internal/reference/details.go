@@ -8,9 +8,6 @@ var errorDetails = map[ledger.Code]string{
 		"conflict would reveal the code's budget. A `Reserve` in the right currency whose code is used up or not " +
 		"valid yet leaves a rejected attempt, which shows that the code exists. Its other refusals leave none, nor " +
 		"may `coffer order reserve` without a currency or budget, so a repeat can succeed later.",
-	ledger.Corrupt: "A 0.2.0 node that resumes after the store format was raised also returns this, until it exits " +
-		"two heartbeats later. It changes no balance, but can write tasks, payments and facts, and may mark a " +
-		"pending fact as an exception (`coffer fact retry`).",
 	ledger.Gone: "A saga or paid task that would refund an archived order opens a case. So does a chargeback that " +
 		"names benefits or reverses the whole payment. If an earlier refund of the benefit has its own case, the " +
 		"chargeback's case has only the rest.",

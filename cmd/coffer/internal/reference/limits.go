@@ -85,7 +85,7 @@ func ledgerLimits(src constReader) []limitGroup {
 		{"Length of an attribute's name", size(ledger.MaxAttributeName)},
 		{"Length of an attribute's value", size(ledger.MaxIDBytes)},
 		{"Exceptions of a usage limit that one call sets", count(ledger.MaxExceptionChanges)},
-		{"Exceptions of a code, and of a usage limit below store format 6", count(ledger.MaxExceptions)},
+		{"Exceptions of a code", count(ledger.MaxExceptions)},
 		{"Total size of those exceptions' attributes", size(ledger.MaxExceptionBytes)},
 		{"Alerts of a usage limit", count(ledger.MaxLimitAlerts)},
 	}}, {"Wallets", []limit{

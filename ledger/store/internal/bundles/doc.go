@@ -1,5 +1,5 @@
 // Package bundles stores the outbox pointers of a batch that reaches many partitions in one row, a bundle, instead of one
-// row each. The wallets of a flash sale would otherwise cost a write for each command. Bundles need store format 5.
+// row each. The wallets of a flash sale would otherwise cost a write for each command.
 //
 // A bundled pointer keeps its partition and position, so cursors and the order of events are the same as without bundles.
 // The readers of a partition merge its own rows with its part of each bundle.

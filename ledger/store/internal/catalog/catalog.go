@@ -1,8 +1,8 @@
 // Package catalog builds and reads the indexes of budgets, with which lists and scanners find a few campaigns among
 // millions of wallets.
 //
-// From store format 5 on, a transaction that defines a budget also writes its entries. [Backfill] adds those of earlier
-// budgets. Until it has finished, readers walk the budgets themselves.
+// A transaction that defines a budget also writes its entries. [Backfill] adds those of the budgets from before store
+// format 5, and rebuilds dropped ones. Until it has finished, readers walk the budgets themselves.
 package catalog
 
 import (
@@ -19,8 +19,8 @@ const backfillRows = 1000
 
 // Complete reports whether every budget has its entries. It reads nothing once this process has seen that they have.
 func Complete(ctx context.Context, d *db.DB) (bool, error) {
-	if d.Cataloged.Load() || d.KnownFormat() < schema.Format5 {
-		return d.Cataloged.Load(), nil
+	if d.Cataloged.Load() {
+		return true, nil
 	}
 
 	err := d.Read(ctx, func(r kv.Reader) error {
@@ -42,7 +42,7 @@ func AwaitComplete(d *db.DB, cursor kv.Value) (bool, error) {
 	return complete, nil
 }
 
-// Backfill writes the entries of the next budgets, and reports whether more remain. The store must have format 5.
+// Backfill writes the entries of the next budgets, and reports whether more remain.
 func Backfill(ctx context.Context, d *db.DB) (more bool, err error) {
 	keys := &d.Keys
 	err = d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {

@@ -34,11 +34,8 @@ func totalLeaf(tx kv.Tx, d *db.DB, leaf span, h History) error {
 
 	entries, complete := costsIn(h.Blocks, leaf)
 	if !complete {
-		raised, err := d.AtLeast(tx, schema.Format8).Wait()
-		if raised {
-			tx.Set(leaf.archivedKey(k), nil)
-		}
-		return err
+		tx.Set(leaf.archivedKey(k), nil)
+		return nil
 	}
 
 	// A snapshot suffices, because later commands on a charge do not change what it has spent in the leaf.

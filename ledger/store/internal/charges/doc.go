@@ -1,5 +1,5 @@
 // Package charges keeps a large wallet's totals by attribute, so that usage by member or model is read without visiting
-// each charge. Totals are derived, cost a command nothing, and exist from store format 7 on.
+// each charge. Totals are derived, and cost a command nothing.
 //
 //	the index follower ──▶ Follow, Backfill ──▶ queue ──▶ Work ──▶ a row for each span ──▶ Reader
 //
@@ -26,8 +26,7 @@
 // # Archived leaves
 //
 // Finding a leaf's charges takes a scan of their file, which must not hold up the index. So [Work] moves an archived leaf to
-// a second queue, and the archive scanner calls [TotalArchived], which totals many leaves with one scan. This requires store
-// format 8, because the erasures of earlier releases do not call [MarkEdit].
+// a second queue, and the archive scanner calls [TotalArchived], which totals many leaves with one scan.
 //
 // # Erasures
 //

@@ -1,7 +1,6 @@
 package charges
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -76,17 +75,15 @@ func ForgetAll(tx kv.Tx, k *schema.Keys) {
 func MarkEdit(ctx context.Context, d *db.DB, f *schema.ArchiveFile, begins bool) error {
 	mark := editMarks(&d.Keys, f.Budget.Tenant).Uint(f.Number)
 	return d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		gate := d.AtLeast(tx, schema.Format8)
-		_, marked, markErr := tx.Get(mark).Wait()
-		raised, gateErr := gate.Wait()
+		_, marked, err := tx.Get(mark).Wait()
 
 		switch {
-		case begins && raised:
+		case begins:
 			tx.Set(mark, schema.Plus(d.Now().Add(maxEditTime).Unix()))
 		case marked:
 			tx.Clear(mark)
 			tx.Add(d.Keys.FileEdits(), schema.One)
 		}
-		return cmp.Or(markErr, gateErr)
+		return err
 	})
 }

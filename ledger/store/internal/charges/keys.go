@@ -13,7 +13,7 @@ import (
 //	16, partition, due, tenant, funder, key, index   a leaf to be totalled
 //	17, tenant, funder, key, level, index            the totals of a span
 //	18                                               the backfill's next bucket, or empty once it is complete
-//	19, tenant, funder, key, ^index                  a leaf to be totalled from the archive (store format 8)
+//	19, tenant, funder, key, ^index                  a leaf to be totalled from the archive
 const (
 	subQueue    = 16
 	subSpans    = 17

@@ -21,10 +21,6 @@ const (
 
 // Follow queues the leaves that new blocks complete. It reads nothing. A leaf that it misses is queued by the next one.
 func Follow(tx kv.Tx, d *db.DB, blocks []*ledger.Block) {
-	if d.KnownFormat() < schema.Format7 { // the erasures of earlier releases do not know the totals
-		return
-	}
-
 	for _, b := range blocks {
 		for i := range b.Entries {
 			en := &b.Entries[i]
@@ -42,14 +38,13 @@ type Backlog struct{ Queued, Backfill bool }
 // ReadBacklog issues the reads of the backlog, and returns a function that waits for them.
 func ReadBacklog(r kv.Reader, d *db.DB) func() (Backlog, error) {
 	first := r.Range(d.Keys.Sums().Uint(subQueue).All(), kv.RangeOptions{Limit: 1})
-	gate, cursor := d.AtLeast(r, schema.Format7), r.Get(backfillCursor(&d.Keys))
+	cursor := r.Get(backfillCursor(&d.Keys))
 
 	return func() (Backlog, error) {
 		rows, _, queueErr := first.Wait()
-		raised, gateErr := gate.Wait()
 		_, pending, cursorErr := awaitBackfill(cursor)
 
-		return Backlog{Queued: len(rows) > 0, Backfill: raised && pending}, cmp.Or(queueErr, gateErr, cursorErr)
+		return Backlog{Queued: len(rows) > 0, Backfill: pending}, cmp.Or(queueErr, cursorErr)
 	}
 }
 

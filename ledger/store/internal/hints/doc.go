@@ -16,6 +16,6 @@
 // A lookup adds what is not indexed yet: the entries behind the follower, and the latest files. It may return too much,
 // so callers check each row. It fails with [ErrUnusable] if it cannot be complete, and callers then scan the table.
 //
-// From store format 5, the follower also removes attributes from the outbox pointers that it has read. Nothing else
+// The follower also removes attributes from the outbox pointers that it has read. Nothing else
 // needs them there, and an erasure could find them only by a scan.
 package hints

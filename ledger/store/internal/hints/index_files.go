@@ -20,9 +20,6 @@ var errStop = errors.New("no further file can be indexed now")
 // IndexFiles writes the hints of this node's share of the next limit archive files. Lookups trust the hints only up to the
 // first file that lacks them, such as one that is unfinished or missing.
 func IndexFiles(ctx context.Context, d *db.DB, location archive.Files, limit uint64) error {
-	if d.KnownFormat() < schema.Format5 {
-		return nil
-	}
 	indexed, later, err := countIndexed(ctx, d)
 	if err != nil {
 		return err
@@ -99,11 +96,10 @@ func indexFile(ctx context.Context, d *db.DB, location archive.Files, f File) er
 		return err
 	}
 
-	// A lookup reads the whole file for a term in many slots, so one hint will do. An erasure by an earlier release would leave it.
-	collapses := d.KnownFormat() >= schema.Format7
+	// A lookup reads the whole file for a term in many slots, so one hint will do.
 	places := Set{}
 	for term, found := range slots {
-		if collapses && len(found) > maxSlots {
+		if len(found) > maxSlots {
 			found = []uint16{wholeFile}
 		}
 		for _, slot := range found {

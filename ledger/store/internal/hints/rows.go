@@ -49,10 +49,6 @@ func Read(ctx context.Context, d *db.DB, read func(kv.Reader) error) error {
 // FileByDay has orders filed by day from now on, which costs a row each and serves only sweeps. The first call restarts the
 // backfill, for the orders that exist.
 func FileByDay(ctx context.Context, d *db.DB) error {
-	if d.KnownFormat() < schema.Format5 {
-		return nil
-	}
-
 	return d.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		_, filed, err := tx.Get(d.Keys.HintsByDay()).Wait()
 		if err != nil || filed {

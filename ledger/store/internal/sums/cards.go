@@ -27,16 +27,10 @@ func IsCardAt(start *ledger.CardStart, seq uint64, at time.Time) bool {
 
 // StartCards records the start as a gift card of each wallet that has got its first code in tx. newCodes holds the number
 // of codes that tx has written for each. It must follow the transaction's other writes to those wallets.
-//
-// Below store format 6 it does nothing, because a node of an earlier release moves the wallet's whole history.
 func StartCards(tx kv.Tx, d *db.DB, now time.Time, newCodes map[ledger.BudgetID]int) error {
 	if len(newCodes) == 0 {
 		return nil
 	}
-	if raised, err := d.AtLeast(tx, schema.Format6).Wait(); err != nil || !raised {
-		return err
-	}
-
 	s := New(d, nil)
 	started, err := db.Gather(tx, slices.Collect(maps.Keys(newCodes)), func(r kv.Reader, id ledger.BudgetID) (*ledger.Budget, error) {
 		return s.readCardStart(r, id, newCodes[id], now)

@@ -211,10 +211,10 @@ func (c *cursor) numbers() []*int64 {
 	return numbers
 }
 
-// awaitsCard is set in the stored class of a cursor that has a cardStart. It requires store format 6.
+// awaitsCard is set in the stored class of a cursor that has a cardStart.
 const awaitsCard = 0x80
 
-// hasBooks is set there if the three letters of priceCurrency precede the numbers. It requires store format 7.
+// hasBooks is set there if the three letters of priceCurrency precede the numbers.
 const hasBooks, currencyBytes = 0x40, 3
 
 // encode returns the class, the number of rests, the numbers and the currency.

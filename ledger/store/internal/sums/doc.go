@@ -4,7 +4,7 @@
 //	                                                   ├──▶ cursor per bucket, rows per span of time ──▶ Read
 //	backfill, and buckets that are queued ──▶ Work ────┘
 //
-// Sums are derived from blocks and receipts, and cost a command nothing. They exist from store format 5 on.
+// Sums are derived from blocks and receipts, and cost a command nothing.
 //
 // # Rows
 //

@@ -49,19 +49,12 @@ func (e Expired) Covers(p report.Period) bool {
 // ReadExpired returns the times from the store's raise to format 8 until the one that expiry has reached. It holds for the
 // blocks that are read afterwards.
 func (s *Store) ReadExpired(ctx context.Context) (Expired, error) {
-	var recorded bool
 	var raised time.Time
 	err := s.db.Read(ctx, func(r kv.Reader) (err error) {
-		gate, row := s.db.AtLeast(r, schema.Format8), r.Get(s.keys.Meta(schema.MetaRaisedTo8))
-		raised, err = schema.AwaitCutoff(row)
-		if err != nil {
-			return err
-		}
-
-		recorded, err = gate.Wait()
+		raised, err = schema.AwaitCutoff(r.Get(s.keys.Meta(schema.MetaRaisedTo8)))
 		return err
 	})
-	if err != nil || !recorded {
+	if err != nil {
 		return Expired{}, err
 	}
 

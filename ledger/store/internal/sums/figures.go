@@ -34,7 +34,7 @@ const (
 	overdraftRefunded
 	overdraftHeld
 
-	// firstFlow begins the [lots.Flows] of the groups that have books (store format 7).
+	// firstFlow begins the [lots.Flows] of the groups that have books.
 	firstFlow
 	numFigures = firstFlow + lots.NumFlows
 )
@@ -103,9 +103,9 @@ const (
 	giftCards
 	campaignShares
 	walletShares
-	// campaignSales has the orders of a campaign as additions, and their totals as spent (store format 8).
+	// campaignSales has the orders of a campaign as additions, and their totals as spent.
 	campaignSales
-	// sharedSales is the part of campaignSales that another campaign has counted first (store format 9).
+	// sharedSales is the part of campaignSales that another campaign has counted first.
 	sharedSales
 )
 

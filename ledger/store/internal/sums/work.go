@@ -58,8 +58,6 @@ func (s *Store) backgroundQueues() kv.Range {
 func (s *Store) Work(ctx context.Context, b Backlog) (more bool, err error) {
 	prunedByWrongClock := b.state.pruned > s.db.Now().UnixMilli()
 	switch {
-	case s.db.KnownFormat() < schema.Format5:
-		return false, nil
 	case b.state.build == 0, prunedByWrongClock:
 		return true, s.start(ctx, b.state)
 	case b.state.pruned < s.pruneTime():

@@ -64,7 +64,7 @@ func (p *Past) Replace(next schema.PastUse) {
 // pastChange holds the keys of a row of imported usage, and of its counter before and after a change.
 type pastChange struct{ row, from, to []byte }
 
-// FlushHints files imported usage and its counters, which no order leads to. It requires store format 5.
+// FlushHints files imported usage and its counters, which no order leads to.
 func (s *Counters) FlushHints() {
 	for _, c := range s.pastChanges {
 		terms := s.keys.CounterTerms(c.to)

@@ -114,9 +114,6 @@ func (v *Vault) changeKey(tx kv.Tx, state schema.Encryption) (waitsFor string, e
 	if slices.Index(state.Keys, id) == 0 {
 		return "", nil
 	}
-	if raised, err := v.db.AtLeast(tx, schema.Format4).Wait(); err != nil || !raised {
-		return "store format 4", err
-	}
 	tx.AddReadConflict(v.stateKey().All()) // with nodes that join, rather than with every heartbeat
 	nodes, err := v.db.NodeFormats(tx.Snapshot())
 	if err != nil {
