@@ -28,6 +28,5 @@
 //   - abandoned-edit: An edit that is no longer on offer blocks no return (package revision).
 //   - reconciled-return: A refund in a statement is a payout, and an order file is compared with the payouts (package difference).
 //   - sold-card: A gift card whose price has gone back gets a case (package revision).
-//   - sold-card-format-8: An older store does not remember which lines are gift cards (package order).
-//   - format-6: An older store has neither priced lines nor store credit (package store).
+//   - sold-card-format-8: An order from before store format 9 does not remember which lines are gift cards (package order).
 package basket

@@ -16,7 +16,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/payment"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 )
 
@@ -165,7 +164,7 @@ func TestPrintsScripts(t *testing.T) {
 		{hold(strict(1)), release, paid(p1, 1)},
 		{hold(card(1)), expireGrant, outlive, revoke(model.Single), check(model.Single)},
 	} {
-		p := newProduct(t, model.State{Perishable: slices.Contains(events, expireGrant)}, schema.MaxFormat)
+		p := newProduct(t, model.State{Perishable: slices.Contains(events, expireGrant)})
 
 		var s search
 		at := s.follow(p, events)

@@ -22,7 +22,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node/internal/explorer/model"
 )
 
@@ -71,7 +70,7 @@ func TestEveryTransition(t *testing.T) {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
 			s := &searches[i]
-			s.run(newProduct(t, sc.world, schema.MaxFormat), sc)
+			s.run(newProduct(t, sc.world), sc)
 			t.Logf("depth %d: %d states, %d transitions", sc.depth, len(s.seen), s.transitions)
 			for _, d := range s.differences[:min(len(s.differences), maxShown)] {
 				t.Error(d)
@@ -83,48 +82,12 @@ func TestEveryTransition(t *testing.T) {
 func TestRegressions(t *testing.T) {
 	t.Parallel()
 	testengine.OnlyEmbedded(t, "it restores the store's rows for each sequence")
-	p := newProduct(t, model.State{}, schema.MaxFormat)
+	p := newProduct(t, model.State{})
 	for _, events := range regressions {
 		var s search
 		s.run(p, scenario{start: events})
 		for _, d := range s.differences {
 			t.Error(d)
-		}
-	}
-}
-
-// Format 3 keeps the behavior from before a payment bought one revision, so an explorer that finds nothing there is
-// blind.
-func TestFindsTheFaultsOfFormat3(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
-	var s search
-	s.run(newProduct(t, model.State{}, schema.Format3), scenario{
-		depth: 3, alphabet: []model.Event{hold(card(2)), hold(), start(p1, 0, 1)},
-	})
-	if len(s.differences) == 0 {
-		t.Fatal("no difference found")
-	}
-	wantSample(t, "fault-of-format-3", script(s.differences[0].at))
-}
-
-// Likewise, format 4 keeps the behavior from before refunds followed payments.
-func TestFindsTheFaultsOfFormat4(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	testengine.OnlyEmbedded(t, "it restores the store's rows for each transition")
-
-	for name, want := range map[string]string{
-		"one cart": "the list of cases", "reversals": "the spent amount", "lines": "the spent amount", "shared lines": "the spent amount",
-	} {
-		sc := scenarios[slices.IndexFunc(scenarios, func(sc scenario) bool { return sc.name == name })]
-		sc.depth = 3
-
-		var s search
-		s.run(newProduct(t, sc.world, schema.Format4), sc)
-		if !slices.ContainsFunc(s.differences, func(d *difference) bool { return d.what == want }) {
-			t.Errorf("%s: %s never differs; found %v", name, want, s.differences)
 		}
 	}
 }
@@ -211,7 +174,7 @@ func TestWalks(t *testing.T) {
 	run := func(name string, world model.State, alphabet []model.Event, firstSeed int) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			p := newProduct(t, world, schema.MaxFormat)
+			p := newProduct(t, world)
 			var found []*difference
 			for seed := firstSeed; seed < setting(t, walksEnv, defaultWalks) && len(found) < maxShown; seed += len(worlds) {
 				d := p.walk(randomWalk(world, alphabet, uint64(seed)))

@@ -57,14 +57,14 @@ type product struct {
 	origin   *position
 }
 
-func newProduct(t *testing.T, world model.State, format uint64) *product {
+func newProduct(t *testing.T, world model.State) *product {
 	t.Helper()
 	p := &product{t: t, engine: &engine{t: t}}
 	p.engine.renew()
 	t.Cleanup(func() { p.must(p.engine.Close()) })
 	var err error
 	p.store, err = store.Open(t.Context(), p.engine, store.Options{
-		MaxFormat: format, Tx: kv.Options{Timeout: time.Minute},
+		Tx:  kv.Options{Timeout: time.Minute},
 		Now: func() time.Time { return storetest.Start.Add(time.Duration(p.now.Load())) },
 	})
 	p.must(err)

@@ -14,13 +14,16 @@ import (
 // judges by what the story has sent and been told.
 type check func(n *node, history []exchange) error
 
-// checks run after every step. That a correlation ID has no effect is checked by a variant; see script.compare.
-var checks = []check{
-	shippedIsPaid,
-	purchasesStaySpent,
-	deliveredWorkIsBilled,
-	redemptionsArePaid,
-	closedPeriodsStay,
+// checks returns those that run after every step. That a correlation ID has no effect is checked by a variant; see
+// script.run.
+func (n *node) checks() []check {
+	checks := []check{purchasesStaySpent, redemptionsArePaid, closedPeriodsStay}
+	if n.inherited {
+		return checks
+	}
+
+	// These add up all calls about an order or a charge.
+	return append(checks, shippedIsPaid, deliveredWorkIsBilled)
 }
 
 // purchasesStaySpent checks that what a payment bought stays spent until a refund asks for it.

@@ -41,15 +41,13 @@
 //	events ORDER                  prints the events of a whole order
 //	lines ORDER                   prints who has paid for its priced lines, in minor units
 //	resend ORDER                  resends the hold of the last cart for an order, as after a restore
-//	raise [FORMAT]                raises the store to that format, or to the newest
 //
 // # Records
 //
 // These words do the background work that searches, sales and retention need, and show its results:
 //
 //	follow                   brings the order index and the sums up to date
-//	backfill                 lists the orders that were paid before the raise to format 8
-//	archive BUDGET DURATION  archives what is older than that, in one story of a file, which has the option format
+//	archive BUDGET DURATION  archives what is older than that, in one story of a file, which has format=newest
 //	delete-carts DURATION    deletes the carts that are abandoned under that retention
 //	drop-attributes DURATION drops the attributes that are older than that
 //	erasures                 runs the erasures that "customer erase --no-wait" has started
@@ -91,29 +89,32 @@
 //	scan WALLET           writes off and renews what is due in one wallet
 //	audit                 runs the audit at once
 //
+// # Saved stores
+//
+// A story can begin with a store that an earlier release has written, in place of the state before the first story:
+//
+//	story a paid order knows its payment store=format-3-orders-1
+//
+// The runner loads stores/format-3-orders-1.gz from the script's directory, migrates it, and raises its format. Time
+// continues from the moment at which the store was saved. Comments give the commands that have written the store, and
+// after "=>" the rejections and cases that they printed. No release after 0.9.0 can write these files again; see
+// storetest.Saved for their layout.
+//
 // # Variants
 //
-// TestScripts is a quick test. It runs each story in the newest store format, unless the story names another.
-// TestScriptsInAllVariants belongs to the long tier, and is the test that -rewrite uses. The flag "-run TestScripts/order/refund"
-// selects both.
+// TestScripts is a quick test. It runs each story on one node, which has the newest store format.
+// TestScriptsInAllVariants belongs to the long tier. The flag "-run TestScripts/order/refund" selects both.
 //
-// In the long tier, each step runs on several nodes. The first has the newest store format, and gives the result. Two
-// more must agree with it: on one, campaigns never share a transaction, so that orders go through their phases; the
-// other gets a correlation ID with each request.
+// In the long tier, each step runs on more nodes, which must all give the result of the first:
 //
-// Each older format has a node as well, until it answers UPGRADE_REQUIRED. Before each step, a copy of it is raised to
-// the newest format and runs the rest of the story. An older format's result is listed if it differs, and that of a
-// raised store if it differs from both:
+//   - On one, campaigns never share a transaction, so that orders go through their phases.
+//   - One gets a correlation ID with each request.
+//   - One has the store format of the last release, until it answers UPGRADE_REQUIRED. Before each step, a copy of it is
+//     raised to the newest format, and runs the rest of the story. A story with a saved store has no such node.
 //
-//	rejected: CODE_REFUSED
-//	formats 3-4:
-//	revision 2: coupon reserved 10.00
-//	raised from 3:
-//	rejected: STALE_REVISION
-//
-// After "story" or "given", since=5 leaves out the formats that lack the rule altogether. format=4 or format=newest
-// keeps only that node, for a story that is large or raises the format itself. The cost of a story grows with the
-// square of its steps, so put its lead-up into one step.
+// After "story", "given" or "replay", format=newest keeps only the first node. That is for a story that is large, or
+// whose results differ before the raise. The cost of a story grows with the square of its steps, so put its lead-up into
+// one step.
 //
 // The checks of checks_test.go run on every node after every step, and the audit at the end of each story.
 package scripts

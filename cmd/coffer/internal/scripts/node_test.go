@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
@@ -34,6 +35,8 @@ type node struct {
 	// history is all that the story has sent and been told, and orders has the orders that it names.
 	history []exchange
 	orders  []string
+	// inherited is set if the story began with a saved store, whose commands history lacks.
+	inherited bool
 	// values holds what the script has stored under a name.
 	values map[string]string
 	// before and seen are the observations around the last step.
@@ -53,7 +56,7 @@ type node struct {
 }
 
 func newNode(s *script, format uint64) *node {
-	n := &node{variant: variant{format: format}, script: s, now: start, values: map[string]string{}}
+	n := &node{variant: variant{old: format < schema.MaxFormat}, script: s, now: start, values: map[string]string{}}
 	n.services = &services{ctx: s.t.Context(), current: n}
 	s.must(n.open(format))
 	n.rows = n.engine.Save()
@@ -84,17 +87,6 @@ func (n *node) resume() {
 		exec.SetPeers(nodePerBucket{exec})
 	}
 	n.exec = exec
-}
-
-// raise hands the store to services that allow a later format, as an upgrade does.
-func (n *node) raise(to *services) error {
-	n.rows = n.engine.Save()
-	n.services, n.exec, n.raisedAt = to, nil, n.script.position
-	n.resume()
-
-	_, err := n.store.Cluster.RaiseFormat(n.ctx)
-	n.rows = n.engine.Save()
-	return err
 }
 
 // step is the command lines of one block, as words.
@@ -149,7 +141,7 @@ func (n *node) run(st step) (err error) {
 	}
 	n.printChanges()
 
-	for _, holds := range checks {
+	for _, holds := range n.checks() {
 		err = errors.Join(err, holds(n, n.history))
 	}
 	n.rows = n.engine.Save()
@@ -206,7 +198,7 @@ func (n *node) command(args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", commandline.Quote(args...), err)
 	}
-	if x.rejection.GetReason() == string(ledger.UpgradeRequired) && n.isOld() && n != n.script.nodes[0] {
+	if x.rejection.GetReason() == string(ledger.UpgradeRequired) && n.isOld() {
 		return errLacksCall
 	}
 

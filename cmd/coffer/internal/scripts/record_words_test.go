@@ -64,7 +64,7 @@ func deleteCarts(n *node, args []string) error {
 }
 
 // archiveBudget moves a budget's entries and orders to one file. All nodes of a format share the files, so a script has
-// only one story that archives, with the option format.
+// only one story that archives, with format=newest.
 func archiveBudget(n *node, args []string) error {
 	if len(args) != 2 {
 		return errors.New("usage: archive BUDGET DURATION")

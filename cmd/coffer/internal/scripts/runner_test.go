@@ -63,27 +63,21 @@ func TestDefaultIsTheNewestFormat(t *testing.T) {
 	})
 }
 
-func TestOlderFormatsAreRaisedBeforeEachStep(t *testing.T) {
+func TestLastFormatIsRaisedBeforeEachStep(t *testing.T) {
 	withScript(t, func(s *script) {
 		for _, line := range purchase {
 			s.must(s.try(line))
 		}
 
-		got := map[uint64][]string{}
+		var raisedAt []string
 		for i, stored := range s.storedFormats() {
-			if n := s.nodes[i]; stored == schema.MaxFormat && n.format < stored {
-				got[n.format] = append(got[n.format], n.raisedAt)
+			if n := s.nodes[i]; n.old && stored == schema.MaxFormat {
+				raisedAt = append(raisedAt, n.raisedAt)
 			}
 		}
 
-		for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
-			want := purchase[1:]
-			if format == schema.Format2 { // which has no carts
-				want = purchase[1:3]
-			}
-			if !slices.Equal(got[format], want) {
-				s.t.Errorf("format %d was raised before %q, want %q", format, got[format], want)
-			}
+		if want := purchase[1:]; !slices.Equal(raisedAt, want) {
+			s.t.Errorf("the format was raised before %q, want %q", raisedAt, want)
 		}
 	})
 }
@@ -102,7 +96,8 @@ func TestMistakesFail(t *testing.T) {
 			wantError(s.t, s.try(line), want)
 		}
 
-		wantError(s.t, s.selectNodes("given", []datadriven.CmdArg{{Key: "wallet"}}), "on the next line")
+		wantError(s.t, s.applyOptions("given", []datadriven.CmdArg{{Key: "wallet"}}), "on the next line")
+		wantError(s.t, s.applyOptions("story", []datadriven.CmdArg{{Key: "format", Vals: []string{"4"}}}), "neither format=newest")
 	})
 }
 

@@ -1,7 +1,6 @@
 package scripts
 
 import (
-	"flag"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,15 +24,11 @@ var rulePackages = []string{"ledger/order", "ledger/internal/revision", "ledger/
 // explorers holds the packages whose testdata has samples of the scripts that they print.
 var explorers = []string{"node/internal/explorer", "ledger/internal/explorer"}
 
-// Each file runs in a subtest, in the newest format or in the one that a story names.
+// Each file runs in a subtest, on one node of the newest format.
 func TestScripts(t *testing.T) {
-	if flag.Lookup("rewrite").Value.String() == "true" {
-		t.Skip("only TestScriptsInAllVariants has all results for -rewrite")
-	}
-
 	forEachFile(t, func(t *testing.T, file string) {
 		withEmptyScript(t, func(s *script) {
-			s.startNamedNodes(file)
+			s.startFirstNode()
 			s.runFile(file)
 		})
 	})
@@ -50,7 +45,7 @@ func TestScriptsInAllVariants(t *testing.T) {
 func forEachFile(t *testing.T, f func(t *testing.T, file string)) {
 	t.Parallel()
 	for _, dir := range slices.Concat(rulePackages, explorers) {
-		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*"))
+		files, _ := filepath.Glob(filepath.Join(root, dir, "testdata", "*.txt"))
 		for _, file := range files {
 			name := filepath.Base(dir) + "/" + strings.TrimSuffix(filepath.Base(file), ".txt")
 			t.Run(name, func(t *testing.T) { f(t, file) })
@@ -82,12 +77,12 @@ type script struct {
 	t *testing.T
 	// nodes run the current story. The first gives a step's result.
 	nodes []*node
-	// comparesVariants is set if the results of the other nodes count as well.
-	comparesVariants bool
 	// origins are the nodes from which each story starts.
 	origins []*node
 	// newest serves all nodes of the newest format.
 	newest *services
+	// dir is the directory of the file.
+	dir string
 	// position is the file and line of the current step.
 	position string
 	// files holds the paths of the files that the script has written, by name.
@@ -99,6 +94,7 @@ type script struct {
 }
 
 func (s *script) runFile(file string) {
+	s.dir = filepath.Dir(file)
 	datadriven.RunTest(s.t, file, s.directive)
 	s.endStory()
 }
@@ -117,17 +113,13 @@ func (s *script) directive(_ *testing.T, d *datadriven.TestData) string {
 	lines := strings.Split(strings.ReplaceAll(d.Input, "\\\n", " "), "\n")
 	detail, hasHeading := headings[d.Cmd]
 	if hasHeading {
-		s.must(s.selectNodes(d.Cmd, d.CmdArgs))
+		s.must(s.applyOptions(d.Cmd, d.CmdArgs))
 	} else {
 		lines, detail = slices.Insert(lines, 0, firstLine(d)), allChanges
 	}
 
 	result, err := s.run(newStep(lines, detail))
 	s.must(err)
-
-	if !s.comparesVariants {
-		return result + listedDifferences(d.Expected)
-	}
 	return result
 }
 

@@ -1,16 +1,11 @@
 package scripts
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 
 	"github.com/cockroachdb/datadriven"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -22,8 +17,8 @@ import (
 
 // variant is what sets a node apart from the others of its story.
 type variant struct {
-	// format is the format in which the store was created.
-	format uint64
+	// old is set if the store was created in the last release's format.
+	old bool
 	// raisedAt is the position of the step before which the store was raised, if it was.
 	raisedAt string
 	// apart is set if no two campaigns share a transaction.
@@ -32,12 +27,15 @@ type variant struct {
 	correlation string
 }
 
+// lastFormat is the store format of the last release.
+const lastFormat = schema.MaxFormat - 1
+
 // tracingID is the text that the ledger itself shows for free credits, and so the likeliest to be misread.
 const tracingID = "$free"
 
 func (v variant) isRaised() bool { return v.raisedAt != "" }
 
-func (v variant) isOld() bool { return v.format < schema.MaxFormat && !v.isRaised() }
+func (v variant) isOld() bool { return v.old && !v.isRaised() }
 
 // blame adds the variant to an error, which may be nil.
 func (v variant) blame(err error) error {
@@ -45,95 +43,75 @@ func (v variant) blame(err error) error {
 	case err == nil:
 		return nil
 	case v.isRaised():
-		return fmt.Errorf("raised from format %d before %s: %w", v.format, filepath.Base(v.raisedAt), err)
+		return fmt.Errorf("raised from format %d before %s: %w", lastFormat, filepath.Base(v.raisedAt), err)
 	case v.apart:
 		return fmt.Errorf("with campaigns on different nodes: %w", err)
 	case v.correlation != "":
 		return fmt.Errorf("with the correlation ID %s: %w", v.correlation, err)
+	case v.old:
+		return fmt.Errorf("in format %d: %w", lastFormat, err)
 	default:
-		return fmt.Errorf("in format %d: %w", v.format, err)
+		return err
 	}
 }
 
-// formatOption matches a heading that selects an older format.
-var formatOption = regexp.MustCompile(`(?m)^(?:story|given)\b.* format=(\d+)`)
-
-// startNamedNodes starts a node in the newest format, and one in each format that a file selects.
-func (s *script) startNamedNodes(file string) {
-	text, err := os.ReadFile(file)
-	s.must(err)
-
+func (s *script) startFirstNode() {
 	first := newNode(s, schema.MaxFormat)
 	s.newest, s.nodes = first.services, []*node{first}
-
-	for _, option := range formatOption.FindAllStringSubmatch(string(text), -1) {
-		format, _ := strconv.ParseUint(option[1], 10, 64)
-		if !slices.ContainsFunc(s.nodes, func(n *node) bool { return n.format == format }) {
-			s.nodes = append(s.nodes, newNode(s, format))
-		}
-	}
 }
 
 func (s *script) startAllVariants() {
-	first := newNode(s, schema.MaxFormat)
-	s.newest, s.comparesVariants = first.services, true
+	s.startFirstNode()
 
-	apart, traced := first.fork(), first.fork()
+	apart, traced := s.nodes[0].fork(), s.nodes[0].fork()
 	apart.apart = true
 	traced.correlation = tracingID
-	s.nodes = []*node{first, apart, traced}
-
-	for format := uint64(schema.Format2); format < schema.MaxFormat; format++ {
-		s.nodes = append(s.nodes, newNode(s, format))
-	}
+	s.nodes = append(s.nodes, apart, traced, newNode(s, lastFormat))
 }
 
-// selectNodes applies the options since and format. Only a story has other arguments, which are its title.
-func (s *script) selectNodes(heading string, args []datadriven.CmdArg) error {
+// applyOptions applies the options of a heading. Only a story has other arguments, which are its title.
+func (s *script) applyOptions(heading string, args []datadriven.CmdArg) (err error) {
 	for _, arg := range args {
 		isOption := len(arg.Vals) > 0
-		if !isOption && heading == "story" {
-			continue
-		}
-		if !isOption {
-			return fmt.Errorf("%s is no option of %s: begin the commands on the next line", arg, heading)
-		}
-
-		format, _ := strconv.ParseUint(arg.Vals[0], 10, 64)
-		if arg.Vals[0] == "newest" {
-			format = schema.MaxFormat
-		}
-		only := slices.IndexFunc(s.nodes, func(n *node) bool { return n.format == format })
 
 		switch {
-		case arg.Key == "since" && format >= schema.Format2 && format <= s.nodes[0].format:
-			s.nodes = slices.DeleteFunc(s.nodes, func(n *node) bool { return n.format < format })
-		case arg.Key == "format" && only >= 0:
-			s.nodes = []*node{s.nodes[only]}
+		case !isOption && heading == "story":
+		case !isOption:
+			err = fmt.Errorf("%s is no option of %s: begin the commands on the next line", arg, heading)
+		case arg.String() == "format=newest":
+			s.nodes = s.nodes[:1]
+		case arg.Key == "store" && heading == "story":
+			err = s.loadStore(arg.Vals[0])
 		default:
-			return fmt.Errorf("%s is not since=N or format=N with a format that has run the steps so far", arg)
+			err = fmt.Errorf("%s is neither format=newest nor the store=NAME of a story", arg)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// run runs a step on all nodes, and returns its result with the differences of older formats.
+// run runs a step on all nodes, and returns the result on which they agree.
 func (s *script) run(st step) (string, error) {
 	if len(st.lines) == 0 {
 		return "", nil
 	}
-	if s.comparesVariants {
-		if err := s.raiseCopies(); err != nil {
-			return "", err
-		}
+	if err := s.raiseCopy(); err != nil {
+		return "", err
 	}
 
 	s.sent = map[string]exchange{}
+	first := s.nodes[0]
 	var remaining []*node
+
 	for _, n := range s.nodes {
 		err := n.run(st)
 		if errors.Is(err, errLacksCall) {
 			continue
+		}
+		if err == nil && n.result != first.result {
+			err = fmt.Errorf("the result is\n%sinstead of\n%s", n.result, first.result)
 		}
 		if err != nil {
 			return "", n.blame(err)
@@ -142,91 +120,29 @@ func (s *script) run(st step) (string, error) {
 	}
 
 	s.nodes = remaining
-	if !s.comparesVariants {
-		return s.nodes[0].result, nil
-	}
-	return s.compare()
+	return first.result, nil
 }
 
-// errLacksCall ends the story for a node whose format is too old for a command.
+// errLacksCall ends the story for the node of the last release's format, if a command needs the newest.
 var errLacksCall = errors.New("the format lacks this call")
 
-// raiseCopies adds a raised copy of each node of an older format, unless the last copy had the same rows.
-func (s *script) raiseCopies() error {
-	for _, old := range s.nodes[1:] {
-		if !old.isOld() || len(old.history) == 0 || old.copied == old.rows.Version() {
-			continue
-		}
-		old.copied = old.rows.Version()
-
-		n := old.fork()
-		n.resume()
-		if err := n.raise(s.newest); err != nil {
-			return n.blame(err)
-		}
-		s.nodes = append(s.nodes, n)
+// raiseCopy adds a raised copy of the node of the last release's format, unless the last copy had the same rows.
+func (s *script) raiseCopy() error {
+	i := slices.IndexFunc(s.nodes, (*node).isOld)
+	if i < 0 {
+		return nil
 	}
-	return nil
-}
 
-// compare returns the first node's result, followed by the results that differ.
-func (s *script) compare() (string, error) {
-	want := s.nodes[0].result
-	old, raised := differences{}, differences{}
-
-	for _, n := range s.nodes { // a raised node follows its original
-		switch {
-		case n.result == want:
-		case n.isOld():
-			old.add(n)
-		case !n.isRaised():
-			return "", n.blame(fmt.Errorf("the result is\n%sinstead of\n%s", n.result, want))
-		case !slices.Contains(old[n.result], n.format):
-			raised.add(n)
-		}
+	old := s.nodes[i]
+	if len(old.history) == 0 || old.copied == old.rows.Version() {
+		return nil
 	}
-	return want + old.text("format", "formats") + raised.text("raised from", "raised from"), nil
-}
+	old.copied = old.rows.Version()
 
-// differences holds the sorted formats that gave each result.
-type differences map[string][]uint64
-
-func (d differences) add(n *node) {
-	formats := append(d[n.result], n.format)
-	slices.Sort(formats)
-	d[n.result] = slices.Compact(formats)
-}
-
-// text lists each result under a heading for one or several formats, the oldest first.
-func (d differences) text(one, several string) (text string) {
-	oldestFirst := func(x, y string) int { return cmp.Or(slices.Compare(d[x], d[y]), cmp.Compare(x, y)) }
-
-	for _, result := range slices.SortedFunc(maps.Keys(d), oldestFirst) {
-		formats := d[result]
-		first, last := formats[0], formats[len(formats)-1]
-		switch {
-		case first == last:
-			text += fmt.Sprintf("%s %d:\n", one, first)
-		case int(last-first) == len(formats)-1:
-			text += fmt.Sprintf("%s %d-%d:\n", several, first, last)
-		default:
-			text += fmt.Sprintf("%s %d:\n", several, formats)
-		}
-		text += result
-	}
-	return text
-}
-
-// differenceHeading matches the headings that [differences.text] writes.
-var differenceHeading = regexp.MustCompile(`(?m)^(?:formats?|raised from) [-\d\[\] ]+:$`)
-
-// listedDifferences returns the part of an expected result that belongs to the older formats.
-func listedDifferences(expected string) string {
-	heading := differenceHeading.FindStringIndex(expected)
-	if heading == nil {
-		return ""
-	}
-	return expected[heading[0]:]
+	n := old.fork()
+	n.services, n.raisedAt = s.newest, s.position
+	s.nodes = append(s.nodes, n)
+	return n.blame(n.upgrade())
 }
 
 // keepApart makes the orders of a story go through their phases on every node, so that the quick test has them as well.

@@ -32,7 +32,6 @@ var words = map[string]func(n *node, args []string) error{
 	"lines":    showLines,
 	"outcome":  showOutcome,
 	"quote":    writeQuote,
-	"raise":    raise,
 	"repeat":   repeat,
 	"resend":   resendCart,
 	"wait":     wait,
@@ -174,18 +173,6 @@ func wait(n *node, args []string) error {
 
 	n.now = n.now.Add(d)
 	return nil
-}
-
-func raise(n *node, args []string) error {
-	if len(args) == 0 {
-		return n.raise(n.script.newest)
-	}
-
-	format, err := strconv.ParseUint(strings.Join(args, " "), 10, 64)
-	if err != nil || format <= n.format || format > schema.MaxFormat {
-		return errors.New("usage: raise [FORMAT], with a later format than the story's")
-	}
-	return n.raise(newNode(n.script, format).services)
 }
 
 func expire(n *node, args []string) error {
