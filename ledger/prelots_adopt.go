@@ -118,6 +118,9 @@ func (w *walletTx) adoptReturn(a *Attempt, cause lots.Cause, amount int64) {
 		w.declareUnrecordedLapse(g, g.Expired(at))
 		last := g
 		for _, last = range w.home.Wallet.lapsesOf(g, at) {
+			if l := w.sparedByVoid(last.Seq); l != nil {
+				g.Amount -= add(l, min(g.Amount, l.Unspent))
+			}
 			for _, l := range w.lapsedLots(last) {
 				g.Amount -= add(l, min(g.Amount, l.Expired))
 			}
@@ -125,6 +128,18 @@ func (w *walletTx) adoptReturn(a *Attempt, cause lots.Cause, amount int64) {
 		add(w.inheritedLot(w.home, last), g.Amount)
 	}
 	a.Charge.Remember(cause, record)
+}
+
+// sparedByVoid returns the lot of the credits that had rolled over into a period whose own credits were voided, or nil.
+//
+// They pay before the voided ones. A period has 100 that rolled over and 100 of its own. A charge of 30 is refunded, and
+// the period is voided. If the charge then succeeds, the wallet has 70, as it would without the refund.
+func (w *walletTx) sparedByVoid(seq uint64) *lots.Lot {
+	period := w.home.Wallet.period(seq)
+	if period == nil || period.Voided.IsZero() {
+		return nil
+	}
+	return w.lots.Find(lots.ID{Wallet: w.home.name, Number: seq})
 }
 
 // lapsedLots returns the ended lots in which credits may be that returned to g before the conversion.
