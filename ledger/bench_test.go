@@ -21,7 +21,7 @@ func BenchmarkDecide(b *testing.B) {
 			}
 			b.ReportAllocs()
 			for b.Loop() {
-				v := View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row, Format: w.format}
+				v := View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row}
 				if d := Decide(&v, &c); d.Rejection != nil || d.Result.Replayed != (name == "replay") {
 					b.Fatalf("%+v", d)
 				}

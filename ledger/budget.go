@@ -111,23 +111,18 @@ type Epoch struct {
 	ByOrder bool
 }
 
-// byOrderFormat is the store format from which new epochs are ByOrder.
-const byOrderFormat = 6
-
 // firstEpoch returns the epoch of a new budget. One bucket needs no rule.
 func firstEpoch(buckets int, byOrder bool) Epoch {
 	return Epoch{Number: 1, Buckets: uint16(buckets), ByOrder: byOrder && buckets > 1}
 }
 
-// Outdated reports whether a reshard in a store of the given format would change the rule by which orders are routed.
-func (e Epoch) Outdated(format uint64) bool {
-	return e.Buckets > 1 && !e.ByOrder && format >= byOrderFormat
-}
+// Outdated reports whether a reshard would change the rule by which orders are routed.
+func (e Epoch) Outdated() bool { return e.Buckets > 1 && !e.ByOrder }
 
 // next returns the epoch that follows e, with the given number of buckets.
-func (e Epoch) next(buckets uint16, format uint64) Epoch {
+func (e Epoch) next(buckets uint16) Epoch {
 	total := max(e.Buckets+e.Retired, buckets)
-	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: total - buckets, ByOrder: format >= byOrderFormat}
+	return Epoch{Number: e.Number + 1, Buckets: buckets, Retired: total - buckets, ByOrder: true}
 }
 
 // Budget is a budget's definition and state; its money is in its buckets.

@@ -50,7 +50,7 @@ func DecideBudget(v *BudgetView, c *Command) BudgetDecision {
 	case OpTransferCredits:
 		return transferCredits(v, c)
 	case OpBreakage:
-		return v.credits().expire(v, c)
+		return expireCredits(v, c)
 	default:
 		return BudgetDecision{Rejection: Invalid("operation", c.Op.String(), "a command on a budget", "is not a budget command")}
 	}
@@ -115,7 +115,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 
 	b := &Budget{
 		ID: c.Budget, Kind: c.Kind, Currency: c.Currency, State: BudgetOpen, Policy: c.Policy, Limits: c.Limits,
-		Epoch: firstEpoch(c.Buckets, v.Format >= byOrderFormat), Created: v.Now, Definition: c.Canonical(),
+		Epoch: firstEpoch(c.Buckets, true), Created: v.Now, Definition: c.Canonical(),
 	}
 	r := cmp.Or(checkSink(b, v.Sink), b.checkRegionChange(""), checkLimitList(c.Limits, v.Limits, c.Currency))
 	if r != nil {

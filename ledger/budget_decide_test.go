@@ -6,7 +6,7 @@ import (
 
 func budgetWorld(state BudgetState, available ...int64) *BudgetView {
 	b := &Budget{ID: BudgetID{Tenant: "t1", Key: "spring"}, Currency: "BRL", State: state, Epoch: firstEpoch(len(available), true)}
-	v := &BudgetView{Format: newestFormat, Now: start, Budget: b}
+	v := &BudgetView{Now: start, Budget: b}
 	for i, a := range available {
 		v.Buckets = append(v.Buckets, &Bucket{ID: BucketID{Budget: b.ID, Index: uint16(i)}, Balances: Balances{Funded: a, Available: a}, Seq: 3})
 	}
@@ -56,12 +56,12 @@ func TestCurrenciesOfBudgets(t *testing.T) {
 		return DecideBudget(v, &c)
 	}
 	for _, cur := range []string{"BRL", "USD", "XAF", "XCG", "SLE", "VED", "ZWG", "MRU", "CREDIT", "POINTS_2"} {
-		if d := create(&BudgetView{Format: newestFormat, Now: start}, cur); d.Rejection != nil || d.Budget == nil || d.Budget.Currency != cur {
+		if d := create(&BudgetView{Now: start}, cur); d.Rejection != nil || d.Budget == nil || d.Budget.Currency != cur {
 			t.Errorf("%s: %v", cur, d.Rejection)
 		}
 	}
 	for _, cur := range []string{"XYZ", "XXX", "XTS", "XAU", "DEM"} {
-		d := create(&BudgetView{Format: newestFormat, Now: start}, cur)
+		d := create(&BudgetView{Now: start}, cur)
 		if r := d.Rejection; r == nil || r.Code != InvalidArgument || r.Field != "currency" || r.Value != `"`+cur+`"` || d.Budget != nil {
 			t.Errorf("%s: %+v", cur, d)
 		}
@@ -117,32 +117,32 @@ func TestFundOverflows(t *testing.T) {
 
 func TestCreate(t *testing.T) {
 	c := validCommand(OpCreate)
-	d := DecideBudget(&BudgetView{Format: newestFormat, Now: start}, &c)
+	d := DecideBudget(&BudgetView{Now: start}, &c)
 	if d.Rejection != nil || d.Budget == nil || d.Budget.State != BudgetOpen || d.Budget.Epoch != (Epoch{Number: 1, Buckets: 4, ByOrder: true}) || len(d.Entries) != 1 ||
 		d.Entries[0].Entry.Type != EntryCreate || d.Entries[0].Entry.Seq != 1 || d.Receipt != nil {
 		t.Fatalf("%+v", d)
 	}
 	made := d.Budget
 	made.State = BudgetClosed // a replay returns the original response
-	d = DecideBudget(&BudgetView{Format: newestFormat, Now: start, Budget: made}, &c)
+	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
 	if d.Rejection != nil || !d.Result.Replayed || d.Result.Definition.State != BudgetOpen || d.Budget != nil || d.Entries != nil {
 		t.Errorf("again: %+v", d)
 	}
 	c.Policy.OverCommit.Percent, c.Currency = 7, "USD"
-	d = DecideBudget(&BudgetView{Format: newestFormat, Now: start, Budget: made}, &c)
+	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
 	wantFields(t, d.Rejection, "currency", "policy.over_commit.percent")
 	if want := "exists with different values for currency, policy.over_commit.percent (BRL, 0)"; d.Rejection.Message != want {
 		t.Errorf("the refusal says %s, want %s", d.Rejection.Message, want)
 	}
 	c.Policy.ReversalSink = BudgetID{Tenant: "t1", Key: "sink"}
-	d = DecideBudget(&BudgetView{Format: newestFormat, Now: start, Budget: made}, &c)
+	d = DecideBudget(&BudgetView{Now: start, Budget: made}, &c)
 	if want := "exists with different values for currency, policy.over_commit.percent, policy.reversal_sink (BRL, 0, none)"; d.Rejection.Message != want {
 		t.Errorf("the refusal says %s, want %s", d.Rejection.Message, want)
 	}
-	if d := DecideBudget(&BudgetView{Format: newestFormat, Now: start}, &c); d.Rejection == nil || d.Rejection.Code != BudgetNotFound || d.Rejection.Field != "policy.reversal_sink" {
+	if d := DecideBudget(&BudgetView{Now: start}, &c); d.Rejection == nil || d.Rejection.Code != BudgetNotFound || d.Rejection.Field != "policy.reversal_sink" {
 		t.Errorf("a sink that is not there: %v", d.Rejection)
 	}
-	if d := DecideBudget(&BudgetView{Format: newestFormat, Now: start, Sink: &Budget{Currency: "BRL"}}, &c); d.Rejection == nil || d.Rejection.Code != CurrencyMismatch || d.Rejection.Value != "BRL" || d.Rejection.Limit != "USD" {
+	if d := DecideBudget(&BudgetView{Now: start, Sink: &Budget{Currency: "BRL"}}, &c); d.Rejection == nil || d.Rejection.Code != CurrencyMismatch || d.Rejection.Value != "BRL" || d.Rejection.Limit != "USD" {
 		t.Errorf("a sink of another currency: %v", d.Rejection)
 	}
 }

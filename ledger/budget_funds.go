@@ -46,7 +46,7 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	available := make([]int64, len(v.Buckets))
 	total := int64(0)
 	for i, b := range v.Buckets {
-		available[i] = b.Available - b.ExpiredCredits(v.Now)
+		available[i] = b.Available
 		total += available[i] // cannot overflow; see MaxSum
 	}
 
@@ -58,7 +58,7 @@ func defund(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	if v.Budget.Kind == KindWallet {
-		return v.credits().defund(v, c)
+		return defundCredits(v, c)
 	}
 	return applyShares(v, c, EntryDefund, Apportion(c.Amount, available), -1)
 }

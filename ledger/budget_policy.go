@@ -16,7 +16,7 @@ type Policy struct {
 	// Risk selects the cases that freeze the budget.
 	Risk Risk
 	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
-	// late settlement may then exceed its hold too. It requires store format 5.
+	// late settlement may then exceed its hold too.
 	SettleIntoDebt bool
 	// Automatic is set if Discount needs no code.
 	Automatic  bool
@@ -49,8 +49,7 @@ type Policy struct {
 	// AlertBelow makes a wallet write a THRESHOLD entry when its balance falls below this amount; see [Budget.Alert].
 	// Zero disables the alert.
 	AlertBelow int64
-	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret. It requires store
-	// format 9.
+	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret.
 	Discount string
 }
 

@@ -15,7 +15,7 @@ const (
 // to an unfunded bucket. Retired buckets are emptied.
 func reshard(v *BudgetView, c *Command) BudgetDecision {
 	b := v.Budget
-	changesNothing := c.Buckets == b.Buckets() && !b.Epoch.Outdated(v.Format)
+	changesNothing := c.Buckets == b.Buckets() && !b.Epoch.Outdated()
 
 	switch {
 	case b.Kind != KindPromotion:
@@ -33,7 +33,7 @@ func reshard(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	updated := *b
-	updated.Epoch = b.Epoch.next(uint16(c.Buckets), v.Format)
+	updated.Epoch = b.Epoch.next(uint16(c.Buckets))
 
 	w := newWorkingBuckets(v.Buckets)
 	for i := b.TotalBuckets(); i < updated.TotalBuckets(); i++ {

@@ -23,10 +23,8 @@ type BudgetView struct {
 	// Into is the wallet that [Command.Recipient] names, and IntoBucket its bucket. Both are nil if it is absent.
 	Into       *Budget
 	IntoBucket *Bucket
-	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	// Wallets is set if the budget is a wallet.
 	Wallets Wallets
-	// Format is the highest store format that the decision may write.
-	Format uint64
 }
 
 // BudgetReceipt records a budget command and its response, to make the command idempotent.
@@ -82,15 +80,12 @@ type BudgetDecision struct {
 	Entries []BucketEntry
 	// Receipt is stored under the command's key. It is nil for Create, where the budget serves as the receipt.
 	Receipt *BudgetReceipt
-	// Grants, if not nil, replaces the wallet's grants.
+	// Grants and Wallet, if Grants is not nil, replace those of the wallet.
 	Grants []Grant
-	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
-	Lapsed []Grant
-	// Wallet, if not nil, replaces the wallet's state. Grants is then set too.
 	Wallet *WalletState
 	// Grant, if not nil, replaces BudgetView.Grant.
 	Grant *BudgetReceipt
-	// Lots, if not nil, is applied instead of Entries, Grants, Lapsed and Wallet.
+	// Lots, if not nil, is applied instead of Entries, Grants and Wallet.
 	Lots *WalletChanges
 
 	// prolonged is the amount of the unspent and allocated credits whose expiry changes, or that an undo gives back.

@@ -12,7 +12,7 @@ type Caller struct {
 	Person string
 	// Proposes is set if the caller may only propose commands, so that each one requires approval.
 	Proposes bool
-	// Resent is set if the caller repeats a call that a restore has lost. It requires store format 8.
+	// Resent is set if the caller repeats a call that a restore has lost.
 	Resent bool
 }
 

@@ -77,12 +77,6 @@ func (c *Command) AcceptCallerKey() *Rejection {
 	return nil
 }
 
-// UsesSharedPrefix reports whether the command has a caller's key that release 0.2.0 would mistake for an internal
-// key.
-func (c *Command) UsesSharedPrefix() bool {
-	return c.Op.OnBudget() && hasAnyPrefix(c.ID, sharedPrefixes) && !isInternalKey(c.ID)
-}
-
 // FromFormat1 reports whether the receipt was written by release 0.1.0, whose receipts have no policy. That release had
 // no internal keys with the prefixes in sharedPrefixes, so any such key in its receipts is a caller's.
 func (r *BudgetReceipt) FromFormat1() bool { return r.Policy.MaxLifetime == 0 }

@@ -15,22 +15,18 @@ func Decide(v *View, c *Command) Decision {
 
 	// A new quote may name other funders. The former ones are kept, so that the reports of past periods do not change.
 	reallocates := d.Allocation != nil && d.Entry != nil
-	switch {
-	case reallocates && v.atLeast(5):
+	if reallocates {
 		keepFunders(v, &d)
-	case reallocates && v.atLeast(4):
-		keepFundersInFormat4(v, &d)
 	}
 
 	if c.Usage != nil && d.accepted() {
-		if text := v.usageWarning(c, cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt))); text != "" {
+		if text := c.usageWarning(cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt))); text != "" {
 			d.Result.Warning = &text
 		}
 	}
 
 	// An order's revisions must learn of a change that has bypassed them.
-	hasRevisions := v.Row.InCart && v.atLeast(4)
-	d.Amends = hasRevisions && d.Attempt != nil && c.amendsCart(&d)
+	d.Amends = v.Row.InCart && d.Attempt != nil && c.amendsCart(&d)
 	return d
 }
 

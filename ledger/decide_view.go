@@ -35,10 +35,8 @@ type View struct {
 	Limits []LimitView
 	// Code is the state of the command's coupon code. It is nil until a decision returns NeedCode.
 	Code *CodeView
-	// Wallets is set if the budget is a wallet and the store has format 5 or higher. The decision then uses lots.
+	// Wallets is set if the budget is a wallet.
 	Wallets Wallets
-	// Format is the highest store format that the decision may write.
-	Format uint64
 	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
 	// them. The decision is then valid only until Scratch is used again.
 	Scratch *Scratch
@@ -53,13 +51,6 @@ type View struct {
 	ineligible int64
 	// excused is the amount of expired credits that a resent command may spend. It has been subtracted from ineligible.
 	excused int64
-	// These fields are set by withLapsed when a refunded charge later succeeds. prepaid lists the expired credits that
-	// pay for the charge, and restored lists the entries that add those credits back to the wallet. Bucket already
-	// reflects both.
-	prepaid  []Grant
-	restored []Entry
-	// undone is the refund that the command takes back, or nil.
-	undone *Receipt
 	// owner is the wallet that has the lots of a merged wallet, or nil.
 	owner *Bucket
 	// retaken is the return that the command takes back from lots, or nil. The command may then leave the wallet with
@@ -118,15 +109,7 @@ type Decision struct {
 	// Allocation replaces the attempt's allocation. Split is stored with the refund.
 	Allocation *Allocation
 	Split      *Split
-	// Grants, if not nil, replaces the wallet's grants.
-	Grants []Grant
-	// Lapsed replaces the wallet's lapsed credits if Grants is not nil.
-	Lapsed []Grant
-	// Wallet, if not nil, replaces the wallet's state.
-	Wallet *WalletState
-	// Restored is appended to the ledger before Entry. It adds back the expired credits that pay for Entry.
-	Restored []Entry
-	// Lots, if not nil, is applied instead of Grants, Lapsed, Wallet and Restored. Its entries include Entry.
+	// Lots, if not nil, is the effect on wallets. Its entries include Entry.
 	Lots *WalletChanges
 	// Amends is set if writing Attempt must set [Reservation.Amended].
 	Amends bool

@@ -77,7 +77,8 @@
 //   - [RefreshWallet] renews plans and writes off expired credits before any command on the wallet is decided, and
 //     readers do so in memory. The expiry scanner is therefore needed only for idle wallets. It spreads their renewals
 //     over [RenewalSpread].
-//   - Up to store format 4, wallets have no lots; see wallet_format4_rules.go and prelots_convert.go.
+//   - Up to store format 4, wallets had no lots. The files prelots_*.go convert such a wallet, and trace its old charges
+//     and grants when a command returns or voids them.
 //
 // # Design decisions
 //

@@ -110,8 +110,8 @@ type Entry struct {
 	// CodeID is the ID of the coupon code that the attempt redeems, if any. [Entry.Digest] omits it, so that consumers
 	// built for earlier releases still compute the same digest.
 	CodeID string
-	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in a
-	// store below format 3. [Entry.Digest] omits Actor too. The block's hash covers both CodeID and Actor.
+	// Actor is the [Caller.Person] of the command that wrote the entry. It is empty for automatic changes, and in
+	// entries from before store format 3. [Entry.Digest] omits Actor too. The block's hash covers both CodeID and Actor.
 	Actor string
 	// Resent is the [Caller.Resent] of that command. [Entry.Digest] omits it.
 	Resent bool

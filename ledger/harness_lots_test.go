@@ -1,26 +1,8 @@
 package ledger
 
 import (
-	"fmt"
 	"testing"
 )
-
-// Store formats. A test decides in the newest, unless it is about the rules of another.
-const (
-	format3      = 3
-	format4      = 4 // the last without lots
-	newestFormat = 10
-)
-
-// DefaultFormats returns the format in which each fixture decides.
-func DefaultFormats(t testing.TB) map[string]uint64 {
-	return map[string]uint64{
-		"newWorld":      newWorld(t).view().Format,
-		"newWallet":     newWallet(t, 0, 0, 0).view().Format,
-		"newTestWallet": newTestWallet(t).budgetView().Format,
-		"budgetWorld":   budgetWorld(BudgetOpen).Format,
-	}
-}
 
 func TestHarnessGivesWalletsLots(t *testing.T) {
 	granted := newTestWallet(t)
@@ -36,24 +18,17 @@ func TestHarnessGivesWalletsLots(t *testing.T) {
 	}
 }
 
-// withAndWithoutLots tests a rule that format 4 shares with the newest format.
-func withAndWithoutLots(t *testing.T, test func(t *testing.T, format uint64)) {
-	for _, format := range []uint64{newestFormat, format4} {
-		t.Run(fmt.Sprint("format ", format), func(t *testing.T) { test(t, format) })
-	}
-}
-
 func (w *world) view() *View {
-	return &View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row, Format: w.format, Wallets: w.wallets()}
+	return &View{Now: w.now, Budget: &w.budget, Bucket: &w.bucket, Row: &w.row, Wallets: w.wallets()}
 }
 
 func (w *world) budgetView() *BudgetView {
-	return &BudgetView{Now: w.now, Budget: &w.budget, Buckets: []*Bucket{&w.bucket}, Format: w.format, Wallets: w.wallets()}
+	return &BudgetView{Now: w.now, Budget: &w.budget, Buckets: []*Bucket{&w.bucket}, Wallets: w.wallets()}
 }
 
-// wallets returns nil unless the budget is a wallet with lots.
+// wallets returns nil unless the budget is a wallet.
 func (w *world) wallets() Wallets {
-	if w.budget.Kind != KindWallet || w.format <= format4 {
+	if w.budget.Kind != KindWallet {
 		return nil
 	}
 	return &w.lotRows

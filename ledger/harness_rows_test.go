@@ -67,5 +67,3 @@ func (r *lotRows) Page(id lots.PageID) (page []*lots.Debt, read bool) {
 	}
 	return page, true
 }
-
-func (*lotRows) KeepsBooks() bool { return false }

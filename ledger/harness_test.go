@@ -22,17 +22,15 @@ type world struct {
 	// entries are all entries made, in order.
 	entries []Entry
 	// alloc and splits belong to the last attempt.
-	alloc  *Allocation
-	splits map[string]*Split
-	// format is the store format in which commands are decided.
-	format  uint64
+	alloc   *Allocation
+	splits  map[string]*Split
 	lotRows lotRows
 }
 
 func newWorld(t testing.TB) *world {
 	id := BudgetID{Tenant: "t1", Key: "spring"}
 	return &world{
-		t: t, now: start, format: newestFormat,
+		t: t, now: start,
 		budget: Budget{
 			ID: id, Currency: "BRL", State: BudgetOpen, Epoch: Epoch{Number: 1, Buckets: 1},
 			Policy: Policy{Exhaustion: Strict, MaxLifetime: time.Hour},
@@ -107,7 +105,7 @@ func (w *world) apply(d *Decision) {
 	if d.Lots != nil {
 		w.applyLots(d.Lots)
 	} else {
-		w.applyWithoutLots(d)
+		w.appendEntry(&w.bucket, d.Entry)
 	}
 	w.appendEntry(&w.sink, d.SinkEntry)
 
@@ -126,21 +124,6 @@ func (w *world) apply(d *Decision) {
 			w.splits = map[string]*Split{}
 		}
 		w.splits[d.Entry.Cause] = d.Split
-	}
-}
-
-func (w *world) applyWithoutLots(d *Decision) {
-	w.t.Helper()
-	for i := range d.Restored {
-		w.appendEntry(&w.bucket, &d.Restored[i])
-	}
-	w.appendEntry(&w.bucket, d.Entry)
-
-	if d.Grants != nil {
-		w.bucket.Grants, w.bucket.Lapsed = d.Grants, d.Lapsed
-	}
-	if d.Wallet != nil {
-		w.bucket.Wallet = d.Wallet
 	}
 }
 
@@ -183,7 +166,9 @@ func (w *world) onBudget(c Command) BudgetDecision {
 		return d
 	}
 
-	w.applyWithoutLots(&Decision{Wallet: d.Wallet, Grants: d.Grants, Lapsed: d.Lapsed})
+	if d.Grants != nil {
+		w.bucket.Grants, w.bucket.Wallet = d.Grants, d.Wallet
+	}
 	for i := range d.Entries {
 		w.appendEntry(&w.bucket, &d.Entries[i].Entry)
 	}

@@ -50,7 +50,7 @@ func accept(v *View, c *Command, ch change) Decision {
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
 		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID, Late: ch.late,
 	}}
-	rc.Delivered, rc.Usage = c.Delivered, v.usageToRecord(c, a)
+	rc.Delivered, rc.Usage = c.Delivered, c.usageToRecord(a)
 
 	d := Decision{Attempt: a, Counts: counts, Entry: &scratch.entry}
 	if r := v.pay(c, &d, &rc); r != nil {
@@ -111,10 +111,6 @@ func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
 
 	en.Seq = v.Bucket.Seq + 1
 	en.After, r = apply(v.Bucket, en.Delta, v.Budget.Policy.Floor())
-	if r == nil && v.Wallets == nil {
-		rc.Grants, d.Grants, d.Wallet = v.applyToGrants(d.Attempt, en.Delta.Available)
-		d.Lapsed, d.Restored = v.Bucket.Lapsed, v.restored
-	}
 	return r
 }
 

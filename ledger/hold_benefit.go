@@ -32,22 +32,6 @@ func (c *Command) checkCost() *Rejection {
 	return checkAmount("amount_minor", c.Amount)
 }
 
-// Format3Feature returns a description of the feature that makes the command require store format 3, or "" if the
-// command has no such feature.
-func (c *Command) Format3Feature() string {
-	switch {
-	case c.Wallet:
-		return "an order paid from a wallet"
-	case c.UpTo:
-		return "a reserve of up to an amount"
-	case c.ZeroCost:
-		return "a zero-cost benefit"
-	case c.Increase:
-		return "an increase of a paid benefit"
-	}
-	return c.creditFeature()
-}
-
 // flagValue returns the canonical value of an optional flag.
 func flagValue(set bool) string {
 	if set {

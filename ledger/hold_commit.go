@@ -107,10 +107,9 @@ func settlesIntoDebt(v *View, c *Command) bool {
 	return c.Op == OpSettle && v.Budget.Policy.SettleIntoDebt
 }
 
-// settlesReleasedHold reports whether c charges for work that succeeded after its caller had given up on it. Below store
-// format 5, the audit of an older node would reject that.
+// settlesReleasedHold reports whether c charges for work that succeeded after its caller had given up on it.
 func settlesReleasedHold(v *View, c *Command, a *Attempt) bool {
-	return c.Op == OpSettle && v.atLeast(5) && a.Returned() > 0 && v.Budget.Policy.LateCommit == LateReclaim
+	return c.Op == OpSettle && a.Returned() > 0 && v.Budget.Policy.LateCommit == LateReclaim
 }
 
 // exact reports whether the amount of a Commit is literal even if it is zero.
@@ -139,8 +138,8 @@ func commitLate(v *View, c *Command, a *Attempt) Decision {
 
 // checkLateAmount rejects a late commit or settlement of more than its hold allowed.
 func checkLateAmount(v *View, c *Command, a *Attempt, amount int64) *Rejection {
-	// The price that a reclaim collects may be any. Below store format 6, the audit of an older node would reject that.
-	if v.reclaiming && v.atLeast(6) {
+	// The price that a reclaim collects may be any.
+	if v.reclaiming {
 		return nil
 	}
 
@@ -207,10 +206,7 @@ func commitReturned(v *View, c *Command, next *Attempt, amount int64, late bool)
 		return reject(holdsMoneyRejection(h))
 	}
 
-	v, r := v.takingBack(c, next, amount)
-	if r != nil {
-		return reject(r)
-	}
+	v = v.takingBack(c, next, amount)
 
 	// Only a charge may put its wallet into debt, because its work was delivered.
 	var short *Decision

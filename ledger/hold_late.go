@@ -75,7 +75,7 @@ func refuseWithCase(v *View, a *Attempt, asked RejectedCommit) Decision {
 
 	// A settlement has its own record. If an earlier commit has none, a sum would leave that commit out.
 	afterUnrecorded := a.CaseOpened && len(a.RejectedCommits) == 0
-	recordable := v.atLeast(6) && !v.Row.Key.IsCharge() && asked.Amount > 0 && !afterUnrecorded
+	recordable := !v.Row.Key.IsCharge() && asked.Amount > 0 && !afterUnrecorded
 
 	// The first request of an ID stands. A final commit speaks for the whole hold until it is reclaimed, which leaves the
 	// rest of the hold open to late commits.

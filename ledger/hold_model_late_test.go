@@ -5,12 +5,9 @@ import (
 	"slices"
 )
 
-// billsLateWork reports whether a released hold can be settled, and a rejected settlement is remembered.
-func (m *model) billsLateWork() bool { return m.wallet && m.w.format > format4 }
-
 // lateLimit returns how much can be committed of a hold that has ended.
 func (m *model) lateLimit(a *modelAttempt) int64 {
-	if m.billsLateWork() {
+	if m.wallet {
 		return a.lapsed + a.released
 	}
 	return a.lapsed
@@ -40,7 +37,7 @@ func (m *model) spendLate(r *modelRow, c *Command, a *modelAttempt, amount int64
 
 // settle runs a settlement, and remembers it if it is rejected.
 func (m *model) settle(r *modelRow, c *Command, a *modelAttempt) Code {
-	awaited := m.billsLateWork() && (a.state == StateReserved || m.lateLimit(a) > 0)
+	awaited := m.wallet && (a.state == StateReserved || m.lateLimit(a) > 0)
 	code := m.commit(r, c, a)
 	if !awaited {
 		return code
@@ -50,7 +47,7 @@ func (m *model) settle(r *modelRow, c *Command, a *modelAttempt) Code {
 		if code == "" {
 			return old.ID == c.ID || !c.Partial
 		}
-		return old.ID == c.ID || !old.Partial && !c.Partial || m.w.format < 6
+		return old.ID == c.ID || !old.Partial && !c.Partial
 	})
 	if code != "" {
 		a.unpaid = append(a.unpaid, c)
@@ -66,9 +63,6 @@ func (m *model) collectUnpaid(r *modelRow, a *modelAttempt) Code {
 		all.Partial = all.Partial && settle.Partial
 	}
 
-	if m.w.format < 6 && all.Amount > m.lateLimit(a) {
-		return OverCommitRefused
-	}
 	if code := m.spendLate(r, &all, a, all.Amount); code != "" {
 		return code
 	}

@@ -323,15 +323,10 @@ func rounded(mode Rounding, a, n, d int64) int64 {
 // wallet and a budget.
 func TestLedgerAgainstModel(t *testing.T) {
 	long.Test(t)
-	withAndWithoutLots(t, testLedgerAgainstModel)
-}
-
-func testLedgerAgainstModel(t *testing.T, format uint64) {
 	steps, accepted := 0, map[Op]int{}
 	seeded.Check(t, func(rt *rapid.T) {
 		for _, wallet := range []bool{true, false} {
 			m := newModel(t, wallet)
-			m.w.format = format
 			for _, seed := range rapid.SliceOfN(rapid.Uint64(), 8, 8).Draw(rt, "seeds") {
 				d := draws(seed)
 				for range 80 {

@@ -152,17 +152,11 @@ func reinstateAmount(v *View, c *Command, a *Attempt, rc *Receipt) Decision {
 		return reinstateFromSink(v, c, ch, rc.Sink)
 	}
 
-	retaking, r := v.takingBack(c, a, amount)
-	if r != nil {
-		return reject(r)
-	}
+	retaking := v.takingBack(c, a, amount)
 	if d := checkFunds(retaking, amount, false); d != nil {
 		return *d
 	}
-
-	undo := *retaking
-	undo.undone = rc
-	return accept(&undo, c, ch)
+	return accept(retaking, c, ch)
 }
 
 // reinstateFromSink takes a refund back from the bucket that received it, whichever sink the policy names now.

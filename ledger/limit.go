@@ -40,17 +40,17 @@ type Limit struct {
 	Max        int64
 	Exceptions []Exception
 	// ExceptionRows is set if each exception is stored in a row of its own, because they are too many for the definition
-	// or one has an end. Exceptions then holds only those that were read. It requires store format 6.
+	// or one has an end. Exceptions then holds only those that were read.
 	ExceptionRows bool
 	// MoreExceptions is set in the result of a read if Exceptions is incomplete. It is not stored.
 	MoreExceptions bool
 	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order. It
 	// requires store format 6.
 	AlertPercents []int
-	// AlertOnSpend makes only a command that spends cause those events, and no hold. It requires store format 9.
+	// AlertOnSpend makes only a command that spends cause those events, and no hold.
 	AlertOnSpend bool
 	Per          Period
-	// PerCount, if above 1, makes a period that many times Per. It requires an Anchor and store format 6.
+	// PerCount, if above 1, makes a period that many times Per. It requires an Anchor.
 	PerCount int
 	// Zone is the IANA time zone of the period boundaries.
 	Zone string
@@ -59,8 +59,7 @@ type Limit struct {
 	// Starts and Ends bound the time in which the limit is active; zero means unbounded. Paused deactivates it.
 	Starts, Ends time.Time
 	Paused       bool
-	// AllRegions makes the other regions of a budget that lists the limit create a copy, which also has Copied set. They
-	// require store format 6.
+	// AllRegions makes the other regions of a budget that lists the limit create a copy, which also has Copied set.
 	AllRegions, Copied bool
 	// Version increases with each change.
 	Version uint64

@@ -35,35 +35,6 @@ func fold(value string) string {
 	return folded
 }
 
-// Format3Feature returns a description of the option that makes l require store format 3, or "" if l has no such
-// option.
-func (l *Limit) Format3Feature() string {
-	switch {
-	case l.Fold:
-		return "a limit that folds its attributes"
-	case l.SkipMissing:
-		return "a limit that skips missing attributes"
-	case !l.Anchor.IsZero():
-		return "a limit with an anchor"
-	}
-	return ""
-}
-
-// Format6Feature is like [Limit.Format3Feature] for store format 6.
-func (l *Limit) Format6Feature() string {
-	switch {
-	case l.ExceptionRows:
-		return fmt.Sprintf("a limit with more than %d exceptions, or with one that ends,", MaxExceptions)
-	case l.PerCount > 1:
-		return "a limit with a period of several hours, days, weeks or months"
-	case len(l.AlertPercents) > 0:
-		return "a limit with alerts"
-	case l.AllRegions:
-		return "a limit for all regions"
-	}
-	return ""
-}
-
 // checkOptions validates Fold, SkipMissing and Anchor.
 func (l *Limit) checkOptions() *Rejection {
 	switch {

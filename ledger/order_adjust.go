@@ -19,11 +19,7 @@ func adjust(v *View, c *Command, a *Attempt) Decision {
 
 	// A rollback takes back the very credits that the hold returned, even if they have expired.
 	if added > 0 && c.Step.Undo {
-		retaking, r := v.takingBack(c, a, added)
-		if r != nil {
-			return reject(r)
-		}
-		v = retaking
+		v = v.takingBack(c, a, added)
 	}
 
 	if added > 0 {
@@ -162,13 +158,7 @@ func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 		return d
 	}
 
-	// Without lots, refunds depend on the receipt's payers, so their list cannot be abridged.
 	payers := v.payersAfter(d.Attempt)
-	tooManyPayers := v.Wallets == nil && len(payers) > MaxGrants+1
-	if tooManyPayers && added > 0 && !c.Step.Undo {
-		return reject(&Rejection{Code: OperationLimit, Message: fmt.Sprintf("the hold would draw on more than %d grants", MaxGrants)})
-	}
-
 	d.Attempt.lastEntry().Adjustment = &Adjustment{
 		Revision: c.Step.Revision, Entries: 1, Event: d.Entry.EventSeq, Discarded: c.Step.Discard, Payers: payers, Quote: pendingQuote,
 	}
@@ -186,12 +176,8 @@ func acceptAdjustment(v *View, c *Command, a, next *Attempt) Decision {
 
 // payersAfter returns [Adjustment.Payers] for an attempt that has the receipt of its adjustment.
 func (v *View) payersAfter(a *Attempt) []Grant {
-	switch {
-	case v.Wallets != nil:
-		return abridge(sumGrants(a.payers()))
-	case v.payer().Grants != nil:
-		return sumGrants(a.payers())
-	default:
+	if v.Wallets == nil {
 		return nil
 	}
+	return abridge(sumGrants(a.payers()))
 }

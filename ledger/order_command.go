@@ -61,10 +61,10 @@ type OrderCommand struct {
 	// Repair is nil unless the command repairs a case.
 	Repair *Repair
 	// MinimumCharge is the least that the UpTo benefits of a HoldOrder leave due, unless they pay everything. FromCart marks
-	// a HoldOrder that HoldCart has made. Both require Total, and store format 8.
+	// a HoldOrder that HoldCart has made. Both require Total.
 	MinimumCharge int64
 	FromCart      bool
-	// CollectBy, if not zero, makes a CommitOrder name the date by which the rest is collected. It requires store format 9.
+	// CollectBy, if not zero, makes a CommitOrder name the date by which the rest is collected.
 	CollectBy time.Time
 
 	// The remaining fields are internal, and are not part of the request.
@@ -127,7 +127,7 @@ type Order struct {
 	// Note says why a payment did not spend all of its revision, or which amounts of a HoldOrder were taken to include
 	// refunds. It is empty otherwise.
 	Note string
-	// Bill is zero below store format 6.
+	// Bill is zero in results from before store format 6.
 	Bill Bill
 	// Refund is set by RefundOrder and its undo.
 	Refund *OrderRefund

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// PricedLine is a line of a cart. It requires store format 7.
+// PricedLine is a line of a cart.
 type PricedLine struct {
 	ID string
 	// Price is that of all units together, before the cart's benefits.

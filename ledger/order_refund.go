@@ -24,7 +24,7 @@ type RefundRequest struct {
 	// Fee is what the shop keeps of the lines' price, and Goodwill what it gives back without goods. Both require an order
 	// with priced lines.
 	Fee, Goodwill int64
-	// GoodwillLine, if set, is the only line that bears the goodwill. It requires store format 8.
+	// GoodwillLine, if set, is the only line that bears the goodwill.
 	GoodwillLine string
 }
 
@@ -50,7 +50,7 @@ type OrderRefund struct {
 	// SparePayment is the payment that the refund returns, if the order did not need it.
 	SparePayment string
 
-	// The remaining fields require store format 6.
+	// Refunds from before store format 6 lack the remaining fields.
 
 	// Payment and PaymentAmount are those of the request. Reversal is set if only the payment has gone back.
 	Payment       string

@@ -2,7 +2,7 @@ package ledger
 
 import "fmt"
 
-// Repair marks a command on a whole order as the repair of a case. It requires store format 7.
+// Repair marks a command on a whole order as the repair of a case.
 type Repair struct {
 	// Version is the fingerprint that the order had when the case was computed.
 	Version uint64

@@ -31,10 +31,7 @@ func retake(v *View, c *Command, a *Attempt) Decision {
 	}
 	next := adjusted(v, c, a, c.Amount)
 	added := next.Leg.Held - a.Leg.Held
-	v, r := v.takingBack(c, a, added)
-	if r != nil {
-		return reject(r)
-	}
+	v = v.takingBack(c, a, added)
 	if d := checkFunds(v, added, false); d != nil {
 		return *d
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Verdict says whether to ship an order. It is zero below store format 6.
+// Verdict says whether to ship an order. It is zero in results from before store format 6.
 type Verdict uint8
 
 // Verdicts. Their numbers are stored.

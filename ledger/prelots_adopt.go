@@ -60,8 +60,8 @@ func (w *walletTx) adoptPayers(a *Attempt, amount int64) {
 		return
 	}
 
-	// Without a time, credits roll over as far as the old lists reach, where the lots take over.
-	trace := (&View{Bucket: &w.home.Bucket}).traceReturn(a, recorded, amount-recorded)
+	// Credits roll over as far as the old lists reach, where the lots take over.
+	trace := w.home.traceReturn(a, recorded, amount-recorded)
 	state := w.home.state()
 	state.Periods, state.Repayments = trace.state.Periods, trace.state.Repayments
 	owed := min(trace.unpaid, state.Conversion.Debt)

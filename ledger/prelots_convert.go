@@ -26,11 +26,10 @@ type Conversion struct {
 const lapsedPeriod = math.MaxUint32
 
 func (o *openWallet) convert(now time.Time) {
-	edit, b := editWallet(&BudgetView{Budget: o.budget, Buckets: []*Bucket{&o.Bucket}, Format: 4})
-	for i := range b.Wallet.Plans {
-		edit.recordPeriod(&b.Wallet.Plans[i]) // a void needs the period's own amount
+	plans := o.state().Plans
+	for i := range plans {
+		o.recordPeriod(&plans[i]) // a void needs the period's own amount
 	}
-	o.Wallet, o.ownsState = b.Wallet, true
 	o.Wallet.Conversion = Conversion{Seq: o.Seq, Debt: o.Debt(), Merged: o.Wallet.MergedInto != ""}
 	o.Lots = &lots.Wallet{Clock: o.Seq}
 
@@ -52,10 +51,17 @@ func (o *openWallet) convert(now time.Time) {
 	}
 	o.convertPlans(now)
 	o.convertLapsed(now)
+	o.listExpiredGrants(now)
+}
 
+// listExpiredGrants adds the grants that have expired to Lapsed, without an amount. Their lots count what lapses, which
+// [walletTx.declareUnrecordedLapse] must not add again.
+func (o *openWallet) listExpiredGrants(now time.Time) {
 	for _, g := range o.Grants {
-		if g.Expired(now) && len(o.Lapsed) < MaxLapsed { // its lot counts what lapses; see declareUnrecordedLapse
-			o.Lapsed = o.recordLapse(slices.Clone(o.Lapsed), &g, 0)
+		listed := slices.ContainsFunc(o.Lapsed, func(l Grant) bool { return l.Seq == g.Seq && l.Expires.Equal(g.Expires) })
+		if g.Expired(now) && !listed && len(o.Lapsed) < MaxLapsed {
+			g.Amount = 0
+			o.Lapsed = append(slices.Clip(o.Lapsed), g)
 		}
 	}
 }

@@ -5,71 +5,18 @@ import (
 	"slices"
 )
 
-// Credits that repay a debt have paid for the charge behind it, so its refund returns them to their grant. As
-// unrestricted funds, they would lose their expiry and their origin.
+// Credits that repaid a debt before the wallet had lots have paid for the charge behind it, so its refund returns them to
+// their grant. As unrestricted funds, they would lose their expiry and their origin.
 
 // MaxRepayments bounds the grants in [WalletState.Repayments], and likewise its other elements.
 const MaxRepayments = 16
 
-// Repayment is what some credits have paid toward a debt, less what has returned. It requires store format 4.
+// Repayment is what some credits have paid toward a debt, less what has returned. Store format 4 wrote it.
 type Repayment struct {
 	// Credits has Seq 0 for unrestricted funds. A negative amount is that of spent ones, which a void has made a debt.
 	Credits Grant
 	// Entry is the Seq of the latest entry with which they paid.
 	Entry uint64
-}
-
-// withRepayment returns the state after an amount of g has repaid debt. w may be nil.
-func (w *WalletState) withRepayment(g Grant, amount int64, entry uint64) *WalletState {
-	if amount == 0 {
-		return w
-	}
-	next := *cmp.Or(w, &WalletState{})
-	list := slices.Clone(next.Repayments)
-	g.Amount = amount
-	if i := slices.IndexFunc(list, func(r Repayment) bool { return r.Credits.Seq == g.Seq }); i >= 0 && g.Seq != 0 {
-		g.Amount += list[i].Credits.Amount
-		list = slices.Delete(list, i, i+1)
-	}
-	next.Repayments = append(forgetRepayment(list, g.Seq != 0), Repayment{Credits: g, Entry: entry})
-	return &next
-}
-
-// forgetRepayment makes room for a grant or for unrestricted funds. Of the latter it drops the oldest, but of grants the
-// smallest, so that small grants cannot push out a large one.
-func forgetRepayment(list []Repayment, ofGrant bool) []Repayment {
-	count, dropped := 0, 0
-	for i, r := range list {
-		if (r.Credits.Seq != 0) != ofGrant {
-			continue
-		}
-		if count == 0 || ofGrant && r.Credits.Amount < list[dropped].Credits.Amount {
-			dropped = i
-		}
-		count++
-	}
-	if count < MaxRepayments {
-		return list
-	}
-	return slices.Delete(list, dropped, dropped+1)
-}
-
-// repaid records that the decision's last entry has repaid debt with an amount of g.
-func (d *walletDecision) repaid(g Grant, amount int64) {
-	if b := d.wallet[0]; d.format4 && amount != 0 {
-		b.Wallet = b.Wallet.withRepayment(g, amount, b.Seq)
-		d.Wallet = b.Wallet
-	}
-}
-
-// topUp adds unrestricted funds to a wallet that is in debt.
-func topUp(v *BudgetView, c *Command) BudgetDecision {
-	d, _ := editWallet(v)
-	if r := d.add(c, EntryFund, c.Amount, 0, c.ID); r != nil {
-		return BudgetDecision{Rejection: r}
-	}
-	d.repaid(Grant{}, min(c.Amount, v.Buckets[0].Debt()))
-	return d.save(v, c)
 }
 
 // repayerSeq returns the Seq of a grant that went wholly to debt, and is therefore missing from its receipt, or 0.
@@ -88,8 +35,8 @@ func (b *Bucket) repayerSeq(key string) uint64 {
 
 // returnTrace follows returning money to the credits that have borne its cost.
 type returnTrace struct {
-	view  *View
-	since uint64 // the attempt's first entry
+	wallet *Bucket
+	since  uint64 // the attempt's first entry
 	// state is the wallet's new state.
 	state *WalletState
 	// The money consists of debt that nothing has repaid, of unrestricted funds, and of the credits of grants.
@@ -99,8 +46,8 @@ type returnTrace struct {
 
 // traceReturn divides an amount that the attempt returns, starting with what it drew last, and lowers a.Overdrawn. It
 // first passes over the amount skip.
-func (v *View) traceReturn(a *Attempt, skip, amount int64) returnTrace {
-	t := returnTrace{view: v, since: a.firstEntry(), state: v.Bucket.Wallet.withOwnPeriods()}
+func (b *Bucket) traceReturn(a *Attempt, skip, amount int64) returnTrace {
+	t := returnTrace{wallet: b, since: a.firstEntry(), state: b.Wallet.withOwnPeriods()}
 	for _, g := range slices.Backward(a.payers()) {
 		skipped := min(skip, g.Amount)
 		skip -= skipped
@@ -124,8 +71,8 @@ func (t *returnTrace) follow(g Grant) {
 		t.general += kept
 		return
 	}
-	for _, part := range t.state.route(g, t.view.Now) {
-		if a := t.view.Bucket.Amendment(part.Seq); part.Seq == 0 || a != nil && a.Collected {
+	for _, part := range t.state.route(g) {
+		if a := t.wallet.Amendment(part.Seq); part.Seq == 0 || a != nil && a.Collected {
 			t.followDebt(part.Amount)
 		} else {
 			t.grants = append(t.grants, part)

@@ -13,7 +13,7 @@ const (
 )
 
 // PlanPeriod records what happened to the credits of one period of a plan, so that credits which a hold or refund
-// returns later can meet the same fate as if they had never left. It requires store format 4.
+// returns later can meet the same fate as if they had never left. Store format 4 wrote it.
 //
 // A period's grant holds both its own credits and those that rolled over. The latter are older, and count as spent
 // first.
@@ -33,9 +33,6 @@ type PlanPeriod struct {
 	Spent     int64
 	Collected bool
 }
-
-// current reports whether the period has not ended.
-func (p *PlanPeriod) current(now time.Time) bool { return p.Next == 0 && now.Before(p.Ends) }
 
 // voidExpiry returns the expiry of the credits that the void removed. It precedes the void, so that it differs from
 // Ends even if the period is ended in the same millisecond.
@@ -82,25 +79,23 @@ func (w *WalletState) withOwnPeriods() *WalletState {
 	return &own
 }
 
-// recordPeriod returns the record of a plan's current period, and adds it if necessary. It must be called before the
-// plan's terms change. It returns nil below store format 4, and for a period that was voided there.
-func (d *walletDecision) recordPeriod(p *Plan) *PlanPeriod {
-	b, g := d.wallet[0], p.Current
-	if known := b.Wallet.period(g.Seq); known != nil {
-		return known
+// recordPeriod adds the record of a plan's current period, unless the wallet has it or store format 3 has voided the
+// period. b must own its state.
+func (b *Bucket) recordPeriod(p *Plan) {
+	g, amended := p.Current, b.Amendment(p.Current.Seq)
+	running := p.Recurring() && g.Seq != 0
+	voided := amended != nil && amended.Voided
+	if !running || voided || b.Wallet.period(g.Seq) != nil {
+		return
 	}
-	if a := b.Amendment(g.Seq); !d.format4 || !p.Recurring() || g.Seq == 0 || a != nil && a.Voided {
-		return nil
-	}
-	// The bounds matter only if the terms changed during the period, before the format was raised.
+
+	// The bounds matter only if the terms changed during the period, in store format 3.
 	granted := min(g.Amount, max(p.Amount, g.Amount-p.Rollover))
 	b.forgetPeriods()
 	b.Wallet.Periods = append(b.Wallet.Periods, PlanPeriod{Seq: g.Seq, Key: g.Key, Ends: p.Next, Granted: granted})
-	return b.Wallet.period(g.Seq)
 }
 
-// forgetPeriods makes room for another period by dropping the oldest that have ended. b must be a working copy from
-// editWallet.
+// forgetPeriods makes room for another period by dropping the oldest that have ended. b must own its state.
 func (b *Bucket) forgetPeriods() {
 	limit := keptPeriods
 	if b.Reserved > 0 {
@@ -118,49 +113,10 @@ func (b *Bucket) forgetPeriods() {
 	}
 }
 
-// linkPeriods records that the period whose Seq is previous has rolled over into the plan's current one.
-func (d *walletDecision) linkPeriods(p *Plan, previous uint64, carried int64) {
-	if p.Rollover == 0 {
-		return
-	}
-	d.recordPeriod(p)
-	if old := d.wallet[0].Wallet.period(previous); old != nil {
-		old.Next, old.Room = p.Current.Seq, p.Rollover-carried
-	}
-}
-
-// voidPeriod writes the entries that void the own credits of a plan's current period.
-func (d *walletDecision) voidPeriod(c *Command, p *PlanPeriod, now time.Time) {
-	b, own := d.wallet[0], p.Granted
-	for _, defunded := range d.Lapsed {
-		if defunded.Seq == p.Seq {
-			own = max(0, own-defunded.Amount)
-		}
-	}
-	unspent := int64(0)
-	if i := slices.IndexFunc(b.Grants, func(g Grant) bool { return g.Seq == p.Seq }); i >= 0 {
-		unspent = min(own, b.Grants[i].Amount)
-		b.Grants[i].Amount -= unspent
-		if b.Grants[i].Amount == 0 {
-			b.Grants = slices.Delete(b.Grants, i, i+1)
-		}
-	}
-	if unspent > 0 {
-		d.record(c, EntryVoid, -unspent, p.Seq, c.ID)
-	}
-	p.Voided, p.Spent, p.Collected = now, own-unspent, !c.Terms.KeepSpent
-	switch {
-	case p.Collected:
-		d.recoverSpent(c, p.Spent, now)
-	case unspent > 0:
-		d.lapse(&Grant{Seq: p.Seq, Expires: p.voidExpiry()}, unspent)
-	}
-}
-
 // route divides credits that return to the grant g among the places where they would be now, had they never left.
 // They pass each void and each boundary since. A void takes those that it missed, and a boundary stops those beyond
-// its cap, which stay with g. The current period gets the rest. w must be a result of withOwnPeriods.
-func (w *WalletState) route(g Grant, now time.Time) (parts []Grant) {
+// its cap, which stay with g. The last recorded period gets the rest. w must be a result of withOwnPeriods.
+func (w *WalletState) route(g Grant) (parts []Grant) {
 	moving := g.Amount
 	for p := w.period(g.Seq); p != nil && moving > 0; p = w.after(p) {
 		voided := min(moving, p.Spent)
@@ -172,7 +128,7 @@ func (w *WalletState) route(g Grant, now time.Time) (parts []Grant) {
 		} else if voided > 0 {
 			parts = append(parts, p.credits(g, voided, p.voidExpiry()))
 		}
-		if p.current(now) {
+		if p.Next == 0 {
 			g.Amount -= moving
 			return append(parts, g, p.credits(g, moving, p.Ends))
 		}

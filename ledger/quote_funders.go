@@ -2,8 +2,7 @@ package ledger
 
 import "slices"
 
-// MaxFormerFunders is the maximum length of [Allocation.Former] in store format 4. From format 5 on, it is longer
-// if the funders take less than the largest size.
+// MaxFormerFunders is how many elements of the largest size [Allocation.Former] holds. It holds more of smaller ones.
 const MaxFormerFunders = 16
 
 // FormerFunders are funders that a later quote has replaced. They keep the reports of past periods from changing.

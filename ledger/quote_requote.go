@@ -24,9 +24,6 @@ func requote(v *View, c *Command, a *Attempt, d Decision) Decision {
 		d.Allocation.resize(committed)
 		return d
 	}
-	if !v.atLeast(4) {
-		return reject(refuseRequote(a, "cannot replace the quote after a refund of attempt %d"))
-	}
 	if r := a.CheckRequote(c.Quote); r != nil {
 		return reject(r)
 	}
@@ -40,7 +37,7 @@ func requote(v *View, c *Command, a *Attempt, d Decision) Decision {
 			return reject(r)
 		}
 	}
-	if c.exact() && v.atLeast(5) {
+	if c.exact() {
 		unrefunded = withoutRefundedLines(unrefunded)
 	}
 	d.Allocation = v.Allocation.merge(c.Quote, unrefunded, committed)

@@ -8,7 +8,7 @@ func rescale(v *View, c *Command, a *Attempt, d Decision) Decision {
 	inCart := c.Step != nil || v.Row.InCart
 	grows := d.Attempt.Leg.Committed > a.Leg.Committed
 	refundedUnits := slices.ContainsFunc(a.Receipts, func(rc Receipt) bool { return !rc.Void && rc.ByLines() })
-	if !v.atLeast(5) || !inCart || !grows || !refundedUnits {
+	if !inCart || !grows || !refundedUnits {
 		return d
 	}
 	if v.Allocation == nil {

@@ -8,7 +8,7 @@ import (
 // CauseLowBalance starts the cause of a wallet's alert, which no command writes and which so has no receipt.
 const CauseLowBalance = KeyThreshold + "balance:"
 
-// Alerted records which low-balance alerts a wallet has given since its last grant, from store format 6 on.
+// Alerted records which low-balance alerts a wallet has given since its last grant.
 type Alerted struct{ Holds, Spending bool }
 
 // AlertCheck is what has happened to a wallet since its balance was last compared with its alert.
@@ -30,11 +30,8 @@ func (b Balances) unspent() int64 { return b.Available + b.Reserved }
 
 // Alert returns the entry to append to a wallet after a decision, or nil, and records it in the wallet's state. An
 // automatic top-up buys credits on each alert, so holds and spending each cause at most one between two grants.
-func (b *Budget) Alert(wallet *Bucket, c AlertCheck, format uint64) *Entry {
+func (b *Budget) Alert(wallet *Bucket, c AlertCheck) *Entry {
 	limit := b.Policy.AlertBelow
-	if format < 6 {
-		return b.LowBalanceAlert(wallet, c.Before.Available)
-	}
 	if limit == 0 || b.State == BudgetClosed {
 		return nil
 	}
@@ -61,21 +58,7 @@ func (b *Budget) Alert(wallet *Bucket, c AlertCheck, format uint64) *Entry {
 	if !bySpending && !byHolds {
 		return nil
 	}
-	return b.alertEntry(wallet)
-}
-
-// LowBalanceAlert is [Budget.Alert] below store format 6, where a wallet remembers no alerts. It returns an entry each time
-// that the available balance falls below the threshold from before.
-func (b *Budget) LowBalanceAlert(wallet *Bucket, before int64) *Entry {
-	limit := b.Policy.AlertBelow
-	if limit == 0 || before < limit || wallet.Available >= limit || b.State == BudgetClosed {
-		return nil
-	}
-	return b.alertEntry(wallet)
-}
-
-func (b *Budget) alertEntry(wallet *Bucket) *Entry {
-	return &Entry{Seq: wallet.Seq + 1, Type: EntryThreshold, After: wallet.Balances, Cause: CauseLowBalance + itoa(b.Policy.AlertBelow)}
+	return &Entry{Seq: wallet.Seq + 1, Type: EntryThreshold, After: wallet.Balances, Cause: CauseLowBalance + itoa(limit)}
 }
 
 // ReachedBy returns "holds" for a low-balance alert that releasing the wallet's holds would end, "spending" for another

@@ -79,7 +79,7 @@ func extendCard(v *BudgetView, c *Command) BudgetDecision {
 	if b := v.Buckets[0]; b.Wallet != nil && len(b.Wallet.Plans)+len(b.Wallet.Periods) > 0 {
 		return refuseExtension(v, "has plans or scheduled grants", extendSingly)
 	}
-	return v.credits().extendCard(v, c)
+	return extendAllLots(v, c)
 }
 
 // hasPermanentBalance reports whether a card has credits that cannot get the end that a command names.

@@ -145,10 +145,7 @@ func reclaimRefunded(v *View, c *Command, a *Attempt) Decision {
 	}
 
 	amount := failure.Outcome.Amount
-	v, r := v.takingBack(c, a, amount)
-	if r != nil {
-		return reject(r)
-	}
+	v = v.takingBack(c, a, amount)
 	if d := checkDebtCap(v, a, amount); d != nil {
 		return *d
 	}

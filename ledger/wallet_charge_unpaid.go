@@ -7,7 +7,7 @@ type UnpaidSettlement struct {
 	ID      string
 	Amount  int64
 	Partial bool
-	// Usage may be nil. It requires store format 9.
+	// Usage may be nil.
 	Usage *ModelUsage
 }
 
@@ -75,15 +75,12 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 
 	holdEnded := a.Returned() > 0
 	awaitsSettlement := holdEnded || a.State == StateReserved
-
-	// The audit of a release with store format 5 takes a case without an amount for a mistake.
-	storable := v.atLeast(6) || v.atLeast(5) && c.Amount > 0
-	if !awaitsSettlement || !storable {
+	if !awaitsSettlement {
 		return d
 	}
 
 	next := *a
-	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: v.usageToRecord(c, &next)}, v.atLeast(6))
+	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: c.usageToRecord(&next)})
 	next.CaseOpened = a.CaseOpened || holdEnded
 	if added || next.CaseOpened != a.CaseOpened {
 		d.Attempt = &next
@@ -92,8 +89,8 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 }
 
 // addUnpaid records s, and reports whether that has changed the attempt. Partial settlements add up, whereas a final one
-// corrects the previous final one. Without keepOthers, s replaces them all.
-func (a *Attempt) addUnpaid(s UnpaidSettlement, keepOthers bool) bool {
+// corrects the previous final one.
+func (a *Attempt) addUnpaid(s UnpaidSettlement) bool {
 	all := a.RejectedSettlements()
 	if slices.ContainsFunc(all, s.IsSame) {
 		return false
@@ -101,7 +98,7 @@ func (a *Attempt) addUnpaid(s UnpaidSettlement, keepOthers bool) bool {
 
 	all = slices.DeleteFunc(all, func(old UnpaidSettlement) bool {
 		bothFinal := !old.Partial && !s.Partial
-		return !keepOthers || old.ID == s.ID || bothFinal
+		return old.ID == s.ID || bothFinal
 	})
 	if s.Partial && len(all) >= MaxRepeats { // a hold cannot be settled in more parts either
 		return false
@@ -205,9 +202,6 @@ func checkCollectable(v *View, settle *Command, a *Attempt) *Decision {
 		return &Decision{Rejection: holdsMoneyRejection(h)}
 	}
 
-	v, r := v.takingBack(settle, a, a.Owed())
-	if r != nil {
-		return &Decision{Rejection: r}
-	}
+	v = v.takingBack(settle, a, a.Owed())
 	return checkDebtCap(v, a, a.Owed())
 }

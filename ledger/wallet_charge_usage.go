@@ -5,8 +5,7 @@ import (
 	"math"
 )
 
-// A charge or a settlement may state its usage. That is no part of its canonical request, and never stops a bill. It requires
-// store format 9.
+// A charge or a settlement may state its usage. That is no part of its canonical request, and never stops a bill.
 
 // ModelAttribute is the attribute for which totals prefer [Attempt.Model].
 const ModelAttribute = "model"
@@ -78,8 +77,8 @@ func (a *Attempt) UsageIn(first, last uint64) (sum ModelUsage) {
 
 // usageToRecord returns the usage of c on the attempt a, or nil if it has none that can be stored. Tokens without a model get
 // that of the attribute, so that they keep it when an erasure removes the attributes.
-func (v *View) usageToRecord(c *Command, a *Attempt) *ModelUsage {
-	if c.Usage == nil || !v.atLeast(9) || c.Usage.check() != nil {
+func (c *Command) usageToRecord(a *Attempt) *ModelUsage {
+	if c.Usage == nil || c.Usage.check() != nil {
 		return nil
 	}
 	if c.Usage.Model != "" {
@@ -94,14 +93,12 @@ func (u *ModelUsage) repeats(recorded *ModelUsage) bool {
 }
 
 // usageWarning says what the accepted command c has stated in vain, or returns "". a is its attempt afterwards.
-func (v *View) usageWarning(c *Command, a *Attempt) string {
+func (c *Command) usageWarning(a *Attempt) string {
 	recorded := a.receipt(c.Op, c.ID).Usage
 
 	switch invalid := c.Usage.check(); {
 	case invalid != nil:
 		return "the usage is not recorded: " + invalid.Reason()
-	case !v.atLeast(9):
-		return "the usage is not recorded, because that requires store format 9"
 	case !c.Usage.repeats(recorded):
 		return "the usage is not recorded, because the first request with this id stands"
 	case c.Usage.Model != "" && c.Usage.Model != a.Model():

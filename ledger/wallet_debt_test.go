@@ -10,12 +10,8 @@ import (
 
 // Once every charge is refunded, each grant and the general balance have what they were given, whichever repaid debt.
 func TestRefundingEverythingRestoresEveryGrant(t *testing.T) {
-	withAndWithoutLots(t, testRefundingEverythingRestoresEveryGrant)
-}
-
-func testRefundingEverythingRestoresEveryGrant(t *testing.T, format uint64) {
 	for seed := range uint64(300) {
-		p, d := newTestWallet(t).in(format), draws(seed)
+		p, d := newTestWallet(t), draws(seed)
 		p.budget.Policy.Overdraft = 40
 		given := map[string]int64{}
 		for step := range 30 {
@@ -45,19 +41,5 @@ func testRefundingEverythingRestoresEveryGrant(t *testing.T, format uint64) {
 				t.Fatalf("seed %d: grant %q lacks %d", seed, grant, missing)
 			}
 		}
-	}
-}
-
-func TestSmallRepaymentsKeepALargeOne(t *testing.T) {
-	p := newTestWallet(t).in(format4)
-	p.budget.Policy.Overdraft = 60
-	p.job(OpCharge, "j", 60)
-	p.give("large", 40, 0, time.Hour)
-	for i := range 20 {
-		p.give(fmt.Sprint(i), 1, 0, time.Hour)
-	}
-	p.job(OpRefund, "j", 0)
-	if got, want := p.bucket.unrestricted(), int64(21-MaxRepayments); got != want {
-		t.Errorf("%d credits became permanent, want %d", got, want)
 	}
 }

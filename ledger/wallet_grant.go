@@ -11,7 +11,7 @@ import (
 
 // Bounds of grants.
 const (
-	// MaxGrants is the number of grants that a receipt names. Up to store format 4, it is also the most in a wallet.
+	// MaxGrants is the number of grants that a receipt names. Before lots, it was also the most in a wallet.
 	MaxGrants = 64
 	// MaxPriority is the largest priority value. Grants with this value are spent last.
 	MaxPriority = 1000
@@ -96,28 +96,25 @@ func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 
 // Current returns a copy of the bucket as it is effectively at the given time: renewals that are due are applied, and
 // expired grants and their credits are removed. Expired credits cannot be spent, even if the scanner has not written
-// their BREAKAGE entry yet.
+// their BREAKAGE entry yet. The result is exact unless the wallet's queue is overdue.
 func (b *Bucket) Current(now time.Time) Bucket {
+	if !b.RefreshDue(now) {
+		return *b
+	}
+
+	inRow, stored := *b, *cmp.Or(b.Lots, &lots.Wallet{})
 	if b.Lots != nil {
-		return b.currentLots(now)
+		inRow.Lots = new(stored)
+		inRow.Lots.Queue, inRow.Lots.HasRows = nil, false
 	}
-	if b.RenewalDue(now) {
-		// The format affects only what is stored.
-		_, after := renewed(b, now, 0)
-		after.Seq = b.Seq // keep the stored Seq, because the renewal's entries are not written yet
-		b = after
-	}
-	current := *b
-	if expired := b.ExpiredCredits(now); expired != 0 {
-		current.Funded, current.Available = current.Funded-expired, current.Available-expired
-	}
-	current.Lapsed = slices.Clip(b.Lapsed)
-	for _, g := range b.Grants {
-		if g.Expired(now) {
-			current.Lapsed = append(current.Lapsed, g)
-		}
-	}
-	current.Grants = slices.DeleteFunc(slices.Clone(b.Grants), func(g Grant) bool { return g.Expired(now) })
+	w := beginWallet(nil, &Budget{}, &inRow, now)
+	w.mayExceedDebt = true // the policy is not known here
+	w.refresh()
+
+	current, refreshed := w.home.Bucket, w.lots.Wallet(w.home.name)
+	refreshed.Queue, refreshed.HasRows = stored.Queue, stored.HasRows
+	current.SetLots(refreshed)
+	current.Seq = b.Seq // the entries are not written yet
 	return current
 }
 
@@ -158,7 +155,7 @@ func (v *View) overdraftAllowance() int64 {
 		overdraft = 0
 	}
 	overdraft = max(overdraft, v.formerDebt)
-	if unrestricted := v.payer().unrestricted(); v.atLeast(3) && v.available() > unrestricted {
+	if unrestricted := v.payer().unrestricted(); v.available() > unrestricted {
 		return max(overdraft, -unrestricted)
 	}
 	return overdraft

@@ -3,7 +3,6 @@ package ledger
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 )
@@ -48,48 +47,6 @@ func checkGrantKinds(kinds []string) *Rejection {
 	return nil
 }
 
-// walletDecision builds a decision that credits or debits a wallet in one or more entries.
-type walletDecision struct {
-	BudgetDecision
-	wallet  workingBuckets // working copy of the wallet's only bucket, at index 0
-	floor   int64          // lowest allowed available balance
-	format4 bool           // whether plan periods may be recorded
-	free    []uint64       // the Seq of each free grant that an entry may refer to
-}
-
-func newWalletDecision(v *BudgetView) *walletDecision {
-	return &walletDecision{
-		BudgetDecision: BudgetDecision{Lapsed: slices.Clone(v.Buckets[0].Lapsed)},
-		wallet:         newWorkingBuckets(v.Buckets), floor: v.Budget.Policy.Floor(), format4: v.atLeast(4),
-		free: v.Buckets[0].freeGrants(),
-	}
-}
-
-// add appends an entry that changes the wallet's funds by amount. grantSeq identifies the affected grant; it is 0 for
-// unrestricted funds.
-func (d *walletDecision) add(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) *Rejection {
-	en := d.entry(c, t, amount, grantSeq, cause)
-	after, r := apply(d.wallet[0], en.Delta, d.floor)
-	if r != nil {
-		return r
-	}
-
-	en.After = after
-	d.Entries = append(d.Entries, d.wallet.add(0, en))
-	return nil
-}
-
-// end completes the decision and sets the wallet's new grants.
-func (d *walletDecision) end(v *BudgetView, c *Command, grants []Grant) BudgetDecision {
-	wallet := d.wallet[0]
-	d.finish(v, c, v.Budget, wallet.Balances)
-
-	d.Grants = grants
-	d.Result.Grants, d.Result.Wallet = grants, wallet.Wallet
-	d.Receipt.Grants, d.Receipt.Plans = grants, wallet.Plans()
-	return d.BudgetDecision
-}
-
 // grant adds credits to a wallet, now or at their start.
 func grant(v *BudgetView, c *Command) BudgetDecision {
 	if v.Budget.Kind != KindWallet {
@@ -108,7 +65,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	g := Grant{Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free, Amount: c.Amount}
-	return v.credits().fund(v, c, g)
+	return addCredits(v, c, g)
 }
 
 // checkPaid rejects the grant of a redemption whose order was refunded while the grant waited for approval.
@@ -146,6 +103,11 @@ func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
 	fundedExpiry := r.GrantExpiry()
 	extendedByRefund := fundedExpiry.Before(g.Expires) && !g.Expires.After(refundExpiry)
 	return sameTerms && (g.Expires.Equal(fundedExpiry) || extendedByRefund)
+}
+
+// isFundOf reports whether r is the receipt of a FUND of the given wallet. r may be nil.
+func (r *BudgetReceipt) isFundOf(wallet BudgetID) bool {
+	return r != nil && r.Op == OpFund && r.Budget == wallet
 }
 
 // nothingDue answers a BREAKAGE that finds nothing to renew or write off.

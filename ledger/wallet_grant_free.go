@@ -29,27 +29,6 @@ func fundsCorrelation(tracingID string, free bool) string {
 	}
 }
 
-// freeGrants returns the Seq of the wallet's free grants, including lapsed ones.
-func (b *Bucket) freeGrants() (seqs []uint64) {
-	for _, g := range slices.Concat(b.Grants, b.Lapsed) {
-		if g.Free {
-			seqs = append(seqs, g.Seq)
-		}
-	}
-	return seqs
-}
-
-// entry returns an entry that changes the wallet's funds by amount, without its Seq and balances.
-func (d *walletDecision) entry(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) Entry {
-	grantsFree := c.terms().Free && amount > 0
-	free := grantsFree || slices.Contains(d.free, grantSeq)
-
-	return Entry{
-		Type: t, Delta: Balances{Funded: amount, Available: amount},
-		RefersTo: grantSeq, Cause: cause, Correlation: fundsCorrelation(c.Correlation, free),
-	}
-}
-
 // overdraftKey is the key of the payer that stands for a debt.
 const overdraftKey = "$overdraft"
 

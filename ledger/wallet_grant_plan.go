@@ -76,7 +76,7 @@ func decideOnGrants(v *BudgetView, c *Command) BudgetDecision {
 	if r := cmp.Or(v.Budget.checkCurrency(c), checkFuture("end_time", c.Terms.Ends, v.Now), v.Buckets[0].admitPrice(c.Price)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
-	return v.credits().setPlan(v, c)
+	return setPlan(v, c)
 }
 
 // updateGrant changes or removes the expiry of a grant or a gift card.
@@ -87,7 +87,7 @@ func updateGrant(v *BudgetView, c *Command) BudgetDecision {
 	if c.extendsCard() {
 		return extendCard(v, c)
 	}
-	return v.credits().extend(v, c)
+	return extendGrant(v, c)
 }
 
 // reschedule changes the expiry of a grant that has not started.
@@ -101,7 +101,7 @@ func (p *Plan) reschedule(c *Command) *Rejection {
 	return nil
 }
 
-// addPlan adds a plan. b must be a working copy from editWallet.
+// addPlan adds a plan. b must own its state.
 func (b *Bucket) addPlan(p Plan) *Rejection {
 	if len(b.Wallet.Plans) == MaxPlans {
 		return &Rejection{
@@ -115,21 +115,20 @@ func (b *Bucket) addPlan(p Plan) *Rejection {
 
 // scheduleGrant records a grant that starts in the future. It is not part of the balance until then.
 func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision {
-	d, b := editWallet(v)
+	b := editWallet(v)
 	p := Plan{
 		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds, Free: c.Terms.Free, Price: c.Price,
 		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
 	}
-	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, d.floor)
+	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, v.Budget.Policy.Floor())
 	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 
-	if p.Price.Stated() && v.atLeast(8) {
+	if p.Price.Stated() {
 		return sellAhead(v, c, p)
 	}
-	d.record(c, EntrySchedule, 0, p.Current.Seq, c.ID)
-	return d.save(v, c)
+	return savePlans(v, c, b, p.Current.Seq)
 }
 
 // planNamed returns a recurring plan, which it adds if necessary. b must own its state.
@@ -146,7 +145,7 @@ func (b *Bucket) planNamed(name string, now time.Time) (*Plan, *Rejection) {
 
 // setTerms replaces a plan's terms. A new plan grants the full amount for the current period, and nothing for earlier
 // periods. New terms apply from the next period. With Terms.Immediate, that period starts now.
-func (p *Plan) setTerms(c *Command, now time.Time, format uint64) *Rejection {
+func (p *Plan) setTerms(c *Command, now time.Time) *Rejection {
 	t, before := c.Terms, *p
 	p.Key, p.Amount, p.Rollover, p.Priority, p.Kinds, p.Ends = c.ID, c.Amount, t.Rollover, c.Priority, c.Kinds, t.Ends
 	p.Free, p.Price = t.Free, c.Price
@@ -162,25 +161,23 @@ func (p *Plan) setTerms(c *Command, now time.Time, format uint64) *Rejection {
 		p.Next = now
 	}
 
-	p.keepPeriods(&before, format)
+	p.keepPeriods(&before)
 	return nil
 }
 
 // endPlan stops a plan's renewals. The credits of the current period last until it ends.
 func endPlan(v *BudgetView, c *Command) BudgetDecision {
-	d, b := editWallet(v)
+	b := editWallet(v)
 	if findPlan(b.Wallet.Plans, c.Terms.Name, true) < 0 {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: GrantNotFound, Field: "plan", Value: Excerpt(c.Terms.Name), Message: "is not a plan of " + v.Budget.label(),
 		}}
 	}
 	b.endPlans(c, v.Now, func(p *Plan) bool { return p.Name == c.Terms.Name })
-	d.record(c, EntrySchedule, 0, 0, c.ID)
-	return d.save(v, c)
+	return savePlans(v, c, b, 0)
 }
 
-// endPlans ends the selected recurring plans, and removes those that have not started. b must be a working copy from
-// editWallet.
+// endPlans ends the selected recurring plans, and removes those that have not started. b must own its state.
 func (b *Bucket) endPlans(c *Command, now time.Time, selected func(*Plan) bool) {
 	for i := range b.Wallet.Plans {
 		if p := &b.Wallet.Plans[i]; p.Recurring() && selected(p) {
@@ -195,9 +192,9 @@ func closeWallet(v *BudgetView, c *Command, d BudgetDecision) BudgetDecision {
 	if d.Rejection != nil || len(v.Buckets[0].Plans()) == 0 {
 		return d
 	}
-	edit, b := editWallet(v)
+	b := editWallet(v)
 	b.endPlans(c, v.Now, func(*Plan) bool { return true })
-	d.Wallet, d.Grants, d.Lapsed = b.Wallet, b.Grants, edit.Lapsed
+	d.Wallet, d.Grants = b.Wallet, b.Grants
 	d.Result.Wallet, d.Receipt.Plans = b.Wallet, b.Plans()
 	return d
 }

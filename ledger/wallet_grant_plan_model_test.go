@@ -14,10 +14,9 @@ import (
 // past, so that each order and charge only ever took what it has now, and computes the balance again.
 type planHistory []planEvent
 
-// planEvent is a draw on the plan's credits, a void of the current period, or else a boundary.
+// planEvent is a draw on the plan's credits, or else a boundary.
 type planEvent struct {
-	draw            *planDraw
-	void, keepSpent bool
+	draw *planDraw
 	// rollover and granted describe a boundary. Both are 0 if the plan ends.
 	rollover, granted int64
 }
@@ -30,24 +29,16 @@ type planDraw struct {
 
 const paidCredits = 100_000
 
-func (h planHistory) balances() (plan, paid int64) {
-	paid = paidCredits
-	granted := int64(0)
+func (h planHistory) balance() (plan int64) {
 	for _, e := range h {
 		switch {
 		case e.draw != nil:
 			plan -= e.draw.held + e.draw.spent
-		case e.void:
-			unspent := min(plan, granted)
-			plan -= unspent
-			if !e.keepSpent {
-				paid -= granted - unspent
-			}
 		default:
-			plan, granted = min(plan, e.rollover)+e.granted, e.granted
+			plan = min(plan, e.rollover) + e.granted
 		}
 	}
-	return plan, paid
+	return plan
 }
 
 // planWalk sends random commands to a wallet and records them in the model.
@@ -56,10 +47,10 @@ type planWalk struct {
 	random  draws
 	history planHistory
 	draws   []*planDraw
-	// terms is the next boundary. running is set while the plan has a current period, and voided once that is void.
-	terms           planEvent
-	running, voided bool
-	counts          map[string]int
+	// terms is the next boundary. running is set while the plan has a current period.
+	terms   planEvent
+	running bool
+	counts  map[string]int
 }
 
 // upTo returns a random number from 1 to n.
@@ -67,7 +58,7 @@ func (w *planWalk) upTo(n int64) int64 { return 1 + int64(w.random.n(int(n))) }
 
 func (w *planWalk) boundary() {
 	w.history = append(w.history, w.terms)
-	w.running, w.voided = w.terms.granted > 0, false
+	w.running = w.terms.granted > 0
 }
 
 func (w *planWalk) step(id string) {
@@ -75,11 +66,6 @@ func (w *planWalk) step(id string) {
 	case n < 3:
 		w.nextDay()
 		w.boundary()
-	case n < 5 && w.running && !w.voided:
-		keepSpent := w.random.n(2) == 0
-		w.voidPeriod(keepSpent)
-		w.history, w.voided = append(w.history, planEvent{void: true, keepSpent: keepSpent}), true
-		w.counts[fmt.Sprint("void ", keepSpent)]++
 	case n == 5 || !w.running:
 		immediate := w.random.n(2) == 0
 		w.terms = planEvent{granted: w.upTo(100), rollover: int64(w.random.n(4)) * w.upTo(60)}
@@ -108,7 +94,7 @@ func (w *planWalk) send(d *planDraw, c Command) {
 }
 
 func (w *planWalk) open(id string) {
-	plan, _ := w.history.balances()
+	plan := w.history.balance()
 	if plan == 0 {
 		return
 	}
@@ -162,19 +148,19 @@ func (w *planWalk) giveBack(id string, d *planDraw) {
 func TestPlansAgainstRewrittenHistory(t *testing.T) {
 	counts := map[string]int{}
 	seeded.Check(t, func(rt *rapid.T) {
-		w := &planWalk{testWallet: newTestWallet(t).in(format4), random: draws(rapid.Uint64().Draw(rt, "seed")), counts: counts}
+		w := &planWalk{testWallet: newTestWallet(t), random: draws(rapid.Uint64().Draw(rt, "seed")), counts: counts}
 		w.give("paid", paidCredits, 0, 0)
 		for step := range 150 {
 			w.step(fmt.Sprint("s", step))
-			plan, paid := w.history.balances()
+			plan := w.history.balance()
 			got := w.bucket.Current(w.now)
-			if got.unrestricted() != paid || got.Available != plan+paid {
+			if got.unrestricted() != paidCredits || got.Available != plan+paidCredits {
 				rt.Fatalf("step %d: the wallet has %d paid credits and %+v, want %d and %d of the plan",
-					step, got.unrestricted(), got.Grants, paid, plan)
+					step, got.unrestricted(), got.Grants, paidCredits, plan)
 			}
 		}
 	})
-	for _, what := range []string{"void true", "void false", "RELEASE", "EXPIRE", "ADJUST", "COMMIT", "SETTLE", "REFUND", "REVERSE"} {
+	for _, what := range []string{"RELEASE", "EXPIRE", "ADJUST", "COMMIT", "SETTLE", "REFUND", "REVERSE"} {
 		if counts[what] < 20 && !t.Failed() {
 			t.Errorf("%s happened %d times only", what, counts[what])
 		}

@@ -65,7 +65,7 @@ func (p *Plan) advance(now time.Time, renewals int) string {
 
 // keepPeriods lets a running plan go on with its periods where new terms have not really changed them. before is the plan
 // with its old terms.
-func (p *Plan) keepPeriods(before *Plan, format uint64) {
+func (p *Plan) keepPeriods(before *Plan) {
 	p.NextEnd = time.Time{}
 	if p.Current.Seq == 0 || p.Cycle.Per != before.Cycle.Per {
 		return
@@ -81,7 +81,7 @@ func (p *Plan) keepPeriods(before *Plan, format uint64) {
 
 	// In another time zone, each period keeps its number and only its boundaries move.
 	sameAnchor := p.Cycle.Anchor.Equal(before.Cycle.Anchor) || p.Cycle.localAnchor() == before.Cycle.localAnchor()
-	if !sameAnchor || format < 6 {
+	if !sameAnchor {
 		return
 	}
 

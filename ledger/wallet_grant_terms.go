@@ -44,9 +44,9 @@ type Terms struct {
 	Notice time.Duration
 	// PaidBy is the order with which a campaign pays for a grant, or empty; see [Command.PayingOrder].
 	PaidBy string
-	// Order is the order whose debt a grant pays as store credit, or empty. It requires store format 7.
+	// Order is the order whose debt a grant pays as store credit, or empty.
 	Order string
-	// Forfeit books what a defund takes from a wallet as breakage. It requires store format 8.
+	// Forfeit books what a defund takes from a wallet as breakage.
 	Forfeit bool
 }
 
@@ -92,66 +92,6 @@ func (c *Command) NamedGrant() string {
 func (c *Command) PayingOrder() (OrderKey, bool) {
 	order := c.terms().PaidBy
 	return OrderKey{Tenant: c.Budget.Tenant, Order: order, Benefit: "credits"}, order != ""
-}
-
-// creditFeature is the part of [Command.Format3Feature] that covers wallets, grants and charges.
-func (c *Command) creditFeature() string {
-	switch {
-	case c.Op.onGrants():
-		return "a change to a grant or plan"
-	case c.Terms != nil:
-		return "a grant with a start or expiry time"
-	case c.Op == OpUpdate && c.Changes&walletChanges != 0:
-		return "an update of a wallet's overdraft, debt cap or refund grace"
-	case c.Op == OpCreate && strings.Contains(c.Currency, "/"):
-		return "a custom unit with decimals"
-	case c.partialRefund(), c.Op == OpResolve && c.Target == OpRefund && c.ID != "":
-		return "a partial refund of a job"
-	case c.Op == OpSettle && c.Amount == 0:
-		return "a settlement at zero"
-	}
-	return ""
-}
-
-// Format4Feature names an option of a budget command that requires store format 4, or returns "".
-func (c *Command) Format4Feature() string {
-	switch {
-	case c.terms().Free:
-		return "a grant of free credits"
-	case c.Op == OpVoidGrant && c.Amount != 0:
-		return "taking back part of a grant"
-	case c.extendsCard():
-		return "extending a gift card"
-	case !c.MergeInto().IsZero():
-		return "a merge of wallets"
-	case c.Policy.AlertBelow != 0 || c.Changes&ChangeAlertBelow != 0:
-		return "an alert on a low balance"
-	}
-	return ""
-}
-
-// Format5Feature names an option of a budget command that requires store format 5, or returns "".
-func (c *Command) Format5Feature() string {
-	switch {
-	case c.Op == OpTransferCredits:
-		return "a transfer of credits"
-	case c.terms().Notice != 0:
-		return "a notice before a grant's expiry"
-	case c.Policy.SettleIntoDebt || c.Changes&ChangeSettleIntoDebt != 0:
-		return "settling into debt"
-	}
-	return ""
-}
-
-// Format6Feature names an option of a budget command that requires store format 6, or returns "".
-func (c *Command) Format6Feature() string {
-	switch {
-	case c.Op == OpUndoVoid:
-		return "the undo of a void"
-	case c.terms().IntoDebt:
-		return "a partial void into debt"
-	}
-	return ""
 }
 
 // termValues returns the canonical values of a command on a grant or plan, in the order of canonicalFields.

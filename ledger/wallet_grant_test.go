@@ -21,12 +21,6 @@ func newTestWallet(t testing.TB) *testWallet {
 	return &testWallet{world: w, jobs: map[string]*Reservation{}}
 }
 
-// in makes the wallet decide in a store format.
-func (p *testWallet) in(format uint64) *testWallet {
-	p.format = format
-	return p
-}
-
 // job sends a command on a charge.
 func (p *testWallet) job(op Op, id string, amount int64, kind ...string) Decision {
 	p.t.Helper()
@@ -80,10 +74,8 @@ func paidBy(grants []Grant) (s string) {
 
 // Grants are spent by priority, then by expiry, and unrestricted funds last. Grants for other kinds are skipped.
 // Refunds return to their source.
-func TestGrantsAreSpentInOrder(t *testing.T) { withAndWithoutLots(t, testGrantsAreSpentInOrder) }
-
-func testGrantsAreSpentInOrder(t *testing.T, format uint64) {
-	p := newTestWallet(t).in(format)
+func TestGrantsAreSpentInOrder(t *testing.T) {
+	p := newTestWallet(t)
 	p.give("own", 100, 0, 0)
 	p.give("late", 10, 1, 48*time.Hour)
 	p.give("soon", 10, 1, 24*time.Hour)
@@ -113,9 +105,9 @@ func testGrantsAreSpentInOrder(t *testing.T, format uint64) {
 	}
 }
 
-// Expired credits cannot be spent, even before their BREAKAGE, which is written once.
+// Expired credits cannot be spent. The first command that meets them writes their BREAKAGE, once.
 func TestExpiredGrant(t *testing.T) {
-	p := newTestWallet(t).in(format4)
+	p := newTestWallet(t)
 	p.budget.Policy.Overdraft = 0
 	for _, life := range []time.Duration{-1, time.Millisecond - 1} { // less than a millisecond would be truncated to "no expiry"
 		c := Command{Op: OpFund, Budget: p.budget.ID, ID: "short", Amount: 1, Currency: p.budget.Currency, TTL: life}
@@ -135,10 +127,8 @@ func TestExpiredGrant(t *testing.T) {
 	if d := p.onBudget(Command{Op: OpDefund, ID: "out", Amount: 1}); d.Rejection == nil || d.Rejection.Available != 0 {
 		t.Errorf("expired money is taken out: %+v", d.Rejection)
 	}
-	for i := range 2 {
-		if d := p.onBudget(Command{Op: OpBreakage}); d.Rejection != nil || d.Result.Replayed != (i == 1) {
-			t.Errorf("breakage %d: %+v", i, d)
-		}
+	if d := p.onBudget(Command{Op: OpBreakage}); d.Rejection != nil || !d.Result.Replayed {
+		t.Errorf("a further breakage: %+v", d)
 	}
 	last := p.entries[len(p.entries)-1]
 	if len(p.entries) != 2 || last.Type != EntryBreakage || last.Delta != (Balances{Funded: -1000, Available: -1000}) || last.RefersTo != 3 || last.Cause != "g" {
@@ -151,8 +141,8 @@ func TestExpiredGrant(t *testing.T) {
 
 // A refund to an expired grant follows the wallet's policy, and a later success uses the same credits.
 func TestRefundToAnExpiredGrant(t *testing.T) {
-	for _, grace := range []time.Duration{0, time.Hour} {
-		p := newTestWallet(t).in(format4)
+	for grace, want := range map[time.Duration]string{0: "own 0", time.Hour: "g 30, own 0"} {
+		p := newTestWallet(t)
 		p.budget.Policy.RefundGrace = grace
 		p.give("g", 50, 3, time.Hour, "gpu")
 		p.job(OpCharge, "j", 30, "gpu")
@@ -160,40 +150,23 @@ func TestRefundToAnExpiredGrant(t *testing.T) {
 		p.onBudget(Command{Op: OpBreakage})
 		p.has("own 0")
 		p.job(OpRefund, "j", 0)
-		p.has("g 30, own 0")
-		if g := p.bucket.Grants[0]; g.Priority != 3 || !slices.Equal(g.Kinds, []string{"gpu"}) || g.Expired(p.now) != (grace == 0) {
-			t.Errorf("with a grace of %s it came back as %+v", grace, g)
+		p.has(want)
+		for _, g := range p.bucket.Grants {
+			if g.Priority != 3 || !slices.Equal(g.Kinds, []string{"gpu"}) || g.Expired(p.now) {
+				t.Errorf("with a grace of %s it came back as %+v", grace, g)
+			}
 		}
-		p.job(OpReclaimCharge, "j", 0)
-		p.has("g 0, own 0")
-	}
-}
 
-// A wallet lists the lapsed credits of its last MaxLapsed grants. Older ones pay for no late success.
-func TestLapsedCreditsAreBounded(t *testing.T) {
-	p := newTestWallet(t).in(format4)
-	for i := range MaxLapsed + 1 {
-		id := fmt.Sprint("j", i)
-		p.give("g"+id, 10, 0, time.Hour)
-		p.job(OpCharge, id, 10)
-		p.now = p.now.Add(time.Hour)
-		p.job(OpRefund, id, 0)
-		p.onBudget(Command{Op: OpBreakage})
+		p.job(OpReclaimCharge, "j", 0)
+		if got := p.bucket.Balances; got.Available != 0 || got.Committed-got.Reversed != 30 {
+			t.Errorf("with a grace of %s the success leaves %+v", grace, got)
+		}
 	}
-	if n := len(p.bucket.Lapsed); n != MaxLapsed {
-		t.Errorf("%d grants are listed", n)
-	}
-	p.job(OpReclaimCharge, "j1", 0)
-	p.has("own 0")
-	p.job(OpReclaimCharge, "j0", 0)
-	p.has("own -10")
 }
 
 // A grant first repays the wallet's debt, unless it is restricted to kinds.
-func TestGrantsAndDebt(t *testing.T) { withAndWithoutLots(t, testGrantsAndDebt) }
-
-func testGrantsAndDebt(t *testing.T, format uint64) {
-	p := newTestWallet(t).in(format)
+func TestGrantsAndDebt(t *testing.T) {
+	p := newTestWallet(t)
 	p.give("a", 20, 0, time.Hour)
 	p.job(OpCharge, "j", 20)
 	p.job(OpRefund, "j", 0)
@@ -221,10 +194,8 @@ func testGrantsAndDebt(t *testing.T, format uint64) {
 }
 
 // Defunding uses reverse spending order, unrestricted funds first.
-func TestWithdrawGrants(t *testing.T) { withAndWithoutLots(t, testWithdrawGrants) }
-
-func testWithdrawGrants(t *testing.T, format uint64) {
-	p := newTestWallet(t).in(format)
+func TestWithdrawGrants(t *testing.T) {
+	p := newTestWallet(t)
 	p.give("own", 10, 0, 0)
 	p.give("a", 10, 0, time.Hour)
 	p.give("b", 10, 1, time.Hour)
@@ -234,27 +205,6 @@ func testWithdrawGrants(t *testing.T, format uint64) {
 	p.has("a 5, b 0, own 0")
 	if d := p.onBudget(Command{Op: OpDefund, ID: "more", Amount: 6}); d.Rejection == nil || d.Rejection.Available != 5 {
 		t.Errorf("%+v", d.Rejection)
-	}
-}
-
-// The number of grants is limited, and exhausted grants are evicted.
-func TestGrantLimit(t *testing.T) {
-	p := newTestWallet(t).in(format4)
-	for i := range MaxGrants {
-		p.give(fmt.Sprint("g", i), 1, 0, time.Hour)
-	}
-	full := Command{Op: OpFund, ID: "more", Amount: 1, Priority: 1}
-	if d := p.onBudget(full); d.Rejection == nil || d.Rejection.Code != GrantLimit {
-		t.Errorf("%+v", d.Rejection)
-	}
-	p.job(OpCharge, "j", 2)
-	if d := p.onBudget(full); d.Rejection != nil || len(p.bucket.Grants) != MaxGrants-1 {
-		t.Errorf("%+v, %d grants", d.Rejection, len(p.bucket.Grants))
-	}
-	p.give("last", 1, 0, time.Hour)
-	p.job(OpRefund, "j", 0) // its grants were evicted, and the list is full
-	if got := p.bucket.unrestricted(); got != 2 {
-		t.Errorf("the wallet has %d of its own, want the refund", got)
 	}
 }
 

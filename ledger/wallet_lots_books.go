@@ -6,15 +6,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// From store format 7 on, a wallet keeps books in money: from its next change if its unit is a currency, and otherwise from
-// its first price. Its blocks record how they change.
+// A wallet keeps books in money: from its next change if its unit is a currency, and otherwise from its first price.
+// Its blocks record how they change.
 
 // CauseRevenueMoved is the cause of the NOTE entry of a wallet whose books have changed while its balance has not, as when a
 // hold is committed after a merge. No command writes it, so it has no receipt.
 const CauseRevenueMoved = KeyNote + "revenue.moved"
-
-// keepsBooks is false for a decision that has no access to wallets.
-func keepsBooks(source Wallets) bool { return source != nil && source.KeepsBooks() }
 
 var noBooks lots.Books
 
@@ -28,12 +25,12 @@ func (b *Bucket) Books() *lots.Books {
 
 // hasBooks reports whether the command's wallet has books, or is about to open them.
 func (v *View) hasBooks() bool {
-	return keepsBooks(v.Wallets) && (IsCurrency(v.Budget.Currency) || v.payer().Books().Currency != "")
+	return v.Wallets != nil && (IsCurrency(v.Budget.Currency) || v.payer().Books().Currency != "")
 }
 
 // booksAtStart returns the books with which a wallet enters a decision.
 func (w *walletTx) booksAtStart(o *openWallet) lots.Books {
-	opensNow := o.Books().Currency == "" && IsCurrency(o.budget.Currency) && keepsBooks(w.Wallets)
+	opensNow := o.Books().Currency == "" && IsCurrency(o.budget.Currency) && w.Wallets != nil
 	if !opensNow {
 		return *o.Books()
 	}

@@ -42,9 +42,9 @@ func (v *View) beginWallet() *walletTx {
 
 // takingBack returns the view of a command that takes again an amount that the attempt has returned. Credits that have
 // expired since then count as available.
-func (v *View) takingBack(c *Command, a *Attempt, amount int64) (*View, *Rejection) {
+func (v *View) takingBack(c *Command, a *Attempt, amount int64) *View {
 	if v.Wallets == nil {
-		return v.withLapsed(c, a, amount)
+		return v
 	}
 
 	cause := lots.Cause{Hold: true}
@@ -72,7 +72,7 @@ func (v *View) takingBack(c *Command, a *Attempt, amount int64) (*View, *Rejecti
 		covered := amount - debt
 		retaking.ineligible = max(retaking.ineligible, v.Bucket.Available-covered)
 	}
-	return &retaking, nil
+	return &retaking
 }
 
 func (w *walletTx) takeBack(a *Attempt, cause lots.Cause, amount int64, kind string) (restored int64) {
@@ -139,7 +139,7 @@ func (w *walletTx) giveBack(c *Command, a *Attempt, en *Entry) (expired int64) {
 // voided.
 func (v *View) voidedWhileHeld(a *Attempt, amount int64) (voided int64) {
 	stored := v.Row.Attempt(a.Number)
-	if v.Wallets == nil || !v.atLeast(6) || stored.Charge == nil || v.payer().Debt() == 0 {
+	if v.Wallets == nil || stored.Charge == nil || v.payer().Debt() == 0 {
 		return 0
 	}
 

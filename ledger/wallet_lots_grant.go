@@ -7,9 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// lotRules implements [creditRules] from store format 5 on.
-type lotRules struct{}
-
 func (v *BudgetView) beginWallet(c *Command) *walletTx {
 	w := beginWallet(v.Wallets, v.Budget, v.Buckets[0], v.Now)
 	w.correlation = c.Correlation
@@ -30,7 +27,8 @@ func (w *walletTx) decision(v *BudgetView, c *Command) BudgetDecision {
 	return d
 }
 
-func (lotRules) fund(v *BudgetView, c *Command, g Grant) BudgetDecision {
+// addCredits adds the credits g, which start now.
+func addCredits(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	w, arrival := v.beginWallet(c), arrivalOf(g)
 	arrival.Plain, arrival.Notice = !c.hasGrantTerms(), c.terms().Notice
 	w.sell(w.lots.Add(w.home.name, arrival), arrival.Amount, c.Price, flowOf(c.ID, c.terms().Order))
@@ -58,14 +56,16 @@ func walletFull(field string, wallet *Budget) BudgetDecision {
 	}}
 }
 
-func (lotRules) defund(v *BudgetView, c *Command) BudgetDecision {
+// defundCredits takes unspent credits out of a wallet.
+func defundCredits(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	w.lots.Defund(w.home.name, c.Amount, c.terms().Forfeit)
 	w.book(EntryDefund, c.ID)
 	return w.decision(v, c)
 }
 
-func (lotRules) expire(v *BudgetView, c *Command) BudgetDecision {
+// expireCredits renews the plans that are due, and writes off expired credits.
+func expireCredits(v *BudgetView, c *Command) BudgetDecision {
 	if !v.Buckets[0].RefreshDue(v.Now) {
 		return nothingDue(v)
 	}
@@ -77,7 +77,8 @@ func (lotRules) expire(v *BudgetView, c *Command) BudgetDecision {
 	return d
 }
 
-func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
+// extendGrant changes the expiry of one grant.
+func extendGrant(v *BudgetView, c *Command) BudgetDecision {
 	w, name := v.beginWallet(c), c.Terms.Name
 	if i := findPlan(w.home.Plans(), name, false); i >= 0 {
 		p := &w.home.state().Plans[i]
@@ -108,7 +109,8 @@ func (lotRules) extend(v *BudgetView, c *Command) BudgetDecision {
 	return w.extendLots(v, c, extended, extended[0].Listing.Entry)
 }
 
-func (lotRules) extendCard(v *BudgetView, c *Command) BudgetDecision {
+// extendAllLots changes the expiry of all of a wallet's grants, which restores those that have expired.
+func extendAllLots(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
 	all := w.lots.All(w.home.name)
@@ -161,7 +163,8 @@ func (w *walletTx) extension(v *BudgetView, c *Command, grantSeq uint64, amount 
 	return d
 }
 
-func (lotRules) merge(v *BudgetView, c *Command, d BudgetDecision) BudgetDecision {
+// mergeLots completes the decision d that closes a wallet, by passing its lots to the successor.
+func mergeLots(v *BudgetView, c *Command, d BudgetDecision) BudgetDecision {
 	w := v.beginWallet(c)
 	into := w.include(v.Into, v.IntoBucket)
 	w.appendEntry(w.home, &d.Entries[0].Entry)

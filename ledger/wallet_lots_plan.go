@@ -7,7 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-func (lotRules) setPlan(v *BudgetView, c *Command) BudgetDecision {
+// setPlan creates a plan or replaces its terms.
+func setPlan(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	w.home.state()
 	p, r := w.home.planNamed(c.Terms.Name, v.Now)
@@ -16,7 +17,7 @@ func (lotRules) setPlan(v *BudgetView, c *Command) BudgetDecision {
 	}
 
 	before := p.Cycle
-	if r := p.setTerms(c, v.Now, v.Format); r != nil {
+	if r := p.setTerms(c, v.Now); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	p.startLongerPeriods(before)

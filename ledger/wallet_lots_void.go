@@ -6,13 +6,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-func (lotRules) void(v *BudgetView, c *Command) BudgetDecision {
+// voidGrant takes back a grant, or a part of it.
+func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	w.mayExceedDebt = true
 	target := w.findGrant(v, c.Terms.Name)
 
 	// An import keeps its own record of the balances that it has voided, which an undo would contradict.
-	target.undoable = v.atLeast(6) && !c.Terms.Replaced && !IsOpeningKey(c.ID)
+	target.undoable = !c.Terms.Replaced && !IsOpeningKey(c.ID)
 	if IsOpeningKey(c.ID) {
 		w.lots.CorrectImport()
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// From store format 5 on, package lots decides which credits pay for what. The files wallet_lots_*.go check commands, call its
-// rules, and write their effect as entries. The files wallet_format4_*.go hold the rules of earlier formats.
+// Package lots decides which credits pay for what. The files wallet_lots_*.go check commands, call its rules, and write
+// their effect as entries. The files prelots_*.go explain what a wallet has stored before it had lots.
 
 // Bounds of a wallet's grants.
 const (
@@ -24,8 +24,6 @@ type Wallets interface {
 	lots.Rows
 	// Wallet returns a wallet to which [RefreshWallet] has been applied, or false if it is yet to be read.
 	Wallet(name string) (*Budget, *Bucket, bool)
-	// KeepsBooks reports whether the store's format lets wallets keep books.
-	KeepsBooks() bool
 }
 
 // WalletChanges is the effect of a decision on wallets that have lots.
@@ -70,7 +68,7 @@ func (b *Bucket) HasQueuedGrants() bool {
 }
 
 // ExpiringTotal returns what the wallet's current grants that expire have brought, spent or not, less what was voided
-// or transferred away. It is 0 below store format 5.
+// or transferred away.
 func (b *Bucket) ExpiringTotal() (total int64) {
 	if b.Lots == nil {
 		return 0
@@ -180,25 +178,6 @@ func (w *walletTx) refresh() {
 	for _, l := range w.lots.GiveNotices(w.home.name) {
 		w.appendEntry(w.home, &Entry{Type: EntryNote, RefersTo: l.Listing.Entry, Cause: CauseGrantExpiring, Correlation: l.Listing.Name})
 	}
-}
-
-// currentLots is [Bucket.Current] for a wallet with lots. It is exact unless the wallet's queue is overdue.
-func (b *Bucket) currentLots(now time.Time) Bucket {
-	if !b.RefreshDue(now) {
-		return *b
-	}
-
-	inRow, stored := *b, *b.Lots
-	stored.Queue, stored.HasRows, inRow.Lots = nil, false, &stored
-	w := beginWallet(nil, &Budget{}, &inRow, now)
-	w.mayExceedDebt = true // the policy is not known here
-	w.refresh()
-
-	current, refreshed := w.home.Bucket, w.lots.Wallet(w.home.name)
-	refreshed.Queue, refreshed.HasRows = b.Lots.Queue, b.Lots.HasRows
-	current.SetLots(refreshed)
-	current.Seq = b.Seq // the entries are not written yet
-	return current
 }
 
 // walletTx is a decision in progress on one wallet, its home, and on the other wallets that its lots lead to.

@@ -27,10 +27,9 @@ func mergeWallet(v *BudgetView, c *Command) BudgetDecision {
 		return BudgetDecision{Rejection: r}
 	}
 	d := switchState(v, c, EntryClose, BudgetClosed, BudgetOpen)
-	b := v.Buckets[0]
-	d.Receipt.Removed = b.Available - b.ExpiredCredits(v.Now)
+	d.Receipt.Removed = v.Buckets[0].Available
 	d.Result.Outcome.Amount = d.Receipt.Removed
-	return v.credits().merge(v, c, d)
+	return mergeLots(v, c, d)
 }
 
 func checkMerge(v *BudgetView, c *Command) *Rejection {

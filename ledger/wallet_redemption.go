@@ -46,13 +46,13 @@ func (c *Command) followsRefund() bool { return c.terms().PaidBy != "" }
 func voidOrClaim(v *BudgetView, c *Command) BudgetDecision {
 	claims := c.Amount > 0 && !c.followsRefund() && v.Grant != nil && v.Grant.Refunds.Taken > 0
 	if !claims {
-		return v.credits().void(v, c)
+		return voidGrant(v, c)
 	}
 
 	w := v.beginWallet(c)
 	target := w.findGrant(v, c.Terms.Name)
 	if target.receipt == nil { // the grant is another wallet's
-		return v.credits().void(v, c)
+		return voidGrant(v, c)
 	}
 
 	claimed := min(c.Amount, v.Grant.Refunds.Taken)
@@ -61,7 +61,7 @@ func voidOrClaim(v *BudgetView, c *Command) BudgetDecision {
 
 	var d BudgetDecision
 	if rest.Amount > 0 {
-		d = v.credits().void(v, &rest)
+		d = voidGrant(v, &rest)
 	} else {
 		w.appendFunds(w.home, Entry{Type: EntryVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
 		d = w.voidDecision(v, c, &target, 0, 0)

@@ -60,27 +60,26 @@ func (b *Bucket) Overdraft(currentOverdraft int64) int64 {
 	return max(currentOverdraft, b.Wallet.MaxOverdraft)
 }
 
-// editWallet starts a decision that changes a wallet's grants and state. It returns the working copy to change.
-func editWallet(v *BudgetView) (*walletDecision, *Bucket) {
-	d := newWalletDecision(v)
-	b := d.wallet[0]
-	b.Grants, b.Wallet = append([]Grant{}, b.Grants...), b.Wallet.clone()
-	d.Wallet = b.Wallet
-	return d, b
+// editWallet returns a copy of the wallet that owns its state, for a decision that changes no lots.
+func editWallet(v *BudgetView) *Bucket {
+	b := *v.Buckets[0]
+	b.Grants = append([]Grant{}, b.Grants...) // a row without this list cannot store the state
+	b.Wallet = b.Wallet.clone()
+	return &b
 }
 
-// save completes a decision that editWallet started.
-func (d *walletDecision) save(v *BudgetView, c *Command) BudgetDecision {
-	slices.SortFunc(d.wallet[0].Grants, compareGrants)
-	return d.end(v, c, d.wallet[0].Grants)
-}
+// savePlans completes a decision that has changed the plans of b, a result of editWallet. grantSeq may be 0.
+func savePlans(v *BudgetView, c *Command, b *Bucket, grantSeq uint64) BudgetDecision {
+	en := Entry{
+		Seq: b.Seq + 1, Type: EntrySchedule, After: b.Balances,
+		RefersTo: grantSeq, Cause: c.ID, Correlation: fundsCorrelation(c.Correlation, false),
+	}
+	d := BudgetDecision{Entries: []BucketEntry{{Bucket: b.ID, Entry: en}}, Grants: b.Grants, Wallet: b.Wallet}
 
-// record is like [walletDecision.add] but does not check the new balances. Use it only for an entry that the caller
-// knows to be valid.
-func (d *walletDecision) record(c *Command, t EntryType, amount int64, grantSeq uint64, cause string) {
-	en := d.entry(c, t, amount, grantSeq, cause)
-	en.After, _ = d.wallet[0].Add(en.Delta)
-	d.Entries = append(d.Entries, d.wallet.add(0, en))
+	after := *v
+	after.Buckets = []*Bucket{b}
+	d.finish(&after, c, v.Budget, b.Balances)
+	return d
 }
 
 // walletChanges are the fields that only a wallet can update.
@@ -95,12 +94,12 @@ func updateWallet(v *BudgetView, c *Command, updated *Budget) BudgetDecision {
 	if r := (&Command{Kind: KindWallet, Buckets: 1, Policy: updated.Policy}).validateKind(); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
-	edit, b := editWallet(v)
+	b := editWallet(v)
 	for _, p := range []*Policy{&v.Budget.Policy, &updated.Policy} {
 		b.Wallet.MaxDebt, b.Wallet.MaxOverdraft = max(b.Wallet.MaxDebt, p.Debt()), max(b.Wallet.MaxOverdraft, p.Overdraft)
 	}
 	d := appendMarker(v, c, EntryUpdate, updated)
-	d.Wallet, d.Grants, d.Lapsed = edit.Wallet, b.Grants, edit.Lapsed
+	d.Wallet, d.Grants = b.Wallet, b.Grants
 	return d
 }
 

@@ -14,7 +14,7 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	case OpCreate:
 		return c.Policy.Debt()
 	case OpFund:
-		return addCapped(c.Amount, displacedValue(v.Buckets[0], d))
+		return c.Amount
 	case OpUpdate:
 		return policyValue(v, &v.Budget.Policy, &d.Budget.Policy)
 	case OpUpdateGrant:
@@ -52,20 +52,6 @@ func (b *Bucket) restorable(now time.Time) (sum int64) {
 	return sum
 }
 
-// displacedValue covers a grant that fills the list of a wallet without lots. Credits that return and find no room lose their expiry.
-func displacedValue(b *Bucket, d *BudgetDecision) int64 {
-	unspent := 0
-	for _, g := range d.Grants {
-		if g.Amount > 0 {
-			unspent++
-		}
-	}
-	if unspent < MaxGrants || b.Lots != nil {
-		return 0
-	}
-	return b.returnable()
-}
-
 // policyValue covers more debt, and settings that let funds be spent for longer.
 func policyValue(v *BudgetView, old, next *Policy) int64 {
 	value := max(0, next.Overdraft-old.Overdraft, next.Debt()-old.Debt(), next.settlementDebt()-old.settlementDebt())
@@ -89,8 +75,7 @@ func extensionValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	value := d.Result.Outcome.Amount + v.Buckets[0].returnable()
 	if v.Grant.isFundOf(v.Budget.ID) && !c.extendsCard() {
 		granted, _ := v.Grant.Amount()
-		b := v.Buckets[0]
-		return min(addCapped(value+b.ExpiredCredits(v.Now), b.restorable(v.Now)), granted)
+		return min(addCapped(value, v.Buckets[0].restorable(v.Now)), granted)
 	}
 	return value
 }

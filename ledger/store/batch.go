@@ -216,14 +216,12 @@ func (b *batch) flush() (writes attemptWrites) {
 	hasNoBlock := !b.books.HasEntries() // only its rows can then identify the attempt
 	writes.rows = b.rows.Flush(hasNoBlock)
 	b.usage.Flush()
-	if b.format >= schema.Format5 {
-		b.rows.FlushHints()
-		b.usage.FlushHints()
-	}
+	b.rows.FlushHints()
+	b.usage.FlushHints()
 
 	b.codes.Flush()
 	writeDemand(b.tx, b.demand)
-	writes.blocks = b.books.Flush(b.incarnation, b.format)
+	writes.blocks = b.books.Flush(b.incarnation)
 
 	milestones := b.rows.Milestones()
 	b.usage.FlushAlerts(&milestones)

@@ -10,17 +10,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// maxDecisions is the number of times that a command may be decided. It needs at most six loads before the last: its code,
-// limits and allocation, a pull, and a sink or twice the credits of a merged wallet.
-const maxDecisions = 7
+// maxDecisions is the number of times that a command may be decided. It needs at most five loads before the last: its code,
+// limits and allocation, a pull and a sink.
+const maxDecisions = 6
 
 // benefitRows holds the cached rows that a command on one benefit may change.
 type benefitRows struct {
 	reservation *rows.Row
 	// bucket is nil if the command needs none, and sink until a decision has asked for it.
 	bucket, sink *books.Bucket
-	// merged is set if bucket is a wallet that was merged into another, and the store's format is below 5.
-	merged *books.Merged
 }
 
 // runBenefit runs a command on one benefit of an order, unless an earlier command on that benefit was rerouted.
@@ -47,10 +45,6 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 // decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
 // step of a command on a whole order.
 func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Applied) error {
-	if err := b.checkFeatureFormat(c); err != nil {
-		return err
-	}
-
 	v, err := b.resetView(c, row, fence)
 	if err != nil {
 		return err
@@ -82,9 +76,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 		return err
 	}
 
-	// A merged wallet passes its credits on again, even if the command fails now.
 	err = b.carryOut(c, v, &target, &d, out)
-	target.merged.Settle(d.Attempt, b.actor(c))
 	if err != nil || !d.Continues {
 		return err
 	}
@@ -94,7 +86,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 // resetView returns the batch's view, with only the reservation of a new command in it.
 func (b *batch) resetView(c *ledger.Command, row *rows.Row, fence uint64) (v *ledger.View, err error) {
 	v = &b.decideView
-	*v = ledger.View{Now: b.now, Row: &row.Value, Format: b.format, Scratch: &b.scratch}
+	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch}
 
 	v.BackupEnd, err = b.backupEnd(c)
 	if err != nil {
@@ -166,19 +158,14 @@ func (b *batch) routeBenefit(c *ledger.Command, v *ledger.View) (id ledger.Bucke
 }
 
 // loadBucket adds the command's bucket, if it has one, to v. A wallet's plans and expiries are brought up to date first.
-func (b *batch) loadBucket(v *ledger.View, target *benefitRows) (err error) {
+func (b *batch) loadBucket(v *ledger.View, target *benefitRows) error {
 	if target.bucket == nil {
 		return nil
 	}
 
 	v.Bucket = &target.bucket.Value
-	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
-	if err := b.books.Refresh(v.Bucket, b.format); err != nil {
-		return err
-	}
-
-	target.merged, err = b.books.Merged(v.Bucket, b.format)
-	return err
+	v.Wallets = b.books.WalletsFor(v.Budget)
+	return b.books.Refresh(v.Bucket)
 }
 
 // reachDecision sets d to the complete decision on c. [ledger.Decide] reads nothing, so it names what it lacks in v, and is
@@ -189,17 +176,11 @@ func (b *batch) reachDecision(c *ledger.Command, v *ledger.View, target *benefit
 			return err
 		}
 
-		if d.Need != ledger.NeedNothing {
-			if err := b.supply(c, v, target, d); err != nil {
-				return err
-			}
-			continue
-		}
-
-		// A merged wallet has passed its credits on, and must fetch back those that the command needs.
-		fetched := target.merged != nil && target.merged.Fetch(d, v.Row.Attempt(c.Attempt), b.actor(c))
-		if !fetched {
+		if d.Need == ledger.NeedNothing {
 			return nil
+		}
+		if err := b.supply(c, v, target, d); err != nil {
+			return err
 		}
 	}
 	return &ledger.Rejection{Code: ledger.Internal, Message: "the command could not be decided"}
@@ -216,21 +197,17 @@ func (b *batch) supply(c *ledger.Command, v *ledger.View, target *benefitRows, d
 		}
 		return b.loadReacquiredLimits(c, d.Counts, v)
 	case ledger.NeedPull:
-		return b.books.Pull(v, target.bucket, d.Short, c.UpTo, b.actor(c))
+		return b.books.Pull(v, target.bucket, d.Short, c.UpTo, c.By.Person)
 	case ledger.NeedAllocation:
 		return b.rows.LoadAllocation(c, v)
 	case ledger.NeedSink:
-		target.sink, err = b.books.Sink(v, d, b.actor(c))
+		target.sink, err = b.books.Sink(v, d, c.By.Person)
 	}
 	return err
 }
 
 // loadCode loads the state of the command's code into v.
 func (b *batch) loadCode(c *ledger.Command, v *ledger.View) error {
-	if err := b.require(schema.Format3, "a coupon code"); err != nil {
-		return err
-	}
-
 	if c.Op.Opens() {
 		return b.codes.Check(c, v)
 	}
@@ -268,8 +245,7 @@ func (b *batch) carryOut(c *ledger.Command, v *ledger.View, target *benefitRows,
 	return b.moveCredits(credits, refundedOf(d.Attempt))
 }
 
-// finalizeDecision applies approval rules and format checks to a decision, adds details to its rejection, and updates
-// its cases.
+// finalizeDecision applies approval rules to a decision, adds details to its rejection, and updates its cases.
 func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.Decision) error {
 	if !b.continuing {
 		if err := b.review.AdmitBenefit(c, v, d); err != nil {
@@ -279,13 +255,6 @@ func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.De
 
 	if d.Rejection != nil {
 		if err := b.finalizeRejection(c, v, d); err != nil {
-			return err
-		}
-	}
-
-	// Older releases cannot audit such a commit.
-	if c.Op == ledger.OpCommit && d.Allocation != nil {
-		if err := b.require(schema.Format3, "a commit with a quote"); err != nil {
 			return err
 		}
 	}
@@ -333,7 +302,7 @@ func spends(d *ledger.Decision) bool {
 func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision) {
 	b.applying = true
 
-	b.books.Apply(c, d, target.bucket, target.sink, b.actor(c))
+	b.books.Apply(c, d, target.bucket, target.sink, c.By.Person)
 	if d.Entry != nil {
 		before := target.reservation.Value.Attempt(d.Attempt.Number)
 		target.bucket.Value.CountHeld(before, d.Attempt)

@@ -3,26 +3,13 @@ package store
 import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runBudget decides and applies a command on a budget itself, such as one that creates or funds it.
 func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
-	if err := b.checkBudgetFormat(c); err != nil {
-		return err
-	}
-
-	v := ledger.BudgetView{Now: b.now, Format: b.format}
+	v := ledger.BudgetView{Now: b.now}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
-	}
-
-	// A retry is answered from its receipt, and so stores no price.
-	isNew := v.Receipt == nil
-	if isNew && c.Price.Stated() {
-		if err := b.require(schema.Format7, "the price of credits"); err != nil {
-			return err
-		}
 	}
 
 	var d ledger.BudgetDecision
@@ -87,12 +74,12 @@ func (b *batch) loadBalances(c *ledger.Command, v *ledger.BudgetView) (err error
 	}
 
 	v.Payment = b.redemptionPayment(c)
-	v.Wallets = b.books.WalletsFor(v.Budget, b.format)
+	v.Wallets = b.books.WalletsFor(v.Budget)
 
 	// BREAKAGE renews a wallet's plans itself, so that the renewal appears in the command's result.
 	isWallet := len(v.Buckets) > 0 && v.Budget.Kind == ledger.KindWallet
 	if isWallet && c.Op != ledger.OpBreakage {
-		if err := b.books.Refresh(v.Buckets[0], b.format); err != nil {
+		if err := b.books.Refresh(v.Buckets[0]); err != nil {
 			return err
 		}
 
@@ -134,7 +121,7 @@ func (b *batch) loadRecipient(id ledger.BudgetID, v *ledger.BudgetView) error {
 
 	v.Into, _ = b.books.Cached(id)
 	v.IntoBucket = &bucket.Value
-	return b.books.Refresh(v.IntoBucket, b.format)
+	return b.books.Refresh(v.IntoBucket)
 }
 
 // finalizeBudgetDecision applies the rules that a budget does not know: those of regions, of store credit and of approvals.
@@ -171,22 +158,13 @@ func (b *batch) writeBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.B
 		b.recordCredit(c, d, credited)
 	}
 
-	// Before format 5, the decision on a merge leaves the credits where they are, and they move to the recipient here.
-	if v.Into != nil {
-		merged, err := b.books.Merged(v.Buckets[0], b.format)
-		if err != nil {
-			return err
-		}
-		merged.Settle(nil, b.actor(c))
-	}
-
 	b.applying = false
 	return nil
 }
 
 // applyBudget applies the decision on a budget command to the batch's cached rows.
 func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
-	tenant, actor := c.Budget.Tenant, b.actor(c)
+	tenant, actor := c.Budget.Tenant, c.By.Person
 
 	if err := b.books.ApplyBudget(c.Op, d, actor); err != nil {
 		return err
@@ -214,8 +192,5 @@ func (b *batch) applyBudget(c *ledger.Command, d *ledger.BudgetDecision) error {
 	}
 
 	b.usage.MarkAttached(c)
-	if b.format < schema.Format3 {
-		return nil
-	}
 	return b.s.Regions.RecordStateChange(b.tx, b.now, c, d.Budget)
 }

@@ -15,7 +15,7 @@ import (
 func (b *batch) noteDemand(c *ledger.Command, budget *ledger.Budget, r *ledger.Rejection) error {
 	newlyRejected := r != nil && !r.Replayed
 	sharedByRegions := budget != nil && budget.Policy.Region != ""
-	if !newlyRejected || !sharedByRegions || b.format < schema.Format6 {
+	if !newlyRejected || !sharedByRegions {
 		return nil
 	}
 

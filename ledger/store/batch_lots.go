@@ -9,7 +9,7 @@ import (
 // row leads to the next, so it follows all commands together: the number of round trips is that of the slowest.
 func (b *batch) prefetchLots(cmds []*ledger.Command) error {
 	oneStep := len(cmds) == 1 && !cmds[0].Op.OnOrder() // it reads only what it needs, in as many round trips
-	if b.format < schema.Format5 || oneStep || !b.books.MayNeedLots() {
+	if oneStep || !b.books.MayNeedLots() {
 		return nil
 	}
 
@@ -41,7 +41,7 @@ func (b *batch) touchAttempts(res *ledger.Reservation) {
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
 		if budget, wallet := b.books.WalletWithRows(a.Leg.Bucket.Budget); wallet != nil {
-			ledger.TouchLots(&ledger.View{Now: b.now, Budget: budget, Bucket: wallet, Wallets: b.books.WalletsFor(budget, b.format)}, a)
+			ledger.TouchLots(&ledger.View{Now: b.now, Budget: budget, Bucket: wallet, Wallets: b.books.WalletsFor(budget)}, a)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func (b *batch) touchGrant(c *ledger.Command) {
 	}
 
 	ledger.DecideBudget(&ledger.BudgetView{
-		Now: b.now, Format: b.format, Budget: budget, Buckets: []*ledger.Bucket{wallet}, Wallets: b.books.WalletsFor(budget, b.format),
+		Now: b.now, Budget: budget, Buckets: []*ledger.Bucket{wallet}, Wallets: b.books.WalletsFor(budget),
 		Grant: b.rows.Receipt(c.Budget.Tenant, c.NamedGrant()).Value,
 	}, c)
 }

@@ -7,7 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runWholeOrder runs a command on a whole order, such as HoldOrder or CommitOrder, as far as the batch's buckets allow. If
@@ -83,24 +82,14 @@ func (b *batch) runOrder(c *ledger.Command, out *Applied) error {
 	return runErr
 }
 
-// openOrder returns the order of c, ready to decide it, unless the order or the store's format rules the command out.
+// openOrder returns the order of c, ready to decide it, unless the order is unusable.
 func (b *batch) openOrder(c *ledger.Command) (*rows.Order, error) {
-	if err := b.require(schema.Format3, "a command on a whole order"); err != nil {
-		return nil, err
-	}
-
 	o := b.rows.Order(c.Key)
 	if o.Unusable != nil {
 		return nil, o.Unusable
 	}
-	if err := b.checkCartFormat(c); err != nil {
-		return nil, err
-	}
 
 	if c.Op.RefundsOrder() {
-		if err := b.require(schema.Format4, "a refund of a whole order"); err != nil {
-			return nil, err
-		}
 		b.s.db.MarkChanged(b.tx, b.now, o.Tenant, o.ID) // it can resolve a case without writing an entry
 	}
 
@@ -149,7 +138,7 @@ func isOverfull(err error) bool {
 
 // reportRejectedPayment stores the fact that opens a case for a paid commit.
 func (b *batch) reportRejectedPayment(c *ledger.Command) error {
-	if b.format < schema.Format4 || b.dryRun {
+	if b.dryRun {
 		return nil
 	}
 

@@ -187,7 +187,6 @@ func (b *batch) loadIncarnation(read kv.Value, start time.Time) error {
 	}
 
 	b.s.db.ObserveFormat(b.format)
-	b.books.Format = b.format
 	return nil
 }
 

@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Allocation returns the allocation of an attempt that has a quote.
@@ -29,7 +28,7 @@ func (t orderTransaction) Split(key ledger.OrderKey, attempt uint32, refund stri
 // prefetchRefundedCards issues the reads that AreUnusable needs.
 func (b *batch) prefetchRefundedCards(cmds []*ledger.Command) {
 	for _, c := range cmds {
-		if c.Op != ledger.OpRefundOrder || b.format < schema.Format6 {
+		if c.Op != ledger.OpRefundOrder {
 			continue
 		}
 		for _, res := range b.rows.Order(c.Key).Benefits {

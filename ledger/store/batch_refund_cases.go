@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // unusableRefunds returns a case for each refund whose value has not reached the customer. A gift card has paid 40, and has
@@ -17,7 +16,7 @@ import (
 //
 // Only the command that changes this list opens a case, so an earlier refund gets none, and a closed case stays closed.
 func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
-	if b.format < schema.Format8 || b.dryRun {
+	if b.dryRun {
 		return nil
 	}
 
@@ -54,7 +53,7 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 // unpaidCards returns a case for the gift cards of each return, and one for those that a reversal has left unpaid. As with
 // unusableRefunds, only the command that changes this list opens a case.
 func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
-	if b.format < schema.Format9 || b.dryRun {
+	if b.dryRun {
 		return nil
 	}
 

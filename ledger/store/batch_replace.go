@@ -28,7 +28,7 @@ func (b *batch) runReplacement(fund *ledger.Command, out *Applied) error {
 
 // lossBy returns by how much a void would lower its wallet's balance, or its rejection. It does not apply the void.
 func (b *batch) lossBy(void *ledger.Command) (int64, error) {
-	v := ledger.BudgetView{Now: b.now, Format: b.format}
+	v := ledger.BudgetView{Now: b.now}
 	if err := b.loadBudgetView(void, &v); err != nil {
 		return 0, err
 	}

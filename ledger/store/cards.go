@@ -99,10 +99,6 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 
 // awaitOtherRegions lists the sale of a card as unconfirmed if there are other regions, to which its retry may have gone.
 func (b *batch) awaitOtherRegions(code *coupon.Code) error {
-	if b.format < schema.Format6 {
-		return nil
-	}
-
 	others, _, err := b.tx.Snapshot().Range(b.s.keys.Regions().All(), kv.RangeOptions{Limit: 1}).Wait()
 	if len(others) > 0 {
 		b.tx.Set(b.s.keys.UnconfirmedSale(code.Budget.Tenant, code.ID), nil)
@@ -203,9 +199,6 @@ func (s *Store) issueCard(
 		b := s.newBatch(tx, s.db.Now())
 		b.books.PrefetchAll(req.Wallet)
 		if err := b.load(nil, cmds); err != nil {
-			return err
-		}
-		if err := b.require(schema.Format4, "selling or replacing a gift card"); err != nil {
 			return err
 		}
 		code, exists, err := b.cardCode(req, db.Names(ctx, req.By.Person), len(cmds) > 0)

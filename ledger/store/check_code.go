@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // CodeQuery asks whether a code can be redeemed.
@@ -179,7 +178,7 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 	if err != nil {
 		return check, reply, err
 	}
-	if before != nil && before.Kind != ledger.KindWallet && before.Total == (ledger.Balances{}) && b.format >= schema.Format3 {
+	if before != nil && before.Kind != ledger.KindWallet && before.Total == (ledger.Balances{}) {
 		c.Amount, c.ZeroCost = 0, true // a budget that was never funded has only free benefits
 	}
 	if before != nil && before.Kind == ledger.KindWallet { // before the trial takes its unit
@@ -259,7 +258,7 @@ func (b *batch) loadCheck(c, resume *ledger.Command, withOrder bool) (*coupon.Co
 func (b *batch) resumeChecked(resume *ledger.Command) error {
 	o := b.rows.Order(resume.Key)
 	hasRevisions := o != nil && (o.Accepted > 0 || o.Pending != nil)
-	if !hasRevisions || b.format < schema.Format4 {
+	if !hasRevisions {
 		return nil
 	}
 	return b.run(resume, &Applied{})
@@ -269,7 +268,7 @@ func (b *batch) resumeChecked(resume *ledger.Command) error {
 // in the code's budget and could use for it.
 func (b *batch) tryCode(c, resume *ledger.Command) (r *ledger.Rejection, own int64, err error) {
 	trial := c
-	if o := b.rows.Order(resume.Key); o != nil && o.Accepted > 0 && b.format >= schema.Format4 {
+	if o := b.rows.Order(resume.Key); o != nil && o.Accepted > 0 {
 		trial, own = o.Trial(c)
 		b.only = &c.Budget // the other benefits are removed last, which cannot fail
 	}

@@ -27,9 +27,6 @@ func (s *Store) RecordAdvance(ctx context.Context, d time.Duration, key string) 
 	totalKey, receiptKey := s.keys.Meta(schema.MetaClock), s.keys.Meta(schema.MetaClock).Str(key)
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		total, receipt := tx.Get(totalKey), tx.Get(receiptKey)
-		if err := s.db.Require(tx, schema.Format4, "the test clock"); err != nil {
-			return err
-		}
 		earlier, err := awaitDuration(receipt)
 		if err != nil {
 			return err

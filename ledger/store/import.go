@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/internal/cell"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/sums"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/tally"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Import is a request to take over records from another system.
@@ -114,9 +113,6 @@ func (s *Store) Import(ctx context.Context, req Import) (results []Imported, err
 		}
 		if req.DryRun {
 			return errImportDryRun
-		}
-		if err := m.require(schema.Format4, "an import of code states, balances or usage"); err != nil {
-			return err
 		}
 		m.flush()
 		if err := m.usage.FlushPast(); err != nil {

@@ -215,9 +215,6 @@ func (m *importer) putCode(c *codeImport, out *Imported) {
 			c.next = c.batch.Value.Conform(*c.next)
 		}
 	}
-	if m.format < schema.Format5 {
-		c.next.Origin.Implied, c.next.Origin.Paused = 0, false
-	}
 	schema.Codes.Put(m.s.keys, m.tx, c.old, c.next)
 	if c.total != nil {
 		c.total.Replace(schema.PastUse{Stated: c.Used, Listed: c.total.Value.Listed})

@@ -209,9 +209,6 @@ func (m *importer) putRecord(w *balanceImport, out *Imported) error {
 	if w.endChanged && w.void == nil && !w.Expires.Equal(w.current.Terms.Ends) {
 		out.noteKept("ends")
 	}
-	if m.format < schema.Format5 {
-		return nil
-	}
 
 	next := &schema.Opening{
 		Starts: w.Starts, Expires: w.Expires, Priority: w.Priority, Kinds: w.Kinds, Free: w.Free,

@@ -7,7 +7,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runCommands runs the commands of w until one is rejected, and returns the result of the last.
@@ -50,11 +49,10 @@ func (m *importer) planReplacement(w *balanceImport, out *Imported) ([]*ledger.C
 		return nil, err
 	}
 
-	// A void that may need approval is a command of its own. So is every void before format 5, whose nodes would run an
-	// approved FUND without it. It comes first, so that the wallet never has two versions.
+	// A void that may need approval is a command of its own. It comes first, so that the wallet never has two versions.
 	onlyRaises := sameTerms && w.Amount > w.current.Amount
 	voidNeedsReview := guarded && !onlyRaises
-	if voidNeedsReview || m.format < schema.Format5 {
+	if voidNeedsReview {
 		return []*ledger.Command{w.void, w.fund}, nil
 	}
 
@@ -85,7 +83,7 @@ func (m *importer) dropNeedlessCommands(w *balanceImport, wallet *ledger.Budget,
 	if wallet.State != ledger.BudgetOpen {
 		w.freeze = nil
 	}
-	if !w.hasFrozen(wallet) || m.format < schema.Format5 { // an older format cannot count the freezes
+	if !w.hasFrozen(wallet) {
 		w.unfreeze = nil
 	}
 

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Redemption returns the command that uses a coupon code once, has its budget spend the amount of fund, and grants that
@@ -115,10 +114,6 @@ func withGrants(cmds []*ledger.Command) []*ledger.Command {
 
 // runRedemption runs the reserve c, its commit and its grant.
 func (b *batch) runRedemption(c *ledger.Command, out *Applied) error {
-	if err := b.require(schema.Format5, "redeeming a code into a wallet"); err != nil {
-		return err
-	}
-
 	commit := &ledger.Command{Op: ledger.OpCommit, Key: c.Key, Attempt: c.Attempt, By: c.By}
 	for _, step := range [...]*ledger.Command{c, commit} {
 		err := b.runBenefit(step, out)
@@ -163,7 +158,7 @@ func (b *batch) checkGrant(grant *ledger.Command, payer *ledger.Budget) error {
 		}
 	}
 
-	v := ledger.BudgetView{Now: b.now, Format: b.format}
+	v := ledger.BudgetView{Now: b.now}
 	if err := b.loadBudgetView(grant, &v); err != nil {
 		return err
 	}

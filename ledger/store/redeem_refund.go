@@ -14,7 +14,7 @@ import (
 // linkRedemption records in a redemption's order which grant it has paid for, if c is such a grant.
 func (b *batch) linkRedemption(c *ledger.Command) {
 	order, redeemed := c.PayingOrder()
-	if c.Op != ledger.OpFund || !redeemed || b.format < schema.Format6 {
+	if c.Op != ledger.OpFund || !redeemed {
 		return
 	}
 

@@ -49,7 +49,7 @@ func (s *Store) returnRedemptions(ctx context.Context, requests []approval.Reque
 // runReturn refunds what the order of c has paid, unless its grant exists or still waits.
 func (b *batch) runReturn(c *ledger.Command, out *Applied) error {
 	a := b.rows.Reservation(c.Key).Attempt(c.Attempt)
-	if a == nil || a.Leg.Committed == 0 || a.Grant != nil || b.format < schema.Format6 {
+	if a == nil || a.Leg.Committed == 0 || a.Grant != nil {
 		return nil
 	}
 

@@ -32,9 +32,6 @@ func MarkRestored(ctx context.Context, engine kv.Store, prefix []byte, evidence 
 		if err != nil {
 			return err
 		}
-		if allowed, err := database.AtLeast(tx, schema.Format4).Wait(); !allowed {
-			return err
-		}
 		opened := make([]casefile.Case, len(tenants))
 		for i, tenant := range tenants {
 			opened[i] = casefile.Case{

@@ -11,7 +11,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	"github.com/coffer-ledger/coffer/shard"
 )
@@ -177,7 +176,7 @@ func (r *Rebalance) nextEpoch(current ledger.Epoch, rate float64) (buckets int, 
 	if multiple := (buckets + nodes - 1) / nodes * nodes; multiple <= ledger.MaxBuckets {
 		buckets = multiple
 	}
-	return buckets, buckets != int(current.Buckets) || current.Outdated(schema.MaxFormat)
+	return buckets, buckets != int(current.Buckets) || current.Outdated()
 }
 
 // send runs cmds and counts their outcomes. It increments *applied for each command that takes effect.

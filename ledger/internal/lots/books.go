@@ -32,7 +32,7 @@ func (f *Flows) Net() int64 {
 // Arrived returns the price of new credits.
 func (f *Flows) Arrived() int64 { return f[Sold] + f[Imported] + f[Issued] }
 
-// Books is a wallet in money. It requires store format 7.
+// Books is a wallet in money.
 type Books struct {
 	// Currency is that of the wallet's prices. It is empty until the books are opened.
 	Currency string

@@ -23,10 +23,10 @@ func refusal(budget, customer string, count uint64, second int) calls.Refusal {
 	return calls.Refusal{RefusalKey: k, Calls: schema.Calls{Count: count, First: at, Last: at}}
 }
 
-// Refusals are stored only in format 3, are counted only for budgets that exist, and are listed newest first.
+// Refusals are counted only for budgets that exist, and are listed newest first.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
-	s, ctx := storetest.NewFormat2(t), t.Context()
+	s, ctx := storetest.New(t), t.Context()
 	s.Must(storetest.Create("SPRING", 1, ledger.Policy{}))
 	add := func(all ...calls.Refusal) {
 		t.Helper()
@@ -34,11 +34,6 @@ func TestRefusals(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	add(refusal("SPRING", "", 100, 0), refusal("SPRING", "c-1", 1, 0))
-	if rows := s.Rows(s.Keys.Table(schema.TableCalls).All()); len(rows) != 0 {
-		t.Errorf("a store of format 2 has %d rows", len(rows))
-	}
-	s.RaiseFormat()
 	add(refusal("SPRING", "", 2, 1), refusal("SPRING", "", 3, 2), refusal("NONE", "", 7, 1))
 	all := []calls.Refusal{refusal("SPRING", "", 4, 3), refusal("SPRING", "c-2", 1, 99)}
 	for i := range calls.MaxRefusals + 5 {

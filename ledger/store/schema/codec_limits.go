@@ -182,11 +182,14 @@ func (d *dec) limitTags(l *ledger.Limit) {
 	l.AlertOnSpend = d.mark(limitAlertOnSpend)
 }
 
+// hasLimitOptions reports whether a limit needs the encoding limitWithOptions.
+func hasLimitOptions(l *ledger.Limit) bool { return l.Fold || l.SkipMissing || !l.Anchor.IsZero() }
+
 // EncodeLimit encodes a limit.
 func EncodeLimit(l *ledger.Limit) []byte {
 	var e enc
 	version := uint64(CodecVersion)
-	if l.Format3Feature() != "" {
+	if hasLimitOptions(l) {
 		version = limitWithOptions
 	}
 	e.uvarint(version)
@@ -229,7 +232,7 @@ func DecodeLimit(tenant, name string, v []byte) (*ledger.Limit, error) {
 	l.Zone, l.Starts, l.Ends, l.Paused = d.str(), d.time(), d.time(), d.flag()
 	if version == limitWithOptions {
 		l.Fold, l.SkipMissing, l.Anchor = d.flag(), d.flag(), d.time()
-		if l.Format3Feature() == "" {
+		if !hasLimitOptions(l) {
 			d.fail(ErrValue)
 		}
 	}

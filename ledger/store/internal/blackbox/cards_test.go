@@ -13,7 +13,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -187,10 +186,10 @@ func TestLowBalanceAlertsOncePerFall(t *testing.T) {
 	w.Audit()
 }
 
-func TestWalletFeaturesNeedFormat4(t *testing.T) {
+// The saved store has format 3, with the wallets acme and new. acme has the grant g of 10.
+func TestWalletFeaturesWorkOnAnOldGrant(t *testing.T) {
 	t.Parallel()
-	w := importWorld{storetest.NewAtFormat(t, schema.Format3), t}
-	w.Must(wallet("acme", ledger.Policy{}), wallet("new", ledger.Policy{}), grant("g", 10, 1, 0))
+	w := importWorld{openSaved(t, "grant-format3"), t}
 	cmds := []ledger.Command{
 		wallet("alerting", ledger.Policy{AlertBelow: 1}),
 		onWallet(ledger.OpFund, "acme", "1", 1, ledger.Terms{Free: true}),
@@ -198,12 +197,6 @@ func TestWalletFeaturesNeedFormat4(t *testing.T) {
 		onWallet(ledger.OpUpdateGrant, "acme", "3", 0, ledger.Terms{Name: ledger.WholeCard}),
 		onWallet(ledger.OpClose, "acme", "4", 0, ledger.Terms{Name: "new"}),
 	}
-	for _, c := range cmds {
-		if w.Do(c).Err == nil {
-			t.Errorf("format 3 took %s", c.Format4Feature())
-		}
-	}
-	w.RaiseFormat()
 	w.Must(cmds...)
 	w.Audit()
 }

@@ -36,10 +36,8 @@ func job(op ledger.Op, id string, amount int64) ledger.Command {
 }
 
 // newAcme returns a bench with wallet acme, which has a balance of 100 and a debt cap of 50.
-func newAcme(t testing.TB) *bench { return newAcmeAt(t, schema.MaxFormat) }
-
-func newAcmeAt(t testing.TB, format uint64) *bench {
-	b := &bench{Store: storetest.NewAtFormat(t, format)}
+func newAcme(t testing.TB) *bench {
+	b := newBench(t)
 	b.Must(wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim, DebtCap: 50, OverCommit: ledger.OverCommit{Percent: 50}}), onBudget(ledger.OpFund, "acme", "grant", 100))
 	return b
 }

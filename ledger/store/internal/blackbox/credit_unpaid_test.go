@@ -7,7 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 func partialSettlement(id string, amount int64) ledger.Command {
@@ -240,17 +239,13 @@ func TestVoidedSettlementIsForgottenWithItsHold(t *testing.T) {
 	b.wantUnpaid(t, 80)
 }
 
-// Nodes of the previous release could not read the settlement.
-func TestFormat4RecordsNoRejectedSettlement(t *testing.T) {
+// In the saved store, a hold of 80 has expired, the wallet is empty, and format 4 has rejected a settlement of 60. That
+// format recorded no price, so the case has the hold's amount.
+func TestRetryRecordsAnOldRejectedSettlement(t *testing.T) {
 	t.Parallel()
-	b := newAcmeAt(t, schema.Format4)
-	b.Must(job(ledger.OpHold, "j", 80))
-	b.endHold(ledger.OpExpire)
-
-	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
+	b := &bench{Store: openSaved(t, "unrecorded-settlement")}
 	b.wantUnpaid(t, 80)
 
-	b.RaiseFormat()
 	b.Refused(ledger.DebtCapReached, job(ledger.OpSettle, "j", 60))
 	b.wantUnpaid(t, 60)
 }

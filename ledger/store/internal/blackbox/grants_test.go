@@ -3,6 +3,7 @@ package blackbox
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -83,12 +85,20 @@ func (b *bench) expireGrants() {
 	}
 }
 
-// The audit detects corruption injected into a wallet's grants and into the records of which grants paid.
+// The audit detects corruption injected into a wallet's grants and into the records of which grants paid. The saved store
+// has format 4. Its grant short has expired, and the charge j has taken all 50 of gpu and 20 of the 50 of plan.
 func TestAuditFindsPlantedGrants(t *testing.T) {
 	t.Parallel()
 	id := ledger.BucketID{Budget: budgetID("acme")}
-	plan := func(edit func(g []ledger.Grant)) func(b *bench) {
-		return func(b *bench) { b.editBucket(id, func(k *ledger.Bucket) { edit(k.Grants) }) }
+	plan := func(edit func(gpu, plan *lots.Lot)) func(b *bench) {
+		return func(b *bench) {
+			b.editBucket(id, func(k *ledger.Bucket) {
+				named := func(grant string) *lots.Lot {
+					return &k.Lots.Lots[slices.IndexFunc(k.Lots.Lots, func(l lots.Lot) bool { return l.Grant == grant })]
+				}
+				edit(named("gpu"), named("plan"))
+			})
+		}
 	}
 	paid := func(edit func(g []ledger.Grant)) func(b *bench) {
 		return func(b *bench) {
@@ -101,13 +111,12 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 		}
 	}
 	for name, plant := range map[string]func(b *bench){
-		"money from one grant to another": plan(func(g []ledger.Grant) { g[0].Amount++; g[1].Amount-- }),
-		"a grant that lasts longer":       plan(func(g []ledger.Grant) { g[0].Expires = g[0].Expires.Add(time.Hour) }),
-		"a grant that never expires":      plan(func(g []ledger.Grant) { g[0].Expires = time.Time{} }),
-		"a grant that is spent later":     plan(func(g []ledger.Grant) { g[0].Priority++ }),
-		"a grant for all jobs":            plan(func(g []ledger.Grant) { g[0].Kinds = nil }),
-		"a grant that is gone":            func(b *bench) { b.editBucket(id, func(k *ledger.Bucket) { k.Grants = k.Grants[:1] }) },
-		"grants that are forgotten":       func(b *bench) { b.editBucket(id, func(k *ledger.Bucket) { k.Grants = nil }) },
+		"money from one grant to another": plan(func(gpu, plan *lots.Lot) { gpu.Amount++; gpu.Unspent++; plan.Amount--; plan.Unspent-- }),
+		"a grant that lasts longer":       plan(func(_, plan *lots.Lot) { plan.Expires = plan.Expires.Add(time.Hour) }),
+		"a grant that never expires":      plan(func(_, plan *lots.Lot) { plan.Expires = time.Time{} }),
+		"a grant that is spent later":     plan(func(_, plan *lots.Lot) { plan.Priority++ }),
+		"a grant for other jobs":          plan(func(_, plan *lots.Lot) { plan.Kinds = []string{"gpu"} }),
+		"a grant that is gone":            plan(func(_, plan *lots.Lot) { plan.Plain = true }),
 		"a job paid by another grant":     paid(func(g []ledger.Grant) { g[0].Seq = g[1].Seq }),
 		"a job that its grant paid less":  paid(func(g []ledger.Grant) { g[0].Amount-- }),
 		"an expiry that nobody finds":     func(b *bench) { b.Tamper(func(tx kv.Tx) { tx.ClearRange(b.Keys.Table(schema.TableExpiry).All()) }) },
@@ -123,11 +132,8 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newAcmeAt(t, schema.Format4)
-			b.Must(grant("short", 5, 0, time.Minute), grant("gpu", 50, 1, 24*time.Hour, "gpu"), grant("plan", 50, 2, 48*time.Hour))
-			b.Clock.Advance(time.Hour)
-			b.expireGrants()
-			b.Must(ofKind(job(ledger.OpCharge, "j", 70), "gpu"))
+			b := &bench{Store: openSaved(t, "three-grants")}
+			b.Must(onBudget(ledger.OpFund, "acme", "converts", 1))
 			if got := b.grants(); got != "gpu 0 plan 30 " {
 				t.Fatalf("the wallet has %s", got)
 			}
@@ -170,7 +176,7 @@ func TestRebuiltExpiryHasGrants(t *testing.T) {
 	b.Audit()
 }
 
-// Grants add no cost or row changes for wallets without them, and no reads for wallets with them.
+// Grants add no reads or writes to a charge.
 func TestCostOfGrants(t *testing.T) {
 	t.Parallel()
 	b, engine := newCounted(t)
@@ -183,10 +189,6 @@ func TestCostOfGrants(t *testing.T) {
 	}
 	if got := cost("plain"); got != [2]int64{5, 5} {
 		t.Errorf("a charge costs %v reads and writes", got)
-	}
-	old := newAcmeAt(t, schema.Format4)
-	if v := old.Rows(kv.KeyRange(old.Keys.Bucket(at)))[0].Value; v[0] != 1 {
-		t.Errorf("the bucket has form %d", v[0])
 	}
 	b.Must(grant("g", 10, 0, time.Hour))
 	if got := cost("by a grant"); got != [2]int64{5, 5} {

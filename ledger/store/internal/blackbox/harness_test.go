@@ -38,6 +38,12 @@ type bench struct {
 
 func newBench(t testing.TB) *bench { t.Helper(); return &bench{Store: storetest.New(t)} }
 
+// openSaved opens a store that the rules of an older format have written, and migrates and raises it.
+func openSaved(t testing.TB, name string) *storetest.Store {
+	t.Helper()
+	return storetest.OpenSaved(t, "testdata/saved/"+name+".gz")
+}
+
 // newCounted returns a bench and a counter of its engine calls.
 func newCounted(t testing.TB) (*bench, *counting) {
 	t.Helper()

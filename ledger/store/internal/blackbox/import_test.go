@@ -8,7 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -168,16 +167,6 @@ func TestImportReadsInFewRounds(t *testing.T) {
 	w.Audit()
 }
 
-func TestImportNeedsFormat4(t *testing.T) {
-	t.Parallel()
-	w := importWorld{storetest.NewAtFormat(t, schema.Format3), t}
-	if _, err := w.Import(t.Context(), store.Import{Tenant: "t1", Records: []store.ImportRecord{importedCard("w", 5)}}); err == nil {
-		t.Fatal("format 3 took an import")
-	}
-	w.RaiseFormat()
-	w.bring("created", false, importedCard("w", 5))
-}
-
 func TestImportReportsDebt(t *testing.T) {
 	w := newImportWorld(t)
 	w.bring("created", false, importedCard("w", 500))
@@ -245,17 +234,10 @@ func TestImportLiftsItsOwnPause(t *testing.T) {
 	}
 }
 
+// The saved store has two imported cards of 500. One has ended an hour ago, and the other ends in an hour.
 func TestImportKeepsTermsFromFormat4(t *testing.T) {
 	t.Parallel()
-	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
-	until := func(name string, d time.Duration) store.ImportRecord {
-		r := importedCard(name, 500)
-		r.Balance.Expires = storetest.Start.Add(d)
-		r.Code.Terms.Ends = r.Balance.Expires
-		return r
-	}
-	w.bring("created", false, until("ended", -time.Hour), until("live", time.Hour))
-	w.RaiseFormat()
+	w := importWorld{openSaved(t, "imported-cards"), t}
 
 	records := []store.ImportRecord{importedCard("ended", 500), importedCard("live", 300)}
 	_, err := w.Import(t.Context(), store.Import{Tenant: "t1", Records: records, Update: true, Keep: []string{"ends", "priority"}})

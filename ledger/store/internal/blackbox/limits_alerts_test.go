@@ -2,7 +2,6 @@ package blackbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -248,16 +247,5 @@ func TestCostOfLimitAlertsThatWaitForSpending(t *testing.T) {
 	plainTrips, plainKeys := cost(false)
 	if trips, keys := cost(true); trips > plainTrips+1 || keys != plainKeys {
 		t.Errorf("30 settlements take %d round trips and leave %d keys, and %d and %d without the choice", trips, keys, plainTrips, plainKeys)
-	}
-}
-
-func TestLimitAlertsThatWaitForSpendingNeedFormat9(t *testing.T) {
-	t.Parallel()
-	burst := memberCap("burst")
-	burst.Tenant, burst.AlertPercents, burst.AlertOnSpend = "t1", []int{80}, true
-
-	_, _, err := storetest.NewAtFormat(t, schema.Format8).Limits.Create(t.Context(), &burst, ledger.Caller{})
-	if !errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}) {
-		t.Errorf("format 8 answers %v, want UPGRADE_REQUIRED", err)
 	}
 }

@@ -254,32 +254,10 @@ func TestApprovedChangeKeepsOtherExceptions(t *testing.T) {
 	wantExceptions(t, all, memberCaps(1, 258))
 }
 
+// The saved store has format 5, and 256 exceptions in the row of the limit cap.
 func TestExceptionsSurviveTheRaise(t *testing.T) {
 	t.Parallel()
-	w := &limitsWorld{Store: storetest.NewAtFormat(t, schema.Format5)}
-	create := func(l ledger.Limit) error {
-		_, _, err := w.Limits.Create(t.Context(), &l, ledger.Caller{})
-		return err
-	}
-	if err := create(memberCap("cap")); err != nil {
-		t.Fatal(err)
-	}
-	w.setExceptions("cap", memberCaps(0, 256)...)
-
-	ending := exceptionFor(memberName(0), 5)
-	ending.Ends = w.Clock.Now().Add(time.Hour)
-	for _, e := range []ledger.Exception{ending, exceptionFor("one more", 5)} {
-		_, err := w.trySetExceptions("cap", e)
-		storetest.WantCode(t, ledger.UpgradeRequired, err)
-	}
-
-	alerting, fiveHours := memberCap("alerting"), memberCap("five hours")
-	alerting.AlertPercents = []int{80}
-	fiveHours.Per, fiveHours.PerCount, fiveHours.Anchor = ledger.PerHour, 5, w.Clock.Now()
-	storetest.WantCode(t, ledger.UpgradeRequired, create(alerting))
-	storetest.WantCode(t, ledger.UpgradeRequired, create(fiveHours))
-
-	w.RaiseFormat()
+	w := &limitsWorld{Store: openSaved(t, "inline-exceptions")}
 	w.wantMax("cap", memberName(255), 1255)
 	w.setExceptions("cap", memberCaps(256, 257)...)
 

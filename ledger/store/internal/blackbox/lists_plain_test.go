@@ -101,18 +101,11 @@ func reserveFor(order, customer string) ledger.Command {
 	return c
 }
 
+// The saved store has format 2, whose pointers had no attributes. Its orders are not indexed yet: plain, format2 of the
+// customer c1, and paid.
 func TestNewAttemptsAreIndexedWithoutTheirReservations(t *testing.T) {
 	t.Parallel()
-	s := storetest.NewFormat2(t)
-	s.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 100))
-	indexAll(s)
-	s.Must(storetest.Reserve("spring", "plain", 1), reserveFor("format2", "c1"), storetest.Reserve("spring", "paid", 1), storetest.On(ledger.OpCommit, "paid", "p", 0))
-	for _, row := range s.Rows(s.Keys.Table(schema.TableOutbox).All()) {
-		if row.Value[0] > 2 {
-			t.Errorf("a store of format 2 has pointer %x, which release 0.2.0 cannot read", row.Value)
-		}
-	}
-	s.RaiseFormat()
+	s := openSaved(t, "basic-pointers")
 	s.Batch(ledger.BucketID{Budget: storetest.Budget("spring")}, reserveFor("raised", "c1"), reserveFor("together", "c2"))
 	s.Must(reserveFor("alone", "c1")) // one read costs less than removing the attributes from its pointer
 	followWithoutReservations(s)

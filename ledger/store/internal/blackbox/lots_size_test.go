@@ -10,8 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 type commandCost struct{ reads, writes, trips int64 }
@@ -30,9 +28,7 @@ func (b walletBench) costOf(t *testing.T, c ledger.Command) commandCost {
 func TestChargeCostsTheSameWithManyLots(t *testing.T) {
 	long.Test(t)
 	b := newWalletBench(t, ledger.Policy{})
-	old := onBench(t, &bench{Store: storetest.NewAtFormat(t, schema.Format4)}, ledger.Policy{})
-	old.Must(reward(0))
-	want := old.costOf(t, job(ledger.OpCharge, "j", 1))
+	want := commandCost{reads: 5, writes: 5, trips: 3}
 
 	b.Must(reward(0))
 	if got := b.costOf(t, job(ledger.OpCharge, "of one", 1)); got != want {

@@ -12,10 +12,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// Actors, activity and sinks with attributes are stored only from format 3 on. One block can have several actors.
-func TestActorsRequireFormat3(t *testing.T) {
+// One block can have several actors. The saved store has two entries of format 2, which stored none.
+func TestEntriesRecordTheirActors(t *testing.T) {
 	t.Parallel()
-	s, ctx := storetest.NewFormat2(t), t.Context()
+	s, ctx := openSaved(t, "entries-without-actors"), t.Context()
 	by := func(person string, c ledger.Command) ledger.Command { c.By.Person = person; return c }
 	activities := func() (n int) {
 		err := s.Reports().Record(ctx, &report.Activity{Tenant: "t1", Time: s.Now(), ID: "a", Actor: "ana"})
@@ -28,14 +28,7 @@ func TestActorsRequireFormat3(t *testing.T) {
 		return n
 	}
 	sink := schema.Sink{SinkID: schema.SinkID{Tenant: "t1", Name: "warehouse"}, Filter: event.Filter{Attributes: true}}
-	s.Must(by("ana", storetest.Create("b", 1, ledger.Policy{})), by("ana", storetest.OnBudget(ledger.OpFund, "b", "f", 100)))
-	_, _, err := s.Outbox.CreateSink(ctx, sink, outbox.From{})
-	storetest.WantCode(t, ledger.UpgradeRequired, err)
-	if n := activities(); n != 0 {
-		t.Errorf("format 2 has %d activities", n)
-	}
 
-	s.RaiseFormat()
 	senders := []string{"shop", "shop", "", "ana", "shop"}
 	var batch []ledger.Command
 	for i, person := range senders {
@@ -50,7 +43,7 @@ func TestActorsRequireFormat3(t *testing.T) {
 		t.Errorf("actors are %q, want %q", actors, want)
 	}
 	if _, _, err := s.Outbox.CreateSink(ctx, sink, outbox.From{}); err != nil || activities() != 1 {
-		t.Errorf("in format 3: %v, %d activities", err, activities())
+		t.Errorf("the sink gives %v, and there are %d activities", err, activities())
 	}
 	s.Audit()
 }

@@ -9,8 +9,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // wantMonth checks a month's liability and debt, and each origin's spent/refunded/outstanding.
@@ -82,14 +80,13 @@ func TestReportsKeepRolledOverCreditsFree(t *testing.T) {
 	b.wantMonth("2026-04", "outstanding 570, debt 0, BOUGHT 0/0/500, FREE 30/0/70")
 }
 
+// In the saved store of format 4, a wallet was overdrawn by 50 in March, and then got a grant of 100 for the kind gpu.
 func TestReportsOfClosedMonthsSurviveTheRaise(t *testing.T) {
 	t.Parallel()
 	const march = "outstanding 50, debt 0, BOUGHT 50/0/50"
-	b := &books{Store: storetest.NewAtFormat(t, schema.Format4), t: t}
-	b.inMonth(wallet("acme", ledger.Policy{Overdraft: 50}), job(ledger.OpCharge, "j", 50), grant("gpu", 100, 0, 0, "gpu"))
+	b := &books{Store: openSaved(t, "debt-in-march"), t: t}
 	b.wantMonth("2026-03", march)
 
-	b.RaiseFormat()
 	b.inMonth(goodwill("gift", 10))
 	b.wantMonth("2026-03", march)
 	b.wantMonth("2026-04", "outstanding 100, debt 40, BOUGHT -50/0/100, FREE 10/0/0, OVERDRAFT 40/0/0")

@@ -43,17 +43,22 @@ func wantEarned(t *testing.T, s *storetest.Store, revenue, deferred int64) {
 
 func TestAPriceCostsAChargeNothing(t *testing.T) {
 	b := newWalletBench(t, ledger.Policy{})
-	old := onBench(t, &bench{Store: storetest.NewAtFormat(t, schema.Format6)}, ledger.Policy{})
 	for _, pack := range []string{"first", "second"} {
 		b.Must(soldFor(80, grant(pack, 100, 0, 0)))
-		old.Must(grant(pack, 100, 0, 0))
 	}
 
-	for _, c := range []ledger.Command{
-		job(ledger.OpCharge, "j", 120), job(ledger.OpHold, "h", 10), job(ledger.OpSettle, "h", 10), job(ledger.OpRefund, "j", 0),
+	// These are the costs in a wallet without books.
+	for _, step := range []struct {
+		command ledger.Command
+		want    commandCost
+	}{
+		{job(ledger.OpCharge, "j", 120), commandCost{reads: 5, writes: 5, trips: 3}},
+		{job(ledger.OpHold, "h", 10), commandCost{reads: 5, writes: 6, trips: 3}},
+		{job(ledger.OpSettle, "h", 10), commandCost{reads: 5, writes: 5, trips: 3}},
+		{job(ledger.OpRefund, "j", 0), commandCost{reads: 7, writes: 5, trips: 3}},
 	} {
-		if got, want := b.costOf(t, c), old.costOf(t, c); got != want {
-			t.Errorf("%s costs %+v, and %+v without prices", c.Op, got, want)
+		if got := b.costOf(t, step.command); got != step.want {
+			t.Errorf("%s costs %+v, want %+v", step.command.Op, got, step.want)
 		}
 	}
 }

@@ -6,8 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 func settlement(id string, amount int64, partial bool) ledger.Command {
@@ -74,20 +72,12 @@ func TestSettleIntoDebtNeedsApproval(t *testing.T) {
 	w.Audit()
 }
 
-func TestSettleFeaturesNeedFormat5(t *testing.T) {
+// In the saved store of format 4, a hold of 50 on a grant of 100 was released.
+func TestOldReleasedHoldIsSettled(t *testing.T) {
 	t.Parallel()
-	w := importWorld{storetest.NewAtFormat(t, schema.Format4), t}
-	w.releaseHoldOf50(ledger.LateReclaim)
+	w := importWorld{openSaved(t, "released-hold"), t}
 
-	cmds := []ledger.Command{settlement("", 30, false), switchSettleIntoDebt("off", false), wallet("new", ledger.Policy{SettleIntoDebt: true})}
-	for _, c := range cmds {
-		if w.Do(c).Err == nil {
-			t.Errorf("format 4 took the %s", c.Op)
-		}
-	}
-
-	w.RaiseFormat()
-	w.Must(cmds...)
+	w.Must(settlement("", 30, false), switchSettleIntoDebt("off", false), wallet("new", ledger.Policy{SettleIntoDebt: true}))
 	w.wantBalance("acme", 70)
 	w.Audit()
 }

@@ -31,11 +31,11 @@ func tailsOf(s *storetest.Store, group schema.Key) int {
 	return len(tails)
 }
 
-// Rows from before and after the raise form one list and one schedule, and a node that has not seen the raise finishes
-// both kinds.
+// Rows with plain and with spread index entries form one list and one schedule. The saved store has format 3, and the
+// payments and sagas 1000 to 991.
 func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	t.Parallel()
-	ctx, old := t.Context(), storetest.NewAtFormat(t, schema.Format3)
+	ctx, old := t.Context(), openSaved(t, "plain-indexes")
 	ok := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -43,6 +43,9 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 		}
 	}
 	var ids []string
+	for i := range 10 {
+		ids = append(ids, fmt.Sprint(1000-i))
+	}
 	sample := sampleSaga(t)
 	start := func(s *storetest.Store, n int) {
 		for range n {
@@ -73,7 +76,6 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 			}
 		}
 	}
-	start(old, 10)
 	wantTails(1)
 	first, err := old.Due.Payment(ctx, paymentKey(ids[0]))
 	ok(err)
@@ -81,7 +83,6 @@ func TestSpreadIndexesAcrossTheRaise(t *testing.T) {
 	listed, token, err := old.Due.Payments(ctx, "t1", query, db.Page{Size: 7})
 	ok(err)
 
-	old.RaiseFormat()
 	s := old.OpenPeer(old.Engine, store.Options{})
 	start(s, 90)
 	wantTails(17)

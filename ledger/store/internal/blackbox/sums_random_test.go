@@ -3,6 +3,7 @@ package blackbox
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,7 +12,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -37,7 +37,7 @@ func (r *randomTenant) walletCommand() ledger.Command {
 	case ledger.OpFund:
 		c := onWallet(op, name, key, amount, ledger.Terms{Free: r.IntN(2) == 0})
 		c.TTL = oneOf(r.Rand, 0, 0, time.Hour, 3*day)
-		if r.step%2 == 0 && !c.Terms.Free && r.DB().KnownFormat() >= schema.Format7 {
+		if r.step%2 == 0 && !c.Terms.Free {
 			c = soldFor(7, c)
 		}
 		return c
@@ -114,7 +114,35 @@ func (r *randomTenant) randomPeriod() reports.Query {
 	return q
 }
 
-// Half of the histories begin in store format 4.
+// newRandomTenant returns a tenant with a campaign and wallets. For an odd seed, it has taken 60 steps in store format 4.
+func newRandomTenant(t *testing.T, seed uint64) *randomTenant {
+	r := &randomTenant{Rand: rand.New(rand.NewPCG(seed, 0))}
+	open := func(s *storetest.Store) {
+		files := &storetest.Files{}
+		r.books = &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}
+	}
+
+	if seed%2 == 0 {
+		open(storetest.New(t))
+		r.Clock.Advance(22 * day)
+		r.open("B", 2, 100_000)
+		for i, name := range randomWallets {
+			r.Must(wallet(name, ledger.Policy{Overdraft: int64(i % 2 * 20), DebtCap: 50}))
+		}
+		return r
+	}
+
+	open(openSaved(t, fmt.Sprint("random/seed-", seed)))
+	r.step = 60
+	for _, name := range append([]string{"B"}, randomWallets...) {
+		for _, e := range r.AllEntries(budgetID(name)) {
+			r.times = append(r.times, e.Time)
+		}
+	}
+	slices.SortFunc(r.times, time.Time.Compare)
+	return r
+}
+
 func TestSumsEqualTheReplay(t *testing.T) {
 	t.Parallel()
 	const steps, periods = 120, 20
@@ -124,18 +152,8 @@ func TestSumsEqualTheReplay(t *testing.T) {
 				long.Test(t)
 			}
 			t.Parallel()
-			s, files := storetest.NewAtFormat(t, schema.Format4), &storetest.Files{}
-			r := randomTenant{books: &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}, Rand: rand.New(rand.NewPCG(seed, 0))}
-			r.Clock.Advance(22 * day)
-			r.open("B", 2, 100_000)
-			for i, name := range randomWallets {
-				r.Must(wallet(name, ledger.Policy{Overdraft: int64(i % 2 * 20), DebtCap: 50}))
-			}
-
-			for i := range uint64(steps) {
-				if i == seed%2*steps/2 {
-					r.RaiseFormat()
-				}
+			r := newRandomTenant(t, seed)
+			for r.step < steps {
 				r.act()
 			}
 			r.Audit()

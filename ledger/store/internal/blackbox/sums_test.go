@@ -63,12 +63,7 @@ func (b *books) addCodeWithKey(wallet, key string) {
 // newSummedBooks has a campaign with three sales and a wallet with 70 of 100 left, all in March.
 func newSummedBooks(t *testing.T) *books {
 	t.Helper()
-	return newSummedBooksAt(t, schema.MaxFormat)
-}
-
-func newSummedBooksAt(t *testing.T, format uint64) *books {
-	t.Helper()
-	s, files := storetest.NewAtFormat(t, format), &storetest.Files{}
+	s, files := storetest.New(t), &storetest.Files{}
 	b := &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}
 	indexAll(b.Store)
 	b.open("B", 2, 1000)
@@ -108,15 +103,13 @@ func TestSumsCountEachWalletOnce(t *testing.T) {
 	b.wantLiabilities(b.query("2026-03-04", "2026-03-04"))
 }
 
-// In store format 5, a wallet with a code is a gift card from its creation. The raise leaves its months as they were.
+// In store format 5, a wallet with a code is a gift card from its creation. The raise leaves its months as they were. In the
+// saved store, acme has 70 at the end of March and 50 in April, and has just got its first code.
 func TestFirstCodeMovesAWalletsSums(t *testing.T) {
 	t.Parallel()
-	b := newSummedBooksAt(t, schema.Format5)
-	b.Clock.Advance(40 * day)
+	s, files := openSaved(t, "first-code"), &storetest.Files{}
+	b := &books{s.OpenPeer(s.Engine, store.Options{Archive: files}), t, files}
 	b.ArchiveBudget("acme", day)
-	b.Must(job(ledger.OpCharge, "april", 20))
-	indexAll(b.Store)
-	b.addCode("acme")
 
 	// The smallest steps take one block each, and the audit accepts each of them.
 	slow := db.WithSmallerBatches(t.Context(), 10)
@@ -128,7 +121,6 @@ func TestFirstCodeMovesAWalletsSums(t *testing.T) {
 	b.wantLiabilities(b.query("2026-03", ""), "2026-03 GIFT_CARD 1 70", "2026-04 GIFT_CARD 1 50")
 	b.Audit()
 
-	b.RaiseFormat()
 	b.addCodeWithKey("acme", "second code")
 	b.Clock.Advance(time.Minute)
 	b.wantLiabilities(b.query("2026-03", ""), "2026-03 GIFT_CARD 1 70", "2026-04 GIFT_CARD 1 50")

@@ -21,8 +21,6 @@ type Books struct {
 	Applying bool
 	// Resent is set while a resent command runs, and marks the entries that it causes.
 	Resent bool
-	// Format is the store's format, once it has been read.
-	Format uint64
 	// Before, if not nil, collects the buckets as they were before their first change, for a preview.
 	Before map[ledger.BucketID]ledger.Bucket
 

@@ -71,7 +71,7 @@ func (b *Books) ApplyBudget(op ledger.Op, d *ledger.BudgetDecision, actor string
 		}
 		b.appendEntry(k, &en.Entry, actor)
 		if i == len(d.Entries)-1 {
-			b.setGrants(k, d.Grants, d.Lapsed, d.Wallet)
+			b.setState(k, d)
 			b.alert(k)
 		}
 	}

@@ -60,27 +60,18 @@ func (b *Books) applyEntries(d *ledger.Decision, bucket *Bucket, actor string) {
 		b.applyLots(d.Lots, actor)
 		return
 	}
-
-	for i := range d.Restored {
-		b.appendEntry(bucket, &d.Restored[i], actor)
-	}
 	b.appendEntry(bucket, d.Entry, actor)
-	b.setGrants(bucket, d.Grants, d.Lapsed, d.Wallet)
 }
 
-// setGrants replaces a wallet's active and lapsed grants, and its state unless the parameter state is nil. It does
-// nothing if grants is nil.
-func (b *Books) setGrants(k *Bucket, grants, lapsed []ledger.Grant, state *ledger.WalletState) {
-	if grants == nil {
+// setState applies a decision that changes a wallet's state and no lots. It does nothing for another decision.
+func (b *Books) setState(k *Bucket, d *ledger.BudgetDecision) {
+	if d.Grants == nil {
 		return
 	}
-	wallet := &k.Value
-	alreadyIndexed := wallet.DueTimes()
-	wallet.Grants, wallet.Lapsed = grants, lapsed
-	if state != nil {
-		wallet.Wallet = state
-	}
-	b.indexDueTimes(wallet, alreadyIndexed)
+
+	alreadyIndexed := k.Value.DueTimes()
+	k.Value.Grants, k.Value.Wallet = d.Grants, d.Wallet
+	b.indexDueTimes(&k.Value, alreadyIndexed)
 }
 
 // indexDueTimes writes an expiry index row for each new due time of a wallet (a grant's expiry or a plan's renewal), whose
@@ -179,7 +170,7 @@ func (b *Books) sinkOf(v *ledger.View, d *ledger.Decision) (_ ledger.BucketID, e
 func (b *Books) alert(k *Bucket) {
 	check := k.unchecked
 	k.unchecked = ledger.AlertCheck{Before: k.Value.Balances}
-	if en := b.budgetRow(k.Value.ID.Budget).Value.Alert(&k.Value, check, b.Format); en != nil {
+	if en := b.budgetRow(k.Value.ID.Budget).Value.Alert(&k.Value, check); en != nil {
 		b.appendEntry(k, en, "")
 	}
 }

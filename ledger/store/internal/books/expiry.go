@@ -65,13 +65,9 @@ func (b *Books) fileWithCart(h *dueHold) {
 	b.fileByBucket(h)
 }
 
-func (b *Books) flushDue(format uint64) {
-	file := b.fileWithCart
-	if format < schema.Format5 { // earlier releases look for a hold only under its own bucket
-		file = b.fileByBucket
-	}
+func (b *Books) flushDue() {
 	for i := range b.walletHolds {
-		file(&b.walletHolds[i])
+		b.fileWithCart(&b.walletHolds[i])
 	}
 
 	for _, g := range b.due {

@@ -33,15 +33,15 @@ const (
 	fewAttempts = 6
 )
 
-// Flush writes the changes, for a store with the given incarnation and format. It returns the new blocks.
-func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
+// Flush writes the changes, for a store with the given incarnation. It returns the new blocks.
+func (b *Books) Flush(incarnation uint64) (written []BlockRef) {
 	for _, row := range b.budgets {
 		row.Flush(b.tx, schema.EncodeBudget)
-		if row.Dirty && format >= schema.Format5 {
+		if row.Dirty {
 			b.keys.Catalog(b.tx, row.stored, row.Value)
 		}
 	}
-	b.flushDue(format)
+	b.flushDue()
 	b.flushLots()
 	commitTime := b.commitTimestamp()
 	signals := map[uint64][]byte{}
@@ -53,14 +53,12 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 			b.tx.Set(b.keys.Rewind(k.Value.ID, blocks[0].first), nil)
 		}
 		b.tx.Set(k.Key, schema.EncodeBucket(&k.Value))
-		if format >= schema.Format5 {
-			b.keys.WakeForArchive(b.tx, b.budgetRow(k.Value.ID.Budget).Value, k.last, commitTime)
-		}
+		b.keys.WakeForArchive(b.tx, b.budgetRow(k.Value.ID.Budget).Value, k.last, commitTime)
 		partition := schema.PartitionOf(k.Value.ID)
 		for i, block := range blocks {
 			b.tx.Set(block.Key, block.value)
 			pointers = append(pointers, schema.BundledPointer{
-				Partition: partition, UserVersion: uint16(len(written)), Value: b.pointerTo(k, blocks, i, format),
+				Partition: partition, UserVersion: uint16(len(written)), Value: b.pointerTo(k, blocks, i),
 			})
 			written = append(written, block.BlockRef)
 		}
@@ -68,7 +66,7 @@ func (b *Books) Flush(incarnation, format uint64) (written []BlockRef) {
 	}
 
 	// The wallets of a busy batch reach most partitions. One row then holds their pointers, and one wakes all readers.
-	if len(signals) > wideBatch && format >= schema.Format5 {
+	if len(signals) > wideBatch {
 		b.bundlePointers(incarnation, commitTime, pointers)
 		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
 		return written
@@ -126,13 +124,13 @@ func (b *Books) seal(k *Bucket) []sealedBlock {
 // pointerTo encodes the outbox pointer to block i of a bucket's new blocks. The order index needs the attributes and
 // start time of each attempt that the block opens, and the entries do not contain them. Where possible, the pointer
 // supplies this information, which saves the index from reading the reservations.
-func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int, format uint64) []byte {
+func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int) []byte {
 	id, first, attributes := k.Value.ID, blocks[i].first, attributesFrom(k.attributes, blocks[i].first)
 	if i+1 < len(blocks) {
 		attributes = attributes[:len(attributes)-len(attributesFrom(attributes, blocks[i+1].first))]
 	}
 
-	// From format 5 on, the index removes the attributes again, and such a pointer cannot join a bundle. That costs more
+	// The index removes the attributes again, and such a pointer cannot join a bundle. That costs more
 	// than the reads of one attempt, or of a few attempts in a batch that is wide enough for a bundle.
 	loneAttempt := len(attributes) == 1
 	fewInWideBatch := len(attributes) <= fewAttempts && len(b.modified) > wideBatch
@@ -141,8 +139,8 @@ func (b *Books) pointerTo(k *Bucket, blocks []sealedBlock, i int, format uint64)
 	case !k.Value.Time.Equal(b.now): // use a basic pointer, because the index cannot take the block's time as the start time
 	case len(attributes) == 0:
 		return schema.EncodePlainPointer(id, first)
-	case format >= schema.Format5 && (loneAttempt || fewInWideBatch):
-	case format >= schema.Format3:
+	case loneAttempt, fewInWideBatch:
+	default:
 		if v := schema.EncodeAttributePointer(id, first, attributes); len(v) <= schema.MaxPointerBytes {
 			return v
 		}

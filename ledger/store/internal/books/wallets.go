@@ -19,9 +19,9 @@ type Wallets struct {
 	wanted []ledger.BucketID
 }
 
-// WalletsFor returns the Wallets of a view of a budget, or nil unless the budget is a wallet that may have lots.
-func (b *Books) WalletsFor(budget *ledger.Budget, format uint64) ledger.Wallets {
-	if format < schema.Format5 || budget.Kind != ledger.KindWallet {
+// WalletsFor returns the Wallets of a view of a budget, or nil unless the budget is a wallet.
+func (b *Books) WalletsFor(budget *ledger.Budget) ledger.Wallets {
+	if budget.Kind != ledger.KindWallet {
 		return nil
 	}
 	return b.walletsOf(budget.ID.Tenant)
@@ -52,9 +52,6 @@ func (w *Wallets) Wallet(name string) (*ledger.Budget, *ledger.Bucket, bool) {
 }
 
 var _ ledger.Wallets = (*Wallets)(nil)
-
-// KeepsBooks implements ledger.BookKeeper.
-func (w *Wallets) KeepsBooks() bool { return w.books.Format >= schema.Format7 }
 
 // flows returns how the transaction has changed the books of a modified bucket.
 func (k *Bucket) flows() lots.Flows {
@@ -100,7 +97,7 @@ func (w *Wallets) load() error {
 		if budget, _ := w.books.Cached(id.Budget); budget == nil || !k.Exists {
 			return schema.Corrupt("bucket "+id.String(), errors.New("row is missing, but another wallet refers to it"))
 		}
-		if err := w.books.Refresh(&k.Value, schema.Format5); err != nil {
+		if err := w.books.Refresh(&k.Value); err != nil {
 			return err
 		}
 	}
@@ -108,11 +105,7 @@ func (w *Wallets) load() error {
 }
 
 // Refresh brings a wallet's plans and expiries up to date before a command is decided. It does nothing for other buckets.
-func (b *Books) Refresh(wallet *ledger.Bucket, format uint64) error {
-	if format < schema.Format5 {
-		b.renew(wallet, format)
-		return nil
-	}
+func (b *Books) Refresh(wallet *ledger.Bucket) error {
 	if !wallet.RefreshDue(b.now) {
 		return nil
 	}
@@ -158,10 +151,8 @@ func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
 
 	home := c.Buckets[0].ID
 	b.walletsOf(home.Budget.Tenant).apply(&c.Rows)
-	if b.Format >= schema.Format8 {
-		for _, e := range c.Rows.Ended {
-			b.buckets[home].ended.Add(e)
-		}
+	for _, e := range c.Rows.Ended {
+		b.buckets[home].ended.Add(e)
 	}
 }
 

@@ -137,13 +137,6 @@ func (s *Desk) admit(c *ledger.Command, budget *ledger.Budget, targetVersion uin
 	if s.DryRun {
 		return s.foresee(cmp.Or(next, cur), rej)
 	}
-	// A 0.2.0 node mistakes some idempotency keys for internal keys. It would not find the request for such a key,
-	// and would run the command unapproved.
-	if next != nil && c.UsesSharedPrefix() {
-		if err := s.db.Require(s.tx, schema.Format3, "a request for approval with this idempotency key"); err != nil {
-			return err
-		}
-	}
 	if next != nil {
 		if err := s.putRequest(cur, next); err != nil {
 			return err

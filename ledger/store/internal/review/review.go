@@ -78,9 +78,7 @@ func (s *Desk) ChangeCases(v *ledger.View, d *ledger.Decision) error {
 		return nil
 	}
 	after := casefile.OfAttempt(v.Row.Key, d.Attempt)
-	if v.Format >= schema.Format4 {
-		after = append(after, casefile.OfWalletHistory(v, d.Attempt)...)
-	}
+	after = append(after, casefile.OfWalletHistory(v, d.Attempt)...)
 
 	stored := v.Row.Attempt(d.Attempt.Number)
 	if after == nil && !d.Attempt.CaseOpened && stored.UnpaidCharge() == nil {

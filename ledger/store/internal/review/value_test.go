@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -62,8 +61,8 @@ func (s *shop) spend(op ledger.Op, wallet string, amount int64) ledger.Command {
 	return c
 }
 
-func newShop(t *testing.T, format, seed uint64) *shop {
-	s := &shop{Store: storetest.NewAtFormat(t, format), t: t, rng: rand.New(rand.NewPCG(seed, 0))}
+func newShop(t *testing.T, seed uint64) *shop {
+	s := &shop{Store: storetest.New(t), t: t, rng: rand.New(rand.NewPCG(seed, 0))}
 	tonight := storetest.Start.Add(6 * time.Hour)
 	s.Must(s.create("own", ledger.Policy{}), s.create("expiring", ledger.Policy{}), s.create("plan", ledger.Policy{}),
 		s.create("ending", ledger.Policy{Ends: tonight}), s.command(ledger.OpFund, "ending", fortune, nil),
@@ -73,9 +72,7 @@ func newShop(t *testing.T, format, seed uint64) *shop {
 		grant.ID = name
 		s.Must(grant)
 	}
-	if format >= schema.Format6 {
-		s.voidFortunes()
-	}
+	s.voidFortunes()
 
 	rule := approval.Rule{Op: ledger.OpFund, Currency: "BRL", Above: threshold, DailyCap: dailyCap}
 	if _, err := s.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: "t1", Rules: []approval.Rule{rule}}, insider); err != nil {
@@ -227,7 +224,7 @@ func TestNobodyCreatesValueAlone(t *testing.T) {
 	most := int64(0)
 	for seed := range uint64(72) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s := newShop(t, schema.Format4+seed/24, seed%24)
+			s := newShop(t, seed)
 			for range 40 {
 				s.try()
 			}

@@ -64,7 +64,7 @@ func (s *Rows) hintFormerCounters(tenant string, old, next *ledger.Attempt) {
 	}
 }
 
-// FlushHints writes the hints. It requires store format 5, because the erasures of earlier releases would leave them.
+// FlushHints writes the hints.
 func (s *Rows) FlushHints() {
 	for _, h := range s.hints {
 		s.keys.Rehint(s.tx, h.row, h.old, h.next)

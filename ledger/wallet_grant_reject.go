@@ -1,30 +1,5 @@
 package ledger
 
-// creditRules decides the budget commands that change which credits a wallet has. The checks that are the same in every
-// store format have passed.
-type creditRules interface {
-	// fund adds the credits g, which start now.
-	fund(v *BudgetView, c *Command, g Grant) BudgetDecision
-	defund(v *BudgetView, c *Command) BudgetDecision
-	// expire renews the plans that are due, and writes off expired credits.
-	expire(v *BudgetView, c *Command) BudgetDecision
-	void(v *BudgetView, c *Command) BudgetDecision
-	// extend changes the expiry of one grant, and extendCard that of all, which restores those that have expired.
-	extend(v *BudgetView, c *Command) BudgetDecision
-	extendCard(v *BudgetView, c *Command) BudgetDecision
-	// setPlan creates a plan or replaces its terms.
-	setPlan(v *BudgetView, c *Command) BudgetDecision
-	// merge completes the decision that closes a wallet.
-	merge(v *BudgetView, c *Command, closed BudgetDecision) BudgetDecision
-}
-
-func (v *BudgetView) credits() creditRules {
-	if v.Wallets == nil {
-		return format4Rules{}
-	}
-	return lotRules{}
-}
-
 func alreadyVoid(name string) *Rejection { return grantStateRejection(name, "is already void", "") }
 
 func notVoidableWhole(name string) *Rejection {
