@@ -94,6 +94,18 @@ func (b *Bucket) ExpiredCredits(now time.Time) (n int64) {
 	return n
 }
 
+// WalletAt returns the wallet of a budget command's result, without the grants that have expired by now. A retry is
+// answered from its receipt, whose grants may have expired long ago. The bucket has no lots.
+func (r *Result) WalletAt(now time.Time) *Bucket {
+	b := &Bucket{Balances: r.Totals, Grants: slices.Clone(r.Grants), Wallet: r.Wallet}
+
+	expired := b.ExpiredCredits(now)
+	b.Funded -= expired
+	b.Available -= expired
+	b.Grants = slices.DeleteFunc(b.Grants, func(g Grant) bool { return g.Expired(now) })
+	return b
+}
+
 // Current returns a copy of the bucket as it is effectively at the given time: renewals that are due are applied, and
 // expired grants and their credits are removed. Expired credits cannot be spent, even if the scanner has not written
 // their BREAKAGE entry yet. The result is exact unless the wallet's queue is overdue.

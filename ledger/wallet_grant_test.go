@@ -139,6 +139,20 @@ func TestExpiredGrant(t *testing.T) {
 	}
 }
 
+func TestResultOmitsGrantsThatHaveSinceExpired(t *testing.T) {
+	p := newTestWallet(t)
+	p.give("short", 30, 0, time.Hour)
+	result := p.onBudget(Command{Op: OpFund, ID: "long", Amount: 50, TTL: 2 * time.Hour}).Result
+
+	got := result.WalletAt(p.now.Add(time.Hour))
+	if want := (Balances{Funded: 50, Available: 50}); got.Balances != want {
+		t.Errorf("the balances are %+v, want %+v", got.Balances, want)
+	}
+	if grants := paidBy(got.Grants); grants != "long 50 " {
+		t.Errorf("the grants are %s, want only long", grants)
+	}
+}
+
 // A refund to an expired grant follows the wallet's policy, and a later success uses the same credits.
 func TestRefundToAnExpiredGrant(t *testing.T) {
 	for grace, want := range map[time.Duration]string{0: "own 0", time.Hour: "g 30, own 0"} {

@@ -45,10 +45,8 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 	if res.Definition == nil {
 		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
-	stored := ledger.Bucket{Balances: res.Totals, Grants: res.Grants}
-	current := stored.Current(s.store.Now())
-	current.Wallet = res.Wallet
-	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), &current), res, nil
+	current := res.WalletAt(s.store.Now())
+	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), current), res, nil
 }
 
 func walletOf(v *views.Budget) *cofferv1.Wallet {
