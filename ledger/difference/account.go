@@ -11,8 +11,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
-// HasAccount reports whether the order is compared and repaired as a whole. That takes a total and store format 7.
-func (o *Order) HasAccount() bool { return o.History.Funding().HasAccount() && o.History.Format7 }
+// HasAccount reports whether the order is compared and repaired as a whole. That takes a total.
+func (o *Order) HasAccount() bool { return o.History.Funding().HasAccount() }
 
 // Version returns the fingerprint of an order that has an account. A repair is refused once it has changed.
 func (o *Order) Version() uint64 {
@@ -84,7 +84,7 @@ func duplicatesInFile(o *Order) []casefile.Case {
 func (o *Order) StatementCases() []casefile.Case {
 	cases := OfStatements(o.Tenant, o.ID, o.History)
 	for i := range cases {
-		if c := &cases[i]; c.Kind == casefile.PaidNotCommitted && o.History.Format8 && wholeOf(o).standing.AwaitsPayment() {
+		if c := &cases[i]; c.Kind == casefile.PaidNotCommitted && wholeOf(o).standing.AwaitsPayment() {
 			c.Kind = casefile.PaidWhileHeld
 			c.Evidence += "; the order's holds stand, so it may be a bank debit that is still processing"
 		}

@@ -25,8 +25,6 @@ type Order struct {
 	Wallets []ledger.BudgetID
 	// RegistersPayments is set if the tenant registers its payments, so that the amounts in File must match them.
 	RegistersPayments bool
-	// BeforeFormat6 is set if the store cannot record [casefile.Case.Refund]. The cases that need it are then left out.
-	BeforeFormat6 bool
 	// File is the order's line in an order file, or nil.
 	File *Line
 	// Open lists the cases that earlier comparisons have opened.

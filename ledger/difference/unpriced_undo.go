@@ -22,7 +22,7 @@ type wrongRefund struct {
 
 // wrongRefund returns the next refund of b to undo, or nil.
 func (f *finder) wrongRefund(b *benefit) *wrongRefund {
-	if f.BeforeFormat6 || f.restRefunded(b) {
+	if f.restRefunded(b) {
 		return nil
 	}
 

@@ -31,7 +31,7 @@ func (c cart) changesAttributes(a *ledger.Attempt) bool {
 
 // replaces reports whether b differs from the hold a in a way that requires a new attempt.
 func (c cart) replaces(b *ledger.CartBenefit, a *ledger.Attempt) bool {
-	return !sameSource(b, a) || c.changesAttributes(a) && c.rules().movedByAttributes(c, b)
+	return !sameSource(b, a) || c.changesAttributes(a) && c.movedByAttributes(b)
 }
 
 // continues reports whether b keeps the attempt a, which may be nil. A paid attempt is never replaced.
@@ -58,10 +58,10 @@ func (c cart) continued(b *ledger.CartBenefit) ledger.Leg {
 }
 
 // amount returns how much b is to have held and committed.
-func (c cart) amount(b *ledger.CartBenefit) int64 { return c.rules().amount(c, b) }
-
-// amount implements cartRules.
-func (withHistory) amount(c cart, b *ledger.CartBenefit) int64 {
+func (c cart) amount(b *ledger.CartBenefit) int64 {
+	if !c.Recorded { // the amounts of store format 3 included refunds
+		return b.Amount
+	}
 	if c.sharesTotal(b) {
 		return c.shareOfTotal(b)
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// movedByAttributes implements cartRules.
-func (withHistory) movedByAttributes(c cart, b *ledger.CartBenefit) bool {
-	return slices.Contains(c.Moved, b.Key)
+// movedByAttributes reports whether b needs a new hold if the order's attributes have changed.
+func (c cart) movedByAttributes(b *ledger.CartBenefit) bool {
+	return !c.Recorded || slices.Contains(c.Moved, b.Key)
 }
 
 // findMoved returns the benefits whose holds depend on an attribute that the cart changes. The other holds stay, because

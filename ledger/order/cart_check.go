@@ -38,7 +38,7 @@ func (c cart) checkBenefit(b *ledger.CartBenefit) *ledger.Rejection {
 	if r := checkSameSource(b, a); r != nil {
 		return r
 	}
-	return c.rules().checkAmount(c, b, a)
+	return c.checkAmount(b, a)
 }
 
 // checkRoom rejects a new hold that the order's rows have no room for.
@@ -94,8 +94,9 @@ func checkSameSource(b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection
 	return nil
 }
 
-// checkAmount implements cartRules. A revision cannot lower what was paid: only a refund returns money.
-func (withHistory) checkAmount(c cart, b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection {
+// checkAmount checks the amount and quote of b against the attempt that it continues. A revision cannot lower what was
+// paid: only a refund returns money.
+func (c cart) checkAmount(b *ledger.CartBenefit, a *ledger.Attempt) *ledger.Rejection {
 	paid := revision.NetSpent(a)
 
 	switch {

@@ -24,7 +24,7 @@ func (c cart) isAmbiguous(b *ledger.CartBenefit, a *ledger.Attempt) bool {
 	}
 
 	sameQuote := b.Quote == nil || a.HasQuote(b.Quote)
-	return !c.order.History.Format5 || !sameQuote || !slices.ContainsFunc(c.benefits(), c.addsToPaid)
+	return !sameQuote || !slices.ContainsFunc(c.benefits(), c.addsToPaid)
 }
 
 // addsToPaid reports whether b is new or raised, compared with the paid order.

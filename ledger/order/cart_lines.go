@@ -34,20 +34,6 @@ func (c cart) takeQuotedLines() {
 	}
 }
 
-// dropLineDetails removes from the change what a store below format 9 cannot hold. It follows takeQuotedLines, which has
-// copied the request.
-func (c cart) dropLineDetails() {
-	request := c.Command.Order
-	if c.order.History.Format9 {
-		return
-	}
-
-	request.Lines = slices.Clone(request.Lines)
-	for i := range request.Lines {
-		request.Lines[i].GiftCard, request.Lines[i].Tax = false, 0
-	}
-}
-
 func (c cart) hasLines() bool { return len(c.Command.Order.Lines) > 0 }
 
 // paidLines returns the priced lines that the order has paid for, or nil.

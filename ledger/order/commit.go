@@ -30,8 +30,8 @@ func amountOf(c *ledger.Command, number uint64) revision.Amount {
 // beginCommit checks a CommitOrder that can be rejected.
 func beginCommit(c call) (*Change, error) {
 	adopt(c.Order)
-	if followsFormat3(c) {
-		return beginFormat3Commit(c)
+	if isUnrecordedCommit(c) {
+		return beginUnrecordedCommit(c)
 	}
 
 	r, rejection := chooseRevision(c)

@@ -20,8 +20,8 @@
 // its transaction owns. If one other remains, it has the command sent there; if more do, it returns them to its caller.
 //
 // Start reading at call.run, which every command passes, and at the table phases, which has each phase's steps and
-// transitions. call.place decides in which transaction the steps run. Store format 3 has no history of revisions; its
-// rules are in the files named format3, and formats.go chooses between them and today's.
+// transitions. call.place decides in which transaction the steps run. An order without a history of revisions is
+// committed in commit_unrecorded.go.
 //
 // # Rules
 //

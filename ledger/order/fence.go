@@ -32,14 +32,14 @@ func mayChange(o *Order, res *ledger.Reservation) bool {
 func (o *Order) Mark(res *ledger.Reservation) bool {
 	fence := o.FenceOf(res)
 	inCart := res.InCart || fence != 0 || o.folded && hasAttempts(res)
-	amended := inCart && o.rules().awaitsFolding(o, res)
+	amended := inCart && o.awaitsFolding(res)
 	changed := fence != res.Fence || inCart != res.InCart || amended != res.Amended
 
 	res.Fence, res.InCart, res.Amended = fence, inCart, amended
 	return changed
 }
 
-// awaitsFolding implements orderRules.
-func (withHistory) awaitsFolding(o *Order, res *ledger.Reservation) bool {
+// awaitsFolding reports whether the history has yet to learn of a command on a single benefit.
+func (o *Order) awaitsFolding(res *ledger.Reservation) bool {
 	return revision.Amended(res) && (!o.folded || o.History.Postpones(res))
 }

@@ -25,11 +25,9 @@ func beginHold(c call) (_ *Change, err error) {
 	c.found = snapshotOf(c.Order)
 
 	next := newCart(c)
-	next.Recorded = true
 	next.Targets = c.settlement().Pins()
 	if next.hasLines() {
 		next.takeQuotedLines()
-		next.dropLineDetails()
 	}
 	next.Moved, err = next.findMoved(c.tx)
 	if err != nil {
@@ -73,6 +71,7 @@ func newCart(c call) cart {
 		Command:  *c.command,
 		Revision: cmp.Or(request.Revision, c.Revision+1),
 		Phase:    Raise,
+		Recorded: true,
 		Before:   make([]Hold, len(request.Benefits)),
 	})
 

@@ -33,7 +33,7 @@ func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 	step = c.adjust(res, a, b)
 	step.Amount = min(b.Amount, revision.Taken(a)) // an up-to benefit may have got less
 
-	if isHeld(a) && c.rules().quotesAtOnce(c, res, a, b.Quote) {
+	if isHeld(a) && c.quotesAtOnce(res, a, b.Quote) {
 		step.Quote = b.Quote
 	}
 
@@ -52,10 +52,12 @@ func (c cart) update(res *ledger.Reservation, a *ledger.Attempt, b *ledger.CartB
 	return step, relabels || dropsExpiredEdit || changesHold
 }
 
-// quotesAtOnce implements cartRules. A hold gets its quote at once where it can, so that a commit of this benefit alone
-// finds it. The order's own commit applies the quote of its revision in any case.
-func (withHistory) quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attempt, q *ledger.Quote) bool {
+// quotesAtOnce reports whether the hold a gets the quote q with the revision. It does where it can, so that a commit of
+// this benefit alone finds the quote. The order's own commit applies the quote of its revision in any case.
+func (c cart) quotesAtOnce(res *ledger.Reservation, a *ledger.Attempt, q *ledger.Quote) bool {
 	switch {
+	case !c.Recorded: // no revision will keep the quote
+		return true
 	case c.pinned(res, a): // the payment in flight is for the old quote
 		return false
 	case !revision.IsPaid(a):
@@ -68,7 +70,7 @@ func (withHistory) quotesAtOnce(c cart, res *ledger.Reservation, a *ledger.Attem
 // acceptRevision ends the Lower phase.
 func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 	c := pendingCart(o)
-	o.Accepted = c.rules().recordRevision(c)
+	o.Accepted = c.recordRevision()
 
 	// No step of this change has left the transaction, so the fence can go back. The store then finds nothing to write.
 	if c.isReload() {
@@ -80,8 +82,12 @@ func acceptRevision(o *Order, _ []ledger.Refusal) outcome {
 	return passed
 }
 
-// recordRevision implements cartRules.
-func (withHistory) recordRevision(c cart) uint64 {
+// recordRevision records the revision that the order now holds, and returns its number.
+func (c cart) recordRevision() uint64 {
+	if !c.Recorded { // updateHistory reconstructs it from the reservations
+		return c.Revision
+	}
+
 	o := c.order
 	r := revision.Revision{Number: c.Revision, Price: c.price(), FromCart: c.Command.Order.FromCart}
 	for _, res := range o.Benefits {
@@ -96,16 +102,14 @@ func (withHistory) recordRevision(c cart) uint64 {
 	if c.keepsRevision(&r) {
 		return o.Accepted
 	}
-	if o.History.Format7 && o.paid() {
+	if o.paid() {
 		r.Expires = c.Started.Add(c.Command.TTL)
 	}
 
 	revision.Accept(o.standing(), r)
 	o.folded = true // the revision states all that the order holds
 
-	if o.History.Format5 {
-		c.fixQuotes(o.History.Current())
-	}
+	c.fixQuotes(o.History.Current())
 	return r.Number
 }
 

@@ -121,7 +121,7 @@ func endRaise(o *Order, refusals []ledger.Refusal) outcome {
 
 	switch {
 	case slices.ContainsFunc(refusals, c.isFinal):
-		return endWithRefusals(o, c.rules().blame(c, refusals))
+		return endWithRefusals(o, c.blame(refusals))
 	case len(swapSteps(o)) > 0:
 		return needsSwap
 	default:
@@ -142,7 +142,8 @@ func (c cart) isFinal(f ledger.Refusal) bool {
 	return !mayBecomeUnneeded && !mayGetFunds
 }
 
-// blame implements cartRules. It leaves out the benefits that might have fitted, so that the caller keeps them.
-func (withHistory) blame(c cart, refusals []ledger.Refusal) []ledger.Refusal {
+// blame selects the refusals to report, given that one of them is final. It leaves out the benefits that might have fitted,
+// so that the caller keeps them.
+func (c cart) blame(refusals []ledger.Refusal) []ledger.Refusal {
 	return slices.DeleteFunc(refusals, func(f ledger.Refusal) bool { return !c.isFinal(f) })
 }

@@ -27,7 +27,7 @@ func announcePaid(o *Order, c *ledger.Command, number uint64) {
 		m.Payment = ""
 	}
 
-	if price := o.History.Revisions.Find(number).Price; price != nil && o.History.Format7 {
+	if price := o.History.Revisions.Find(number).Price; price != nil {
 		m.Total, m.Currency = new(price.Total), price.Currency
 
 		funding := o.History.Funding()

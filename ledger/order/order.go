@@ -43,7 +43,7 @@ type Order struct {
 	Benefits []*ledger.Reservation
 	// Scratch must not be nil. The orders of one transaction can share it.
 	Scratch *Scratch
-	// History is nil below store format 4.
+	// History must not be nil.
 	History *revision.History
 	// Milestones collects the events of Run, which the caller must store with the order.
 	Milestones []event.Milestone

@@ -15,15 +15,15 @@ const (
 	Swap                        // the increases that need a decrease first, all in one transaction
 	Lower                       // decrease, remove and renew holds, and accept the revision
 	Undo                        // take back the increases, and reject the revision
-	CommitLate                  // format 3: commit the expired holds
-	Commit                      // format 3: commit the other holds
+	CommitLate                  // without a history: commit the expired holds
+	Commit                      // without a history: commit the other holds
 	Release                     // end every unpaid hold
 	Retake                      // hold again what a revision lacks
 	Untake                      // take back what Retake held, and reject the commit
 	Spend                       // commit a revision's holds
 	Trim                        // return the holds that no revision needs
 	Refund                      // move the shares of a refund, or of its undo
-	Requote                     // change the quotes that follow from those shares; requires store format 6
+	Requote                     // change the quotes that follow from those shares
 )
 
 // finished follows the last phase of a change.
@@ -71,9 +71,9 @@ var phases = [...]struct {
 	Refund:  {refundSteps, endRefund, transitions{needsCommit: Refund, needsQuotes: Requote}},
 	Requote: {requoteSteps, endRequote, transitions{}},
 
-	// CommitOrder without a history; see beginFormat3Commit.
-	CommitLate: {format3CommitSteps, endWithRefusals, transitions{passed: Commit}},
-	Commit:     {format3CommitSteps, endFormat3Commit, transitions{}},
+	// CommitOrder without a history; see beginUnrecordedCommit.
+	CommitLate: {unrecordedCommitSteps, endWithRefusals, transitions{passed: Commit}},
+	Commit:     {unrecordedCommitSteps, endUnrecordedCommit, transitions{}},
 }
 
 // start makes p the pending change.

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// A line returns what was paid for it. From store format 5 on, a revision therefore fixes what each order line is worth
+// A line returns what was paid for it. A revision therefore fixes what each order line is worth
 // when it is accepted, instead of leaving each benefit to scale its quote at the commit.
 
 // maxRevisionQuoteBytes bounds the quotes of one revision, which must fit in a row.
@@ -31,7 +31,7 @@ func (d *draft) amount() int64 { return d.cost.Amount - d.cost.Refunded }
 
 // readAllocations reads what fixQuotes needs of the pending cart's paid benefits. The store has prefetched them.
 func readAllocations(c call) (byBenefit map[string]*ledger.Allocation, _ error) {
-	if !c.Pending.Recorded || !c.History.Format5 {
+	if !c.Pending.Recorded {
 		return nil, nil
 	}
 
@@ -83,7 +83,7 @@ func (c cart) fixQuotes(r *revision.Revision) {
 		}
 
 		returned := slices.DeleteFunc(refundedLines(d.paid), func(l ledger.QuoteLine) bool { return l.Quantity+l.Amount == 0 })
-		if c.order.History.Format6 && d.cost.State == revision.Open && len(returned) > 0 && hasRoom(r, linesSize(returned)) {
+		if d.cost.State == revision.Open && len(returned) > 0 && hasRoom(r, linesSize(returned)) {
 			d.cost.Returned = returned
 		}
 	}

@@ -20,7 +20,7 @@ func keepAttributes(o *Order, r *revision.Revision) {
 	// An exchange that states only its store must not hide a paid order from its customer's erasure.
 	dropsCustomer := o.paid() && ledger.AttributeValue(stated, ledger.CustomerAttribute) == ""
 
-	if o.History.Format8 && inRow && changed && !dropsCustomer {
+	if inRow && changed && !dropsCustomer {
 		o.Attributes, o.Named = stated, o.Now
 	}
 }
@@ -28,7 +28,7 @@ func keepAttributes(o *Order, r *revision.Revision) {
 // keepCorrelation stores the correlation ID of the commit c in the row, if c has bought r and no ledger entry has that ID.
 // Only the first is kept, so that an order has one such key at most.
 func keepCorrelation(o *Order, c *ledger.Command, r *revision.Revision) {
-	if o.History.Format9 && len(r.Costs) == 0 && o.Correlation == "" {
+	if len(r.Costs) == 0 && o.Correlation == "" {
 		o.Correlation = c.Correlation
 	}
 }
@@ -54,7 +54,7 @@ func (o *Order) CurrentAttributes() []ledger.Attribute {
 	return latest.Attributes
 }
 
-// Stamp sets Paid and Idle in a row that has changed. The store must have format 8.
+// Stamp sets Paid and Idle in a row that has changed.
 func (o *Order) Stamp() {
 	if o.Paid.IsZero() && hasPayment(o) {
 		o.Paid = firstPaid(o)

@@ -27,9 +27,9 @@ func customer(name string) []ledger.Attribute {
 	return []ledger.Attribute{{Name: ledger.CustomerAttribute, Value: name}}
 }
 
-// newOrder returns an order of format 8 with a benefit for each attempt. Their keys are a, b and so on.
+// newOrder returns an order with a benefit for each attempt. Their keys are a, b and so on.
 func newOrder(attempts ...ledger.Attempt) *Order {
-	o := &Order{Now: now, History: &revision.History{Format8: true}}
+	o := &Order{Now: now, History: &revision.History{}}
 	for i, a := range attempts {
 		a.Number = 1
 		o.Benefits = append(o.Benefits, &ledger.Reservation{Key: ledger.OrderKey{Benefit: string(rune('a' + i))}, Attempts: []ledger.Attempt{a}})
@@ -76,11 +76,10 @@ func TestKeepAttributes(t *testing.T) {
 		name           string
 		stored, stated []ledger.Attribute
 		costs          []revision.Cost
-		paid, format7  bool
+		paid           bool
 		replaces       bool
 	}{
 		{name: "a cart without a benefit", stated: ann, replaces: true},
-		{name: "that cart in format 7", stated: ann, format7: true},
 		{name: "a cart with a benefit", stated: ann, costs: oneCost},
 		{name: "a benefit after the row has had attributes", stored: ann, stated: bob, costs: oneCost, replaces: true},
 		{name: "the same attributes", stored: ann, stated: ann},
@@ -91,7 +90,7 @@ func TestKeepAttributes(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := newOrder()
-			o.Attributes, o.Named, o.History.Format8 = c.stored, minute(1), !c.format7
+			o.Attributes, o.Named = c.stored, minute(1)
 			o.Pending = &Change{Command: ledger.Command{Attributes: c.stated}}
 			if c.paid {
 				withPayment(o, purchase)
@@ -204,14 +203,13 @@ func TestSaleToRecord(t *testing.T) {
 	credit.Charge = &lots.Charge{}
 
 	for _, c := range []struct {
-		name             string
-		order            *Order
-		earlier          []ledger.Command
-		noTotal, format7 bool
-		counts           bool
+		name    string
+		order   *Order
+		earlier []ledger.Command
+		noTotal bool
+		counts  bool
 	}{
 		{name: "the first discount", order: newOrder(hold), counts: true},
-		{name: "format 7", order: newOrder(hold), format7: true},
 		{name: "no total", order: newOrder(hold), noTotal: true},
 		{name: "a wallet", order: newOrder(credit)},
 		{name: "after a step of the campaign", order: newOrder(hold), earlier: []ledger.Command{{Budget: vip}, {Budget: spring}}},
@@ -223,7 +221,7 @@ func TestSaleToRecord(t *testing.T) {
 		{name: "this commit has counted it", order: newOrder(hold, counted)},
 		{name: "this commit has spent it without counting", order: newOrder(hold, of(spring, spentAt(20, nil))), counts: true},
 	} {
-		c.order.Pending, c.order.History.Format8 = &Change{Started: minute(20)}, !c.format7
+		c.order.Pending = &Change{Started: minute(20)}
 		r := &revision.Revision{Price: &account.Price{Total: 100, Due: 90, Refunded: 5, Currency: "BRL"}}
 		if c.noTotal {
 			r.Price = nil

@@ -194,16 +194,12 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 // attribute records that c has requested r.
 func (f refundIntake) attribute(r *revision.Refund, c *ledger.Command) {
 	r.By, r.Correlation, r.Resent = c.By.Person, c.Correlation, c.By.Resent
-	if f.History.Format8 {
-		r.At = f.Now
-	}
+	r.At = f.Now
 }
 
 // attributeUndo records that c has undone r.
 func (f refundIntake) attributeUndo(r *revision.Refund, c *ledger.Command) {
-	if f.History.Format8 {
-		r.Made = new(r.LastAct())
-	}
+	r.Made = new(r.LastAct())
 	f.attribute(r, c)
 }
 

@@ -101,7 +101,7 @@ func (d *division) excess() int64 {
 // namesOnlyWallets reports whether the request names nothing but amounts of wallets, so that no bank need pay anything.
 func (d *division) namesOnlyWallets() (bool, error) {
 	request := &d.refund.Request
-	if !d.History.Format7 || request.Everything || request.PaymentAmount != nil || len(request.Lines) > 0 {
+	if request.Everything || request.PaymentAmount != nil || len(request.Lines) > 0 {
 		return false, nil
 	}
 

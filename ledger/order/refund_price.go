@@ -30,10 +30,8 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	if err := f.tx.Admit(f.command(r, by), d.amountsToApprove()); err != nil {
 		return err
 	}
-	if f.History.Format6 {
-		if err := d.recordCircumstances(); err != nil {
-			return err
-		}
+	if err := d.recordCircumstances(); err != nil {
+		return err
 	}
 
 	r.Advance(revision.Fits)

@@ -84,7 +84,7 @@ func (d *division) amountsToApprove() []ledger.BenefitAmount {
 }
 
 func (d *division) isOnOffer(edit *revision.Revision) bool {
-	return !d.History.Format7 || d.before.IsOnOffer(edit, d.Now)
+	return d.before.IsOnOffer(edit, d.Now)
 }
 
 func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {

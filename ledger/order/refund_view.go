@@ -17,12 +17,9 @@ func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.Order
 		view.SparePayment = r.Request.Payment
 	}
 
-	// A node of an earlier release rejects a forwarded reply with fields that it does not know.
-	if o.History.Format6 {
-		view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
-		view.Reversal = r.Request.Reversal || r.Reversal != nil
-		view.OtherPayments = o.History.Payments.AlsoRepaidBy(r)
-	}
+	view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
+	view.Reversal = r.Request.Reversal || r.Reversal != nil
+	view.OtherPayments = o.History.Payments.AlsoRepaidBy(r)
 
 	// The caller learns what has moved for its refund, even if a repair has moved it.
 	notes := notesOf(o, s, r)

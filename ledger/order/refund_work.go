@@ -29,14 +29,14 @@ func startRefundWork(c call) error {
 		return err
 	}
 
-	if r.Undone && c.History.Format6 {
+	if r.Undone {
 		return f.startUndo(r)
 	}
 	f.startRefund(r)
 	return nil
 }
 
-// startUndo starts the steps of an undo, with the quotes and the stand-ins that store format 6 allows.
+// startUndo starts the steps of an undo, with its quotes and stand-ins.
 func (f refunder) startUndo(r *revision.Refund) error {
 	if err := f.requoteForUndo(r); err != nil {
 		return err
@@ -121,7 +121,7 @@ func refundSteps(o *Order) (steps []ledger.Command) {
 		switch {
 		case standIn != nil:
 			step = standInStep(o, r, standIn, a)
-		case r.Undone && heir != nil && o.History.Format6:
+		case r.Undone && heir != nil:
 			step = o.step(ledger.OpCommit, home, heir)
 			step.ID, step.Amount, step.Increase = o.History.Refunds.StepID(r), s.Amount, true
 		case r.Undone: // the refund's receipt has the amount and the lines

@@ -92,13 +92,8 @@ func endRelease(o *Order, refusals []ledger.Refusal) outcome {
 	o.useUp(o.Pending.Revision, "", nil)
 	if result == passed {
 		o.Released = true
-		o.rules().recordRelease(o)
+		announceRelease(o)
+		o.History.Release()
 	}
 	return result
-}
-
-// recordRelease implements orderRules.
-func (withHistory) recordRelease(o *Order) {
-	announceRelease(o)
-	o.History.Release()
 }

@@ -12,7 +12,7 @@ import (
 
 // recordEarlierLines records, in the edit that is about to be spent, which lines its benefits have paid for so far.
 func recordEarlierLines(c call) error {
-	if !c.History.Format6 || !c.benefits().AnySpent() {
+	if !c.benefits().AnySpent() {
 		return nil
 	}
 	f := newRefunder(c)
@@ -37,7 +37,7 @@ func recordEarlierLines(c call) error {
 
 // requoteWithoutPurchases plans that a benefit's quote loses the lines of the purchases that the refund takes back.
 func (d *division) requoteWithoutPurchases(benefit string, a *ledger.Attempt, paid *ledger.Allocation) {
-	if paid == nil || !d.History.Format6 || d.scope != revision.OnePayment || d.postponed {
+	if paid == nil || d.scope != revision.OnePayment || d.postponed {
 		return
 	}
 

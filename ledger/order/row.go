@@ -38,12 +38,13 @@ type Row struct {
 	// while a payment has left work for the order. Otherwise both are zero.
 	Due     time.Time
 	Pending *Change
-	// Commits lists the CommitOrder commands of store format 3 that named a payment or a revision, oldest first.
+	// Commits lists the CommitOrder commands that History does not record, if they named a payment or a revision. The
+	// oldest is first.
 	Commits []Committed
 	// InlineHistory is the encoded history, if the row holds it. Only the store uses it.
 	InlineHistory string
 
-	// The remaining fields require store format 8; see record.go.
+	// For the remaining fields, see record.go. A row from before store format 8 lacks them.
 
 	// Attributes are set once a revision has had no benefit to keep them. Named is when they last changed.
 	Attributes []ledger.Attribute
@@ -56,8 +57,7 @@ type Row struct {
 	// milestone overtakes an earlier one.
 	OwnPartition bool
 
-	// Correlation is the correlation ID by which the search finds an order that was paid without a benefit. It requires
-	// store format 9.
+	// Correlation is the correlation ID by which the search finds an order that was paid without a benefit.
 	Correlation string
 }
 
@@ -75,7 +75,8 @@ type Change struct {
 	// Before holds the state of each benefit of a HoldOrder before the change.
 	Before   []Hold
 	Refusals []ledger.Refusal
-	// Recorded is set if the outcome enters the order's history, which needs store format 4.
+	// Recorded is set if the outcome enters the order's history. A HoldOrder lacks it only if store format 3 has left it
+	// pending, and then takes the steps with which it began.
 	Recorded bool
 	// Targets holds what payments pin during a HoldOrder, what Trim leaves of the holds, and what Untake restores. It is
 	// fixed at the start, so messages about payments cannot disturb a change.

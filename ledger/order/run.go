@@ -28,7 +28,7 @@ func (o *Order) Run(c *ledger.Command, tx Transaction) (ledger.Result, error) {
 	o.leaveOutExcess()
 
 	res, err := call{Order: o, command: c, digest: c.CartDigest(), tx: tx}.run()
-	if err == nil && c.Op != ledger.OpHoldOrder && o.History != nil && o.History.Format7 {
+	if err == nil && c.Op != ledger.OpHoldOrder {
 		o.recordForReconciliation(c, res.Replayed)
 	}
 	return res, err
@@ -74,11 +74,11 @@ func (c call) run() (ledger.Result, error) {
 	if r := checkArchived(c.Benefits); r != nil {
 		return ledger.Result{}, r
 	}
-	return c.rules().execute(c)
+	return c.execute()
 }
 
-// execute implements orderRules.
-func (withHistory) execute(c call) (ledger.Result, error) {
+// execute runs a new command. No change is pending, and no work is left.
+func (c call) execute() (ledger.Result, error) {
 	if c.command.RepairsOrder() {
 		return runRepair(c)
 	}
@@ -111,7 +111,7 @@ func (c call) catchUp() (*ledger.PendingSteps, error) {
 	if elsewhere != nil || err != nil {
 		return elsewhere, err
 	}
-	return c.rules().settle(c)
+	return c.settle()
 }
 
 // perform runs a command that can be rejected. begin checks it and returns its change, or nil if it has already taken
@@ -149,7 +149,7 @@ func (c call) complete(p *Change, replayed bool) (ledger.Result, error) {
 
 	// The rejection of a commit is not stored, so the caller must get it from this transaction.
 	if len(p.Refusals) > 0 {
-		c.rules().scheduleWork(c.Order)
+		startPaymentWork(c.Order) // which is left to the scanner
 		return ledger.Result{}, p.rejection()
 	}
 
@@ -191,12 +191,9 @@ func (c call) ownPending(steps *ledger.PendingSteps, number uint64, replayed boo
 
 	res := c.pending(steps)
 	res.Replayed = replayed
-	res.Order.Revision = c.rules().resendAs(number)
+	res.Order.Revision = number // a command that names its revision cannot be taken for a new one
 	return res
 }
-
-// resendAs implements orderRules. A command that names its revision cannot be taken for a new one.
-func (withHistory) resendAs(number uint64) uint64 { return number }
 
 func (c call) result(standing revision.Standing, replayed bool) ledger.Result {
 	view := viewOf(c.Order, standing)

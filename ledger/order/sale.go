@@ -58,7 +58,7 @@ func (o *Order) Sale() *Sale {
 func saleToRecord(o *Order, r *revision.Revision, cost *revision.Cost, earlier []ledger.Command) *ledger.OrderTotal {
 	a := o.attempt(cost)
 	ofWallet := a.Charge != nil
-	if !o.History.Format8 || r.Price == nil || ofWallet {
+	if r.Price == nil || ofWallet {
 		return nil
 	}
 
@@ -69,7 +69,7 @@ func saleToRecord(o *Order, r *revision.Revision, cost *revision.Cost, earlier [
 	}
 
 	// A sale and free shipping have each sold the cart of 100, but together they have sold 100 and not 200.
-	shared := o.History.Format9 && isCounted(o, earlier)
+	shared := isCounted(o, earlier)
 	return &ledger.OrderTotal{Amount: r.Price.Total, Currency: r.Price.Currency, Shared: shared}
 }
 

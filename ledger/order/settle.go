@@ -7,8 +7,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// settle implements orderRules. Payments go first, because a refund may be waiting for one.
-func (withHistory) settle(c call) (*ledger.PendingSteps, error) {
+// settle does the work that payments and refunds have left, or returns what needs another transaction. Payments go first,
+// because a refund may be waiting for one.
+func (c call) settle() (*ledger.PendingSteps, error) {
 	for {
 		startPaymentWork(c.Order)
 		if c.Pending == nil {
@@ -26,9 +27,6 @@ func (withHistory) settle(c call) (*ledger.PendingSteps, error) {
 		}
 	}
 }
-
-// scheduleWork implements orderRules.
-func (withHistory) scheduleWork(o *Order) { startPaymentWork(o) }
 
 // startPaymentWork starts the next change that the order's payments call for, if any. No change may be pending.
 func startPaymentWork(o *Order) {

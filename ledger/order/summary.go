@@ -49,13 +49,11 @@ type Success struct {
 }
 
 // Summarize describes the order, or rejects one that does not exist. It changes o, which must not be stored afterwards.
-// o.History must not be nil.
 func (o *Order) Summarize() (*Summary, error) {
 	if !o.exists() {
 		return nil, errNotFound(o.ID)
 	}
 	h := o.History
-	h.Format6 = true // nothing is stored, so every store can have a verdict
 	s := &Summary{Last: o.Revision, Changing: !o.Due.IsZero(), Archived: slices.ContainsFunc(o.Benefits, isArchived)}
 
 	switch {

@@ -9,9 +9,7 @@ import (
 
 func viewOf(o *Order, standing revision.Standing) *ledger.Order {
 	view := viewOfBenefits(o, standing.Shown())
-	if o.History != nil && o.History.Format6 {
-		view.Bill = billOf(o, standing)
-	}
+	view.Bill = billOf(o, standing)
 	return view
 }
 

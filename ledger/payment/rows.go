@@ -54,7 +54,7 @@ func (v *View) HasUntoldRows(p *Payment) bool {
 	return rows != nil && v.History.Rows.Of(p.ID) == nil
 }
 
-func (v *View) matchesRows() bool { return v.History.Funding().HasAccount() && v.History.Format7 }
+func (v *View) matchesRows() bool { return v.History.Funding().HasAccount() }
 
 // refundOf returns the ID of the refund that a booking of p names, or "".
 //

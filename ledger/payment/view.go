@@ -14,7 +14,7 @@ type View struct {
 	All []Payment
 	// Channel is the channel of the payment being decided.
 	Channel Channel
-	// History holds the order's revisions and what its payments buy. It is nil below store format 4.
+	// History holds the order's revisions and what its payments buy. It may be nil, which leaves the rules for single benefits.
 	History *revision.History
 }
 

@@ -54,6 +54,5 @@ func (b *batch) recordCredit(c *ledger.Command, d *ledger.BudgetDecision, o *row
 
 	h.Changed = b.now
 	o.Resent = o.Resent || b.books.Resent
-	b.setFormat(o)
 	b.s.db.MarkChanged(b.tx, b.now, o.Tenant, o.ID)
 }

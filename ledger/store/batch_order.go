@@ -93,7 +93,6 @@ func (b *batch) openOrder(c *ledger.Command) (*rows.Order, error) {
 		b.s.db.MarkChanged(b.tx, b.now, o.Tenant, o.ID) // it can resolve a case without writing an entry
 	}
 
-	b.setFormat(o)
 	o.Resent = o.Resent || c.By.Resent
 	return o, nil
 }

@@ -16,14 +16,14 @@ import (
 // waits for a revision that is still to come, and opens the case. So does that of an incomplete refund.
 // runErr is the error of the command c.
 func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) error {
-	if o.History == nil || o.Pending != nil || b.dryRun {
+	if o.Pending != nil || b.dryRun {
 		return nil
 	}
 	var reports []fact.Fact
 	switch archived := runErr != nil && errors.Is(runErr, &ledger.Rejection{Code: ledger.Gone}); {
 	case archived && c.Order.Paid:
 		reports = append(reports, fact.OfPaidCommit(o.Tenant, o.ID, c.ID, 0))
-	case archived && reportsRefund(c) && o.History.Format5:
+	case archived && reportsRefund(c):
 		reports = append(reports, archivedRefundFact(c))
 	}
 
@@ -46,12 +46,11 @@ func (b *batch) reportProblems(c *ledger.Command, o *rows.Order, runErr error) e
 func (b *batch) reportGaps() error {
 	var unbalanced []facts.Unbalanced
 	for _, o := range b.rows.Orders() {
-		h := o.History
-		ran := o.Unusable == nil && h != nil && h.Format6
-		if !ran || o.Pending != nil {
+		if o.Unusable != nil || o.Pending != nil {
 			continue
 		}
 
+		h := o.History
 		hasDebt := h.HasLines() && o.AnnounceDebt() || h.Owing.Reported > 0
 		standing := h.Standing(o.Benefits)
 		hasGap := cmp.Or(h.Case.Reported, standing.OpenGap) != account.Gap{}

@@ -28,9 +28,9 @@ type bundleShop struct {
 	last    map[ledger.BudgetID]uint64
 }
 
-func newBundleShop(t *testing.T, format uint64) *bundleShop {
+func newBundleShop(t *testing.T) *bundleShop {
 	t.Helper()
-	s := &bundleShop{shop: openShop(t, storetest.NewAtFormat(t, format)), last: map[ledger.BudgetID]uint64{}}
+	s := &bundleShop{shop: openShop(t, storetest.New(t)), last: map[ledger.BudgetID]uint64{}}
 	s.budget("A", 1, 100_000)
 	for i := range bundledWallets {
 		s.wallet(fmt.Sprint("W", i), 100_000)
@@ -145,7 +145,7 @@ func TestBundlesKeepEventsAndCursors(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s, random := newBundleShop(t, schema.Format5), rand.New(rand.NewPCG(seed, 0))
+			s, random := newBundleShop(t), rand.New(rand.NewPCG(seed, 0))
 			someTime := func() time.Time { return s.Now().Add(-time.Duration(random.IntN(12)-1) * time.Second) }
 
 			for step := range 30 {
@@ -176,23 +176,9 @@ func TestBundlesKeepEventsAndCursors(t *testing.T) {
 	}
 }
 
-func TestBundlesNeedFormat5(t *testing.T) {
-	t.Parallel()
-	s := newBundleShop(t, schema.Format4)
-	s.sell(bundledWallets)
-	wantValue(t, "bundles in format 4", len(s.bundles()), 0)
-
-	s.RaiseFormat()
-	s.sell(bundledWallets)
-	wantValue(t, "bundles in format 5", len(s.bundles()), 1)
-
-	s.catchUp(1)
-	s.wantAllEntries()
-}
-
 func TestLargeBatchHasSeveralBundles(t *testing.T) {
 	t.Parallel()
-	s := newBundleShop(t, schema.Format5)
+	s := newBundleShop(t)
 	var cmds []ledger.Command
 	for i := range 150 {
 		id := fmt.Sprint("X", i)
@@ -211,7 +197,7 @@ func TestLargeBatchHasSeveralBundles(t *testing.T) {
 
 func TestLostBundleIsFoundAndRestored(t *testing.T) {
 	t.Parallel()
-	s := newBundleShop(t, schema.Format5)
+	s := newBundleShop(t)
 	for range 3 {
 		s.sell(bundledWallets)
 	}
@@ -240,7 +226,7 @@ func TestLostBundleIsFoundAndRestored(t *testing.T) {
 func TestAuditMergesPagesOfBundles(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	s := newBundleShop(t, schema.Format5)
+	s := newBundleShop(t)
 	for range 520 {
 		s.sell(8)
 		s.sell(1)

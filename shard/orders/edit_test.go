@@ -1,13 +1,9 @@
 package orders
 
 import (
-	"fmt"
-	"strings"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // priced returns benefit A with a quote of two lines.
@@ -74,27 +70,4 @@ func TestQuoteOfAnEditWaitsForItsCommit(t *testing.T) {
 			t.Errorf("%s: the line is worth %d, want %d", o, got, c.want)
 		}
 	}
-}
-
-func TestRejectionsAroundAnEditGiveAdvice(t *testing.T) {
-	t.Parallel()
-	s := openShop(t, storetest.NewAtFormat(t, schema.Format3)) // which keeps the quote of an edit in the reservation
-	t.Cleanup(func() { s.Audit() })
-	s.budget("A", 1, 5000)
-	s.must(hold("o", 0, from("A", 100)))
-	s.must(whole(ledger.OpCommitOrder, "o", 0))
-	large := from("A", ledger.MaxQuoteLines)
-	large.Quote = &ledger.Quote{}
-	for i := range ledger.MaxQuoteLines {
-		large.Quote.Lines = append(large.Quote.Lines, ledger.QuoteLine{ID: fmt.Sprintf("%0100d", i), Quantity: 1, Amount: 1})
-	}
-	s.refused(ledger.OperationLimit, hold("o", 0, large))
-	s.must(hold("o", 0, priced(100, 50)))
-	refund := on(ledger.OpReverse, "o", "A", "r", 100)
-	if r := s.refused(ledger.IllegalState, refund); !strings.Contains(r.Instead, "release the edit") {
-		t.Errorf("%+v", r)
-	}
-	s.must(whole(ledger.OpReleaseOrder, "o", 0))
-	s.must(refund)
-	s.wantAvailable("A", 5000)
 }

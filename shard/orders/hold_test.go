@@ -370,12 +370,3 @@ func TestPreviewAndExplain(t *testing.T) {
 		t.Fatalf("%+v, %v", ex, err)
 	}
 }
-
-func TestRequiresFormat3(t *testing.T) {
-	t.Parallel()
-	s := openShop(t, storetest.NewFormat2(t))
-	s.budget("A", 1, 100)
-	s.refused(ledger.UpgradeRequired, hold("o", 1, from("A", 1)))
-	s.RaiseFormat()
-	s.must(hold("o", 1, from("A", 1)))
-}

@@ -138,14 +138,12 @@ func TestOrderRowOutlivesAnArchivedCarrier(t *testing.T) {
 	s.Audit()
 }
 
+// Store format 4 has held 5 of the 100 of A for revision 1.
 func TestOrderRowOfFormat4KeepsItsKey(t *testing.T) {
 	t.Parallel()
-	s := openShop(t, storetest.NewAtFormat(t, schema.Format4))
-	s.budget("A", 1, 100)
-	s.must(hold("o", 1, from("A", 5)))
+	s := openShop(t, storetest.OpenSaved(t, "testdata/row-format-4.gz"))
 	s.wantPlace("o", underOwnKey)
 
-	s.RaiseFormat()
 	s.must(hold("o", 2, from("A", 6)))
 	s.wantPlace("o", underOwnKey)
 }

@@ -181,11 +181,10 @@ func (s *shop) failPayment(id string) {
 	s.check(err)
 }
 
+// Store format 7 has funded A and B, and has held and released revision 1 of the orders old-0 to old-3.
 func TestAnOrderKeepsThePartitionOfItsEvents(t *testing.T) {
 	t.Parallel()
-	s := openShop(t, storetest.NewAtFormat(t, schema.Format7))
-	s.budget("A", 2, 100_000)
-	s.budget("B", 2, 100_000)
+	s := openShop(t, storetest.OpenSaved(t, "testdata/released-format-7.gz"))
 
 	each := func(prefix string, n int, steps ...func(id string)) {
 		for i := range n {
@@ -204,8 +203,6 @@ func TestAnOrderKeepsThePartitionOfItsEvents(t *testing.T) {
 		s.must(refundOf(id, "r-"+id, everything))
 	}
 
-	each("old-", 4, begin)
-	s.RaiseFormat()
 	each("old-", 4, changeBudget, s.failPayment, buyAndReturn)
 	each("payment-first-", 4, s.failPayment, begin, changeBudget, buyAndReturn)
 	each("new-", 4, begin, changeBudget, s.failPayment, buyAndReturn)

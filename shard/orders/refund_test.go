@@ -13,7 +13,6 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/order"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 // basketPaid is what a basket has spent once it is paid.
@@ -133,14 +132,6 @@ func TestRejectedRefundMovesNothing(t *testing.T) {
 	s.want("o", basketPaid)
 	s.wantRefund(refundOf("o", "r", amountOf("A", 1)), ledger.RefundApplied, "A 1")
 	s.refused(ledger.IdempotencyConflict, refundOf("o", "r", amountOf("B", 1)))
-
-	old := openShop(t, storetest.NewAtFormat(t, 3))
-	old.budget("A", 1, 100)
-	old.must(hold("o", 1, from("A", 10)))
-	old.must(whole(ledger.OpCommitOrder, "o", 1))
-	old.refused(ledger.UpgradeRequired, refundOf("o", "r", everything))
-	old.wantStatus("o", ledger.StateCommitted)
-	old.wantEvents("o")
 }
 
 func TestRefundPassesAHeldEdit(t *testing.T) {

@@ -26,18 +26,14 @@ func paidFor(order string, revision uint64) ledger.Command {
 	return c
 }
 
-// Format 4 keeps its rows. After the raise, the order's next change takes its history along.
+// Store format 4 has held 5 of the campaign A and 7 of the wallet W for revision 1. The order's next change takes its
+// history along.
 func TestCartsShareRowsFromFormat5(t *testing.T) {
 	t.Parallel()
-	s := openShop(t, storetest.NewAtFormat(t, schema.Format4))
-	s.budget("A", 1, 100)
-	s.wallet("W", 100)
-
-	s.must(hold("o", 1, from("A", 5), card("W", 7)))
+	s := openShop(t, storetest.OpenSaved(t, "testdata/cart-format-4.gz"))
 	s.wantRows(schema.TableHistory, 1)
 	s.wantRows(schema.TableExpiry, 2)
 
-	s.RaiseFormat()
 	s.Clock.Advance(5 * time.Minute)
 	s.must(hold("o", 2, card("W", 8), from("A", 6)))
 	s.wantRows(schema.TableHistory, 0)

@@ -9,14 +9,25 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// sell pays n orders of 100, every other one without a benefit, and returns the charges that a statement has for them.
-func (s *shop) sell(n int, channel string) (charges []payment.Booking) {
+// sell pays the orders of [shop.sales], and returns their charges.
+func (s *shop) sell(n int, channel string) []payment.Booking {
 	s.budget("sale", 1, 100_000)
 
+	commands, charges := s.sales(n, channel)
+	for batch := range slices.Chunk(commands, 100) {
+		for _, r := range s.orders.DoAll(s.t.Context(), batch) {
+			s.check(r.Err)
+		}
+	}
+	return charges
+}
+
+// sales returns the commands that pay n orders of 100, every other one without a benefit, and the charges that a statement
+// has for them.
+func (s *shop) sales(n int, channel string) (_ []ledger.Command, charges []payment.Booking) {
 	var holds, commits []ledger.Command
 	for i := range n {
 		id, due := fmt.Sprint("o", i), int64(90)
@@ -33,13 +44,7 @@ func (s *shop) sell(n int, channel string) (charges []payment.Booking) {
 		holds, commits = append(holds, cart), append(commits, commit)
 		charges = append(charges, payment.Booking{Payment: commit.ID, Amount: due, Currency: cart.Order.Currency, Day: payment.Day(s.Clock.Now())})
 	}
-
-	for batch := range slices.Chunk(slices.Concat(holds, commits), 100) {
-		for _, r := range s.orders.DoAll(s.t.Context(), batch) {
-			s.check(r.Err)
-		}
-	}
-	return charges
+	return slices.Concat(holds, commits), charges
 }
 
 // book returns how many of the bookings have the given standing.
@@ -88,13 +93,11 @@ func TestRowsOfAStatementReadTogether(t *testing.T) {
 	s.Audit()
 }
 
+// Store format 6 has sold these orders, which fill several pages of the migration.
 func TestStatementsFindThePaymentsOfFormat6(t *testing.T) {
 	t.Parallel()
-	s := openSoleNode(t, storetest.NewAtFormat(t, schema.Format6))
-	charges := s.sell(1100, "")
-	wantValue(t, "payments found before the raise", s.book(charges[:200], payment.Agrees), 0)
-
-	s.RaiseFormat()
+	s := openSoleNode(t, storetest.OpenSaved(t, "testdata/sales-format-6.gz"))
+	_, charges := s.sales(1100, "")
 
 	for batch := range slices.Chunk(charges, 200) {
 		wantValue(t, "payments found", s.book(batch, payment.Agrees), len(batch))

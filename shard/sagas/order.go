@@ -34,7 +34,7 @@ func (r *Runner) runOrderStep(ctx context.Context, c *saga.Call, cmd ledger.Comm
 	res, err := r.do(ctx, cmd)
 	var rejected *ledger.Rejection
 	if c.Message == saga.Try && cmd.Op == ledger.OpCommitOrder && errors.As(err, &rejected) && len(rejected.Refusals) > 0 {
-		// In store format 3, the command may have committed some expired holds before it was rejected. The saga does not
+		// A commit that began in store format 3 may have spent some expired holds before it was rejected. The saga does not
 		// compensate a rejected step, so refund those commits here.
 		cancelCall, refundReply := *c, *reply
 		cancelCall.Message = saga.Cancel

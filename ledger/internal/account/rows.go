@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Row is a booking of a channel's statement. It requires store format 7.
+// Row is a booking of a channel's statement. It is stored from format 7 on.
 type Row struct {
 	Payment string
 	// Refund is the shop's ID of a refund, and Reference the channel's ID of the booking. Both may be empty.

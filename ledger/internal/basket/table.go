@@ -38,7 +38,7 @@ type Line struct {
 	ID       string
 	Quantity int64
 	Shipping bool
-	// GiftCard requires store format 9.
+	// GiftCard is stored from format 9 on.
 	GiftCard bool
 	Shares   []int64
 }

@@ -126,7 +126,7 @@ func (st Settlement) ensureCommit(id string, r *Revision) {
 	}
 
 	// The ID of a reclaim may be the operator's own. If it counted as a payment of 40, the webhook would bring 40 too much.
-	provisional := st.Format7 && r.hasTotal() && st.Payment(id) == nil && !slices.Contains(st.benefits.paymentIDs(isCommit), id)
+	provisional := r.hasTotal() && st.Payment(id) == nil && !slices.Contains(st.benefits.paymentIDs(isCommit), id)
 	if provisional && !purchase {
 		return
 	}

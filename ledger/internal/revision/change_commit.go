@@ -130,11 +130,6 @@ func (c commit) buyEdit() (*Revision, *ledger.Rejection) {
 	switch {
 	case c.named <= p.Revision:
 		return nil, nil
-	case !c.Format5:
-		return nil, &ledger.Rejection{
-			Code: ledger.IdempotencyConflict, Field: "payment_id", Value: ledger.Excerpt(p.ID), Fields: []string{"revision"},
-			Message: fmt.Sprint("has paid for revision ", p.Revision), Instead: "commit the edit with its own payment, or with none",
-		}
 	case c.Payments.bought(c.named):
 		return nil, nil
 	case c.named != r.Number:

@@ -40,7 +40,7 @@ func (r *Revision) completePrice(s Standing) {
 	if r.hasLines() && s.history.HasLines() {
 		r.Basket.Exchanged = s.accountOf(r).Exchanges(s.Owed)
 	}
-	if r.hasLines() && s.history.Format9 {
+	if r.hasLines() {
 		r.completeDeferral(s)
 	}
 }

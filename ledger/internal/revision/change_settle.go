@@ -29,7 +29,7 @@ func (st Settlement) Next() Work {
 	st.withdrawForRegistered()
 
 	buyer := st.nextBuyer()
-	if buyer == nil && st.Format6 {
+	if buyer == nil {
 		st.countRegistered()
 		st.retryUndos()
 		st.reviseShares()
@@ -154,14 +154,12 @@ func (st Settlement) buy(p *Payment, r *Revision) {
 	if p.Fault == SecondPayment { // a commit has made it the buyer after all
 		p.Fault, p.Original = PaidTwice, 0
 	}
-	if st.Format5 && st.Accepted > r.Number {
+	if st.Accepted > r.Number {
 		p.LastHeld = st.Accepted
 	}
 
 	st.Revisions.voidLesser(r, st.benefits)
-	if st.Format9 {
-		st.releaseLaterCarts(r)
-	}
+	st.releaseLaterCarts(r)
 }
 
 // RecordSpent records that a revision was spent for a payment, as far as that was possible. id is empty for a commit without a
@@ -193,7 +191,7 @@ func (st Settlement) RecordSpent(id string, number uint64, refusal ledger.Code) 
 // own, so that the payment stays bound to its first revision and no repeated message about it spends anything.
 func (st Settlement) buyerOf(id string, number uint64) *Payment {
 	p := st.Payments.ensure(id, number)
-	if !p.Bought || p.Revision >= number || !st.Format5 {
+	if !p.Bought || p.Revision >= number {
 		return p
 	}
 

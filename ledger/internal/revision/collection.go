@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// A commit may name the date by which the rest of a revision is collected. All of this requires store format 9.
+// A commit may name the date by which the rest of a revision is collected.
 
 // Deferral is what a revision with priced lines stores for such a date.
 type Deferral struct {

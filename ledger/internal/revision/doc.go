@@ -16,7 +16,7 @@
 // moves nothing yet. The other changes take the standing, and say what must move.
 //
 // Orders without a total have no equation, and are judged by which payments stand. The interface totalRules in total.go is
-// the seam, and unpriced_rules.go has their rules. Skip that file, unpriced_quotes.go and format3.go to read about priced lines.
+// the seam, and unpriced_rules.go has their rules. Skip that file, unpriced_quotes.go and adopt.go to read about priced lines.
 //
 // # One order
 //
@@ -60,7 +60,7 @@
 //   - reported-success: A success is never rejected. What it cannot spend is a problem (succeed, faultOf, Problems).
 //   - manual-reclaim: A reclaim of what a purchase could not spend is no further payment (reclaimsMissing).
 //   - void-revision: A purchase voids each later revision that lowers or removes anything (voidLesser).
-//   - later-carts: From format 9, it also releases the later revisions of HoldCart (releaseLaterCarts).
+//   - later-carts: It also releases the later revisions of HoldCart (releaseLaterCarts).
 //   - plain-commit: A plain commit needs the current revision, or one that it pins (DecideCommit, keptByOwnPin).
 //   - unpaid-revision: An unpaid revision obliges nobody (Release, Unspent).
 //   - same-payment-edit: Only a plain commit that names an edit lets a payment buy it too (buyEdit).
@@ -72,7 +72,7 @@
 //   - later-attempt: An undo adds to a benefit that was spent again since its refund (Heir).
 //   - stand-in: If another budget or code has taken that benefit's key, the undo uses a key of its own (StandIn).
 //
-// From store format 6 on, a revision may state its total, and a payment its amount. The rules above still decide what
+// A revision may state its total, and a payment its amount. The rules above still decide what
 // is spent. The equation of package account then decides whether that is enough:
 //
 //   - due: What is due is the total, less the payments that stand, and the benefits that are spent or open (due).
@@ -82,7 +82,7 @@
 //   - blocked-reversal: A person can count a reversal whose benefits may not return (KeepBenefits).
 //   - refunded-goods: A refund of goods lowers both sides (sumBenefits).
 //   - registered-refund: Money goes back once, whether the order or its payment is told (RegisteredRefund.item, statesMoney).
-//   - refunded-first: From format 7, a payment buys even if its money is back already (BuysAlthoughRefunded).
+//   - refunded-first: A payment buys even if its money is back already (BuysAlthoughRefunded).
 //   - reversal: A payment that goes back takes its purchase along, unless the others cover it (PlanReversal).
 //   - paid-again: Those benefits are spent again if the paid revision lacks them (needsShares).
 //

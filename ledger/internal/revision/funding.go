@@ -136,7 +136,7 @@ func (f Funding) Buyers() (ids []string) {
 // comes first, and the order's account shows what is missing. A cart that was cancelled has no goods to pay for.
 func (f Funding) BuysAlthoughRefunded(payment string) bool {
 	p := f.history.Payment(payment)
-	if p == nil || !f.history.Format7 {
+	if p == nil {
 		return false
 	}
 

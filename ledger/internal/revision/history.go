@@ -23,9 +23,6 @@ type History struct {
 	// Accepted is the last revision that was accepted. Decided is the last that was accepted, rejected or released. Both
 	// are copied from the order's row.
 	Accepted, Decided uint64
-	// Format5 to Format9 are set if the transaction may write that store format, and so decides by its rules. They are
-	// not stored.
-	Format5, Format6, Format7, Format8, Format9 bool
 
 	Revisions Revisions
 	Refunds   Refunds
@@ -40,7 +37,7 @@ type Bindings struct {
 	Cause Cause
 	Case  Case
 
-	// The remaining fields require store format 7, and an order with a total.
+	// The remaining fields require an order with a total, and are stored from format 7 on.
 
 	// Rows lists the bookings of statements, except those that a registered payment has matched.
 	Rows account.Rows
@@ -50,7 +47,7 @@ type Bindings struct {
 	Changed time.Time
 	Owing   Owing
 
-	// Collecting requires store format 9.
+	// Collecting is stored from format 9 on.
 	Collecting Collecting
 }
 

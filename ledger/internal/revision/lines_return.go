@@ -8,8 +8,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// Return is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It requires
-// store format 7.
+// Return is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It is
+// stored from format 7 on.
 type Return struct {
 	// Table has the units that came back, with what each payer has paid for them.
 	*basket.Table

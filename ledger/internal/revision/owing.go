@@ -5,7 +5,7 @@ import "github.com/coffer-ledger/coffer/ledger/internal/account"
 // MaxCredits is the maximum number of grants of store credit for one order.
 const MaxCredits = 32
 
-// Owing holds what settles the returns of an order, apart from payouts. It requires store format 7, and priced lines.
+// Owing holds what settles the returns of an order, apart from payouts. It requires priced lines.
 type Owing struct {
 	Credits []Credit
 	// PaidElsewhere is what a person has declared to be settled outside Coffer.

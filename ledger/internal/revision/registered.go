@@ -9,7 +9,7 @@ import (
 // RegisteredRefunds lists what an order's registered payments have given back.
 type RegisteredRefunds []RegisteredRefund
 
-// RegisteredRefund is a successful refund or chargeback of a registered payment. It requires store format 6.
+// RegisteredRefund is a successful refund or chargeback of a registered payment. It is stored from format 6 on.
 type RegisteredRefund struct {
 	// Payment and ID are hashes, because an order can have two thousand of these.
 	Payment, ID uint64
@@ -87,7 +87,7 @@ func (f Funding) ExplainsRefunds() bool {
 
 	// A dispute takes no goods back, so the verdict shows what is missing.
 	disputed := slices.ContainsFunc(f.history.Registered, func(r RegisteredRefund) bool { return r.Kind == OfPayment })
-	if len(f.history.Rows) > 0 || disputed && f.history.Format7 && f.HasTotal() {
+	if len(f.history.Rows) > 0 || disputed && f.HasTotal() {
 		return true
 	}
 

@@ -27,10 +27,6 @@ func (s Standing) samePurchase(number uint64) (paid uint64, ok bool) {
 
 // paidAlready returns the purchase for which a payment of the given revision would be the second.
 func (s Standing) paidAlready(number uint64) (purchase uint64, ok bool) {
-	if !s.history.Format5 {
-		return 0, false
-	}
-
 	purchase, ok = s.samePurchase(number)
 	return purchase, ok && slices.ContainsFunc(s.history.Payments.ofPurchase(purchase), s.counts)
 }

@@ -11,7 +11,7 @@ import (
 // Scripts have no archive. A discount of 10 and a payment of 90 have bought the first revision.
 func TestEditBesideAnArchivedBenefit(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
-	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
+	h := History{Accepted: 1, Decided: 1, Revisions: []Revision{{
 		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
 		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}
@@ -31,7 +31,7 @@ func TestEditBesideAnArchivedBenefit(t *testing.T) {
 
 func TestReversalBesideAnArchivedBenefitLeavesReview(t *testing.T) {
 	benefits := Benefits{{Key: ledger.OrderKey{Benefit: "coupon"}, Archive: 1}}
-	h := History{Accepted: 1, Decided: 1, Format5: true, Format6: true, Revisions: []Revision{{
+	h := History{Accepted: 1, Decided: 1, Revisions: []Revision{{
 		Number: 1, Price: &account.Price{Total: 100, Currency: "USD", Due: 90},
 		Costs: []Cost{{Benefit: "coupon", Attempt: 1, Amount: 10, State: Spent}},
 	}}}

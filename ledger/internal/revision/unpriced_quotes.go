@@ -91,7 +91,7 @@ func (r *Revision) inheritQuotes(previous *Revision, s Standing) {
 		// A refund outdates a quote of the unrefunded lines, but not a quote of all lines.
 		allLines := old.Gross || old.Refunded == 0
 		switch {
-		case s.history.Format5 && allLines && old.Attempt == cost.Attempt:
+		case allLines && old.Attempt == cost.Attempt:
 			cost.Quote, cost.Gross = old.Quote, HasRefunds(s.Benefits.Attempt(cost))
 		case old.Refunded == cost.Refunded:
 			cost.Quote = old.Quote

@@ -86,7 +86,7 @@ func (withoutTotal) scopeOf(s Standing, request *ledger.RefundRequest) (scope Sc
 	h := s.history
 	p := h.Payment(request.Payment)
 	chargeback := request.Everything && request.KeepWallets && p != nil && p.Pays()
-	if !chargeback || !h.Format5 {
+	if !chargeback {
 		return WholeOrder, false, false
 	}
 

@@ -64,12 +64,7 @@ func (a *Archiver) finalize(ctx context.Context, p *Plan) error {
 	if p.Shared == nil {
 		return a.Finalize(ctx, p.Budget, cutoff)
 	}
-
-	done, err := a.FinalizeTenant(ctx, p.Budget.Tenant, cutoff)
-	if err == nil && !done {
-		return errors.New("a shared archive file requires store format 5")
-	}
-	return err
+	return a.FinalizeTenant(ctx, p.Budget.Tenant, cutoff)
 }
 
 // newestFile returns the file with the highest number, or nil.

@@ -58,11 +58,10 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 		for i := range facts {
 			cur := cmp.Or(seen[facts[i].ID], stored[i])
 			o := &out[i]
-			o.Err = histories.check(&facts[i])
-			if o.Err == nil && cur == nil {
+			if cur == nil {
 				o.Err = histories.checkCart(&facts[i])
 			}
-			if rejectsOnlyItsFact(o.Err) {
+			if errors.Is(o.Err, &ledger.Rejection{Code: ledger.InvalidArgument}) { // which rejects only this fact
 				continue
 			}
 			if o.Err != nil {
@@ -87,10 +86,6 @@ func (s *Store) SubmitFacts(ctx context.Context, facts []fact.Fact, schedule fac
 		return nil
 	})
 	return out, err
-}
-
-func rejectsOnlyItsFact(err error) bool {
-	return errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}) || errors.Is(err, &ledger.Rejection{Code: ledger.InvalidArgument})
 }
 
 // readSubmitted returns the stored row of each fact, or nil, and the number of facts that each order has.
@@ -146,7 +141,7 @@ func (s *Store) findFact(r kv.Reader, id fact.ID) (*fact.Row, error) {
 // putFact writes a fact and opens or closes its review case.
 func (s *Store) putFact(tx kv.Tx, old, next *fact.Row) error {
 	if old == nil {
-		next.Spread = s.db.Spreads()
+		next.Spread = true
 	}
 	schema.Facts.Put(s.keys, tx, old, next)
 	var before []casefile.Case

@@ -7,7 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -15,10 +14,9 @@ import (
 // listener passes new facts about payments to the histories of their orders, in the transaction that stores them. A
 // payment is thereby bound to the revision that is current when its fact is accepted, however late the fact is applied.
 type listener struct {
-	store   *Store
-	tx      kv.Tx
-	format4 db.Gate
-	orders  map[string]*history.Order
+	store  *Store
+	tx     kv.Tx
+	orders map[string]*history.Order
 	// registered holds the reads that show whether the payments are registered, by payment ID.
 	registered map[string]kv.Value
 }
@@ -26,7 +24,6 @@ type listener struct {
 // listen starts the reads for the given facts, which belong to one tenant.
 func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 	l := &listener{store: s, tx: tx, orders: map[string]*history.Order{}, registered: map[string]kv.Value{}}
-	l.format4 = s.db.AtLeast(tx, schema.Format4)
 	for i := range facts {
 		f := &facts[i]
 		if _, ok := f.Message(); !ok {
@@ -42,23 +39,12 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 	return l
 }
 
-// check rejects a fact that needs a later format than the store has.
-func (l *listener) check(f *fact.Fact) error {
-	if f.Amount != nil || f.Kind == fact.PaymentReversed {
-		return l.store.db.Require(l.tx, schema.Format6, "a fact with an amount, or of a reversed payment,")
-	}
-	if f.Revision == 0 && f.Kind != fact.PaymentDeclined {
-		return nil
-	}
-	return l.store.db.Require(l.tx, schema.Format4, "a fact with a revision, or of a declined payment,")
-}
-
 // checkCart rejects a success that says neither which cart of a HoldCart was paid, nor how much. The customer may have paid
 // 100 in one tab, and would get the 200 of another. With an amount, such an order is underpaid.
 func (l *listener) checkCart(f *fact.Fact) error {
 	m, ofOrder := f.Message()
 	isVague := f.Kind == fact.PaymentSucceeded && f.Revision == 0 && f.Amount == nil
-	if !ofOrder || !isVague || l.store.db.KnownFormat() < schema.Format8 {
+	if !ofOrder || !isVague {
 		return nil
 	}
 
@@ -91,9 +77,6 @@ func (l *listener) hear(now time.Time, f *fact.Fact) error {
 	m, ok := f.Message()
 	if !ok {
 		return nil
-	}
-	if format4, err := l.format4.Wait(); err != nil || !format4 {
-		return err
 	}
 	o, err := l.load(f.Order)
 	if err != nil {
@@ -132,7 +115,7 @@ func (l *listener) hearEarlierClaim(now time.Time, o *history.Order, f *fact.Fac
 
 // binds reports whether a fact binds a payment that its order has not heard of.
 func (l *listener) binds(o *history.Order, f *fact.Fact) (bool, error) {
-	if f.Ref != "" { // a registered payment without a binding began before the format was raised
+	if f.Ref != "" { // a registered payment without a binding began before store format 4
 		if _, registered, err := l.registered[f.Ref].Wait(); err != nil || registered {
 			return false, err
 		}

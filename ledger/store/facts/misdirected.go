@@ -16,10 +16,6 @@ func (s *Store) KeepMisdirected(ctx context.Context, f fact.Fact, reason string)
 	covers := func(r fact.Row) bool { return r.ID == f.ID || r.State.Open() && r.Kind == f.Kind && r.Ref == f.Ref }
 
 	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := s.db.Require(tx, schema.Format6, "the record of a misdirected report"); err != nil {
-			return err
-		}
-
 		stored, err := schema.Facts.DecodeAll(s.keys, s.ReadFacts(tx, f.Tenant, f.Order))
 		if err != nil || len(stored) >= fact.MaxPerOrder || slices.ContainsFunc(stored, covers) {
 			return err

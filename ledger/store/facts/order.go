@@ -66,7 +66,7 @@ func (s *Store) UseArchive(a Archive) { s.archive = a }
 // readArchived adds the archived reservations of an order that has an open fact. It skips a reservation that cannot be
 // read. The fact moves to state EXCEPTION with or without the reservation, which only supplies the amount at stake.
 func (s *Store) readArchived(ctx context.Context, v *fact.View) {
-	if s.archive == nil || s.db.KnownFormat() < schema.Format3 || !slices.ContainsFunc(v.Facts, func(f fact.Row) bool { return f.State.Open() }) {
+	if s.archive == nil || !slices.ContainsFunc(v.Facts, func(f fact.Row) bool { return f.State.Open() }) {
 		return
 	}
 	for i := range v.Reservations {

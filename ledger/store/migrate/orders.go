@@ -25,7 +25,6 @@ func (m *Migration) spreadChangedOrders(tx kv.Tx, rows []kv.KeyValue) error {
 // indexPayments writes the keys by which statements find the payments from before format 7.
 func (m *Migration) indexPayments(tx kv.Tx, rows []kv.KeyValue) error {
 	return m.visitOrders(tx, rows, func(_ kv.Reader, o *history.Order, unindexed *history.Rows) error {
-		o.History.Format7 = true
 		unindexed.IndexPayments(tx, m.db.Now(), o.History)
 		return nil
 	})

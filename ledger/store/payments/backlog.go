@@ -23,11 +23,6 @@ func (s *Store) notifyPayment(ctx context.Context, k Key, n payment.Notice, deci
 				tx.Get(s.keys.Channel(k.Tenant, name)) // the transaction caches the result for readChannel
 			}
 		}
-		if n.Report != nil && n.Report.Result == payment.ResultDeclined {
-			if err := s.db.Require(tx, schema.Format4, "a declined payment"); err != nil {
-				return err
-			}
-		}
 		return d.apply(tx, a)
 	})
 	if prefetch {
@@ -49,16 +44,11 @@ func (s *Store) readBacklog(r kv.Reader, k Key) func() (payment.Backlog, error) 
 	}
 }
 
-// deferNotice handles a rejected decision. If the only problem is that the notice arrived early, and the store has
-// format 3, deferNotice returns a function that adds the notice to the backlog. Otherwise it returns the rejection. The
-// results have the same meaning as those of runDecision. p is nil if the payment is not registered.
+// deferNotice handles a rejected decision. If the only problem is that the notice arrived early, deferNotice returns a
+// function that adds the notice to the backlog. Otherwise it returns the rejection. The results have the same meaning as
+// those of runDecision. p is nil if the payment is not registered.
 func (d *paymentTxn) deferNotice(tx kv.Tx, p *payment.Payment, rejection *ledger.Rejection) (*payment.Payment, func() error, error) {
 	if !d.notice.Early(p, rejection) {
-		return nil, nil, rejection
-	}
-	if hasFormat3, err := d.store.db.AtLeast(tx, schema.Format3).Wait(); err != nil {
-		return nil, nil, err
-	} else if !hasFormat3 {
 		return nil, nil, rejection
 	}
 	old, err := d.backlog()

@@ -13,45 +13,29 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// readOrder reads the payments of an order into view, and from store format 4 on its history.
+// readOrder reads the payments and the history of an order into view.
 func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err error) {
 	s := d.store
-	gate, amountsGate := s.db.AtLeast(tx, schema.Format4), s.db.AtLeast(tx, schema.Format6)
-	accountGate := s.db.AtLeast(tx, schema.Format7)
 	db.Prefetch(tx, s.keys.Meta(schema.MetaIncarnation)) // for announce
 	d.history = history.ReadOrder(s.keys, tx, d.key.Tenant, order)
 	awaitGuard := d.readGuard(tx)
+
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {
 		return err
-	}
-	format4, err := gate.Wait()
-	switch {
-	case err != nil:
-		return err
-	case !format4 && d.start != nil && d.start.Revision != 0:
-		return s.db.Require(tx, schema.Format4, "a payment with a revision")
-	case !format4:
-		return nil
 	}
 	if err := d.history.Adopt(); err != nil {
 		return err
 	}
+
 	view.History = d.history.History
-	if view.History.Format6, err = amountsGate.Wait(); err != nil {
-		return err
-	}
-	view.History.Format7, err = accountGate.Wait()
-	if err != nil {
-		return err
-	}
 	return awaitGuard()
 }
 
 // tellHistory passes the payment's new state to its order's history. old is its previous state, or nil. A payment that
-// began before the format was raised has no binding, and keeps the rules that it began under.
+// began before store format 4 has no binding, and keeps the rules that it began under.
 func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Payment) {
 	p, h := &d.result.Payment, view.History
-	if h == nil || old != nil && h.Payment(p.ID) == nil {
+	if old != nil && h.Payment(p.ID) == nil {
 		return
 	}
 
@@ -65,22 +49,20 @@ func (d *paymentTxn) tellHistory(tx kv.Tx, view *payment.View, old *payment.Paym
 
 	if m := p.Message(); old == nil || old.Message() != m {
 		m.Cause.By, m.Cause.Resent = d.actor, d.resent
-		if h.Format6 && m.Outcome == revision.Succeeded {
+		if m.Outcome == revision.Succeeded {
 			m.Amount = revision.AmountOf(&p.Amount, p.Currency, p.Revision)
 		}
 		d.history.Record(tx, d.now, m)
 		d.result.Unsettled = d.history.Unsettled()
 	}
 
-	if h.Format6 && len(p.Refunds)+len(h.Registered) > 0 && !d.history.Overfull {
+	if len(p.Refunds)+len(h.Registered) > 0 && !d.history.Overfull {
 		d.history.Store(tx, d.now, tellRefunds(view, p))
 		d.result.Unsettled = d.history.Unsettled()
 	}
 
-	if d.store.db.KnownFormat() >= schema.Format8 {
-		for i := range p.Refunds {
-			tx.Set(d.store.keys.RefundedOrders(p.Tenant, p.Refunds[i].ID).Str(p.Order), nil)
-		}
+	for i := range p.Refunds {
+		tx.Set(d.store.keys.RefundedOrders(p.Tenant, p.Refunds[i].ID).Str(p.Order), nil)
 	}
 }
 
@@ -89,7 +71,7 @@ func tellRefunds(view *payment.View, p *payment.Payment) (work bool) {
 	h, refunds := view.History, p.Refunds
 
 	// What only a statement has told the payment may be a refund that the shop has told the order.
-	if h.Format7 && h.Funding().HasAccount() && len(p.Booked) > 0 {
+	if h.Funding().HasAccount() && len(p.Booked) > 0 {
 		registered, rows := view.SplitRefunds(p)
 
 		var fits bool
@@ -134,7 +116,7 @@ func (d *paymentTxn) announce(tx kv.Tx, view *payment.View, old *payment.Payment
 	p := &d.result.Payment
 	outcome := p.Message().Outcome
 	decided := outcome == revision.Succeeded || outcome == revision.Failed
-	if view.History == nil || !decided || old != nil && old.Message().Outcome == outcome {
+	if !decided || old != nil && old.Message().Outcome == outcome {
 		return nil
 	}
 	m := event.Milestone{
@@ -171,7 +153,7 @@ func (d *paymentTxn) followRefund(tx kv.Tx, view *payment.View, wasRefunded bool
 	if refunded {
 		err = d.store.facts.ReopenPaymentFacts(tx, d.now, p.Tenant, p.Order)
 	}
-	if err != nil || view.History == nil {
+	if err != nil {
 		return err
 	}
 	return d.store.facts.FollowFullRefund(tx, d.now, p.Tenant, p.Order, refunded)

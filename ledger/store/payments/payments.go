@@ -225,7 +225,7 @@ func (d *paymentTxn) runDecision(tx kv.Tx, a kv.Attempt) (p *payment.Payment, wr
 			return err
 		}
 		if p == nil {
-			d.result.Payment.Spread = s.db.Spreads()
+			d.result.Payment.Spread = true
 		}
 		d.written = schema.EncodePayment(&d.result.Payment)
 		wasRefunded := refundedInFull(view.All, view.History)
@@ -322,15 +322,10 @@ func (s *Store) enqueueQueries(tx kv.Tx, view *payment.View, c *payment.Change) 
 
 // recordCart starts reading the order of a payment that is new, or moves. The returned function waits for the read and
 // records what the payment buys. If the order has revisions, it brings the current one up to date. Otherwise it writes a
-// new payment's cart, a snapshot of the order's benefits, unless the store format is below 3 or the order has more than
-// fact.MaxLines benefits.
+// new payment's cart, a snapshot of the order's benefits, unless the order has more than fact.MaxLines benefits.
 func (s *Store) recordCart(tx kv.Tx, r *payment.Request, moves bool) func(*revision.History) error {
-	format3, awaitOrder := s.db.AtLeast(tx, schema.Format3), s.facts.ReadOrder(tx, r.Tenant, r.Order)
+	awaitOrder := s.facts.ReadOrder(tx, r.Tenant, r.Order)
 	return func(h *revision.History) error {
-		hasFormat3, err := format3.Wait()
-		if err != nil {
-			return err
-		}
 		v, err := awaitOrder()
 		switch {
 		case err != nil:
@@ -340,7 +335,7 @@ func (s *Store) recordCart(tx kv.Tx, r *payment.Request, moves bool) func(*revis
 		case v.More:
 		case h.Started():
 			revision.Settle(h, revision.BenefitsOf(v.Reservations)).Amend()
-		case hasFormat3 && !moves:
+		case !moves:
 			tx.Set(s.keys.Cart(r.Tenant, r.Order, r.ID), schema.EncodeCart(v.Cart()))
 		}
 		return nil

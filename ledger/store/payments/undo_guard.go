@@ -36,7 +36,7 @@ func (d *paymentTxn) readGuard(tx kv.Tx) func() error {
 }
 
 func (g *undoGuard) applies(h *revision.History) bool {
-	return g.policy != nil && len(g.policy.Rules) > 0 && h.Funding().HasAccount() && h.Format7
+	return g.policy != nil && len(g.policy.Rules) > 0 && h.Funding().HasAccount()
 }
 
 // book is like [payment.View.Bookings], but rejects each booking that acts as an undo which needs approval.

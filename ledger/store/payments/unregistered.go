@@ -34,11 +34,6 @@ func (s *Store) BookOnOrders(
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		changes, rejections = make([]payment.Change, len(bookings)), make([]*ledger.Rejection, len(bookings))
 
-		raised, err := s.db.AtLeast(tx, schema.Format7).Wait()
-		if err != nil || !raised {
-			return err
-		}
-
 		candidates, err := db.Gather(tx, bookings, func(r kv.Reader, b payment.Booking) ([]string, error) {
 			return s.ordersOf(r, tenant, channel, &b)
 		})
@@ -130,13 +125,7 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 		orders = append(orders, &accountOrder{Order: history.ReadOrder(s.keys, r, tenant, id), tenant: tenant, id: id})
 	}
 
-	gate := s.db.AtLeast(r, schema.Format8)
 	policy, err := approvals.AwaitPolicy(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)
-	if err != nil {
-		return nil, err
-	}
-
-	format8, err := gate.Wait()
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +143,6 @@ func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders [
 		case err != nil:
 			return nil, err
 		case o.History.Funding().HasAccount():
-			o.History.Format7, o.History.Format8 = true, format8
 			o.cases, o.gap = o.currentCases(), o.standing().OpenGap
 		case slices.ContainsFunc(o.benefits, func(res *ledger.Reservation) bool { return res.Archive != 0 }):
 			o.obstacle = "is archived"

@@ -19,8 +19,7 @@ import (
 // pendingOrder holds the in-flight reads of an order.
 type pendingOrder struct {
 	schema.OrderRows
-	cases                     kv.Rows
-	format6, format7, format8 db.Gate
+	cases kv.Rows
 	// tenantHasPayments reports whether the tenant records payments. If it does, the imported order file is also compared
 	// with the payments. The function is nil if there is no order file.
 	tenantHasPayments func() (bool, error)
@@ -76,7 +75,6 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 	}
 	payments, carts, facts, caseRows, histories := tables[0], tables[1], tables[2], tables[3], tables[4]
 	pending, hasPayments := make([]pendingOrder, len(orders)), map[string]func() (bool, error){}
-	format6, format7, format8 := r.db.AtLeast(tx, schema.Format6), r.db.AtLeast(tx, schema.Format7), r.db.AtLeast(tx, schema.Format8)
 	for i, k := range orders {
 		reservations := r.readReservations(tx, opts, k)
 		if opts.Files[k] != nil && hasPayments[k.Tenant] == nil {
@@ -87,22 +85,17 @@ func (r *Reconciler) startReads(tx kv.Reader, opts Look, orders ...Key) ([]pendi
 		if !opts.inline[k] {
 			rows.Row = tx.Get(r.keys.Order(k.Tenant, k.Order))
 		}
-		pending[i] = pendingOrder{rows, caseRows[i], format6, format7, format8, hasPayments[k.Tenant]}
+		pending[i] = pendingOrder{rows, caseRows[i], hasPayments[k.Tenant]}
 	}
 	return pending, nil
 }
 
-// checkHasPayments starts the reads that determine whether a tenant has any payment. Below store format 3 the result is
-// always false, because such a store cannot hold a case for a payment mismatch.
+// checkHasPayments starts the reads that determine whether a tenant has any payment.
 func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool, error) {
-	format3, firstPayment := r.db.AtLeast(tx, schema.Format3), tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
+	firstPayment := tx.Range(r.keys.AllPayments(tenant), kv.RangeOptions{Limit: 1})
 	return sync.OnceValues(func() (bool, error) {
 		rows, _, err := firstPayment.Wait()
-		if err != nil {
-			return false, err
-		}
-		supported, err := format3.Wait()
-		return supported && len(rows) > 0, err
+		return len(rows) > 0, err
 	})
 }
 
@@ -110,21 +103,6 @@ func (r *Reconciler) checkHasPayments(tx kv.Reader, tenant string) func() (bool,
 func (r *Reconciler) awaitOrder(k Key, pending pendingOrder) (*order, error) {
 	o := &order{Order: difference.Order{Tenant: k.Tenant, ID: k.Order}}
 	err := r.keys.DecodeOrder(&o.Order, pending.OrderRows)
-	if err != nil {
-		return nil, err
-	}
-
-	raised, err := pending.format6.Wait()
-	if err != nil {
-		return nil, err
-	}
-	o.BeforeFormat6 = !raised
-
-	if o.History.Format7, err = pending.format7.Wait(); err != nil {
-		return nil, err
-	}
-
-	o.History.Format8, err = pending.format8.Wait()
 	if err != nil {
 		return nil, err
 	}

@@ -114,13 +114,13 @@ func (s *Reports) eachPage(ctx context.Context, q *Query, visit func([]views.Bud
 	return nil
 }
 
-// finalizeTenant validates the cutoff, and finalizes it for the whole tenant. It returns false if each budget must be
-// finalized instead: in an earlier store format, and for a single budget, which need not disturb the others.
+// finalizeTenant validates the cutoff, and finalizes it for the whole tenant. It returns false for a single budget,
+// which must be finalized by itself, so that it does not disturb the others.
 func (s *Reports) finalizeTenant(ctx context.Context, q *Query) (bool, error) {
 	if !q.Budget.IsZero() {
 		return false, s.CheckCutoff(q.Cutoff)
 	}
-	return s.views.FinalizeTenant(ctx, q.Tenant, q.Cutoff)
+	return true, s.views.FinalizeTenant(ctx, q.Tenant, q.Cutoff)
 }
 
 // finalize finalizes the cutoff in the budgets that q selects.

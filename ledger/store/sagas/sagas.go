@@ -94,10 +94,7 @@ func (s *Store) changeSaga(ctx context.Context, d DueSaga, change Change) (next 
 			return rej
 		}
 		if !exists {
-			next.Spread = s.db.Spreads()
-			if err := s.requireFormat(tx, next.Definition); err != nil {
-				return err
-			}
+			next.Spread = true
 		}
 		if calls, err = s.advance(tx, now, next); err != nil {
 			return err
@@ -129,16 +126,12 @@ func (s *Store) advance(tx kv.Tx, now time.Time, sg *saga.Saga) (calls []saga.Ca
 			return nil, err
 		}
 		phase := sg.Phase
-		due, anyRejected, err := s.rejectEarlyQuotes(tx, now, sg, sg.Advance(now))
-		if err != nil {
-			return nil, err
-		}
-		directCalls, anyDone, err := s.enqueueCalls(tx, now, due)
+		directCalls, anyDone, err := s.enqueueCalls(tx, now, sg.Advance(now))
 		if err != nil {
 			return nil, err
 		}
 		calls = append(calls, directCalls...)
-		repeat = anyRejected || anyDone || phase != sg.Phase // a rollback may make pending tasks obsolete
+		repeat = anyDone || phase != sg.Phase // a rollback may make pending tasks obsolete
 	}
 	return calls, nil
 }

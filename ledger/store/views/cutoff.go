@@ -74,27 +74,20 @@ func (s *Views) FinalizeAll(ctx context.Context, budgets []Budget, cutoff time.T
 	})
 }
 
-// FinalizeTenant is like Finalize for all of a tenant's budgets, including future ones, and writes at most one row. Below
-// store format 5 it does nothing and returns false, because nodes of earlier releases do not read that row.
-func (s *Views) FinalizeTenant(ctx context.Context, tenant string, cutoff time.Time) (done bool, err error) {
+// FinalizeTenant is like Finalize for all of a tenant's budgets, including future ones, and writes at most one row.
+func (s *Views) FinalizeTenant(ctx context.Context, tenant string, cutoff time.Time) error {
 	if err := s.CheckCutoff(cutoff); err != nil {
-		return false, err
+		return err
 	}
 
 	final, key := finalTime(cutoff), s.keys.TenantCutoff(tenant)
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		gate, row := s.db.AtLeast(tx, schema.Format5), tx.Get(key)
-		if done, err = gate.Wait(); !done {
-			return err
-		}
-
-		stored, err := schema.AwaitCutoff(row)
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		stored, err := schema.AwaitCutoff(tx.Get(key))
 		if err == nil && !isFinal(stored, final, s.db.Now()) {
 			tx.Set(key, schema.Plus(final.UnixMilli()))
 		}
 		return err
 	})
-	return done, err
 }
 
 // finalTime rounds a cutoff up to a whole second.

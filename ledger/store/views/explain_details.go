@@ -172,7 +172,7 @@ func describeSplit(a *ledger.Attempt, alloc *Allocation, s *ledger.Split) string
 	return b.String()
 }
 
-// payerOf names what pays for an attempt. Below store format 5, an attempt does not record that a wallet does.
+// payerOf names what pays for an attempt. An attempt from before store format 5 does not record that a wallet does.
 func payerOf(a *ledger.Attempt) string {
 	switch {
 	case a.Charge == nil:

@@ -113,7 +113,7 @@ func needsRecords(c casefile.Case) bool {
 // readRecords reads what [Explanation.Repair] needs for those cases.
 func (s *Views) readRecords(ctx context.Context, ex *Explanation, tenant string, open []casefile.Case) error {
 	return s.db.Read(ctx, func(r kv.Reader) (err error) {
-		format7, file := s.db.AtLeast(r, schema.Format7), r.Get(s.keys.OrderFile(tenant, ex.Order))
+		file := r.Get(s.keys.OrderFile(tenant, ex.Order))
 
 		rows := history.ReadPlaces(s.keys, r, tenant, ex.Order)
 		rows.Payments = s.keys.OrderPayments(r, tenant, ex.Order)
@@ -127,8 +127,8 @@ func (s *Views) readRecords(ctx context.Context, ex *Explanation, tenant string,
 		}
 		ex.payments.Facts, ex.payments.History = o.Facts, o.History
 
-		if o.History.Format7, err = format7.Wait(); err != nil || !o.HasAccount() {
-			return err
+		if !o.HasAccount() {
+			return nil
 		}
 		if o.File, err = schema.AwaitOrderFile(file); err != nil {
 			return err

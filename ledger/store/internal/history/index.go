@@ -12,10 +12,6 @@ import (
 
 // IndexPayments brings the keys of h in [schema.Commits] up to date. Call it before Write.
 func (s *Rows) IndexPayments(tx kv.Tx, now time.Time, h *revision.History) {
-	if !h.Format7 {
-		return
-	}
-
 	for i := range h.Payments {
 		p := &h.Payments[i]
 		needsKey := p.Outcome == revision.Succeeded && !p.Anonymous && !p.IsRegistered()
@@ -37,8 +33,7 @@ func (s *Rows) IndexPayments(tx kv.Tx, now time.Time, h *revision.History) {
 	}
 }
 
-// IndexRefunds lets the search find the order by the refunds that h has gained since it was read. The store must have
-// format 8.
+// IndexRefunds lets the search find the order by the refunds that h has gained since it was read.
 func (s *Rows) IndexRefunds(tx kv.Tx, h *revision.History) {
 	for i := s.refunds; i < len(h.Refunds); i++ {
 		tx.Set(s.keys.RefundedOrders(s.tenant, h.Refunds[i].ID).Str(s.id), nil)

@@ -230,26 +230,20 @@ func (s *Rows) flushOrders() {
 		}
 
 		before := o.stored.Value
-		refunded := o.History != nil && len(o.History.Refunds) > 0
+		refunded := len(o.History.Refunds) > 0
 		isNew := before == nil && (refunded || o.Revision > 0 || o.Pending != nil || o.Commits != nil || o.History.Started())
 		changed := isNew || before != nil && o.changed(before)
 
-		if o.History != nil {
-			o.history.IndexPayments(s.tx, s.now, o.History)
+		o.history.IndexPayments(s.tx, s.now, o.History)
+		o.history.IndexRefunds(s.tx, o.History)
 
-			// A history moves into the row only when that is written anyway.
-			inline := history.IsInline(before) || changed && o.History.Format5
-			rowChanged := o.history.Write(s.tx, o.History, &o.Row, inline)
-			changed = changed || rowChanged
-		}
-		if o.History != nil && o.History.Format8 {
-			o.OwnPartition = o.OwnPartition || o.unannounced
-			o.history.IndexRefunds(s.tx, o.History)
-			if changed {
-				o.Stamp()
-			}
-		}
-		if changed {
+		// A history moves into the row only when that is written anyway.
+		inline := history.IsInline(before) || changed
+		rowChanged := o.history.Write(s.tx, o.History, &o.Row, inline)
+
+		o.OwnPartition = o.OwnPartition || o.unannounced
+		if changed || rowChanged {
+			o.Stamp()
 			s.putRow(o)
 		}
 	}

@@ -8,15 +8,15 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// This file holds the CommitOrder of store format 3, which has no history of revisions. It also completes such a commit
-// after the format is raised.
+// This file holds the CommitOrder that the order's history does not record, because the order has no revision. Store
+// format 3 kept no histories, so these phases also complete a commit that it has left pending, and answer its retries.
 
-// followsFormat3 reports whether a CommitOrder in a later format is still answered here: the order has no revision that
-// a history could start from, or the command is the retry of a commit from before the format was raised.
-func followsFormat3(c call) bool { return !c.History.Started() || repeatsCommit(&c.Row, c.command) }
+// isUnrecordedCommit reports whether the order has no revision that a history could start from, or the command is the
+// retry of an unrecorded commit.
+func isUnrecordedCommit(c call) bool { return !c.History.Started() || repeatsCommit(&c.Row, c.command) }
 
-// beginFormat3Commit runs the checks of a CommitOrder that do not depend on a budget.
-func beginFormat3Commit(c call) (*Change, error) {
+// beginUnrecordedCommit runs the checks of a CommitOrder that do not depend on a budget.
+func beginUnrecordedCommit(c call) (*Change, error) {
 	if repeatsCommit(&c.Row, c.command) {
 		return nil, nil
 	}
@@ -28,8 +28,8 @@ func beginFormat3Commit(c call) (*Change, error) {
 	var refusals refusalList
 	anyDue := false
 	for _, res := range c.Benefits {
-		refusals.add(res.Key.Benefit, checkFormat3Commit(p, res))
-		_, due := format3CommitID(p, revision.InCart(res))
+		refusals.add(res.Key.Benefit, checkUnrecordedCommit(p, res))
+		_, due := unrecordedCommitID(p, revision.InCart(res))
 		anyDue = anyDue || due
 	}
 
@@ -92,8 +92,8 @@ func recordCommit(row *Row, c *ledger.Command) {
 // cannot be told from a new commit.
 func identifiesCommit(c *ledger.Command) bool { return c.ID != "" || c.Order.Revision != 0 }
 
-// checkFormat3Commit returns a rejection if a benefit cannot be committed.
-func checkFormat3Commit(p *Change, res *ledger.Reservation) *ledger.Rejection {
+// checkUnrecordedCommit returns a rejection if a benefit cannot be committed.
+func checkUnrecordedCommit(p *Change, res *ledger.Reservation) *ledger.Rejection {
 	a := revision.InCart(res)
 	if a != nil && a.State == ledger.StateReleased {
 		return &ledger.Rejection{
@@ -110,15 +110,15 @@ func checkFormat3Commit(p *Change, res *ledger.Reservation) *ledger.Rejection {
 	if a == nil {
 		return checkQuoteOutsideCart(res)
 	}
-	if _, due := format3CommitID(p, a); !due {
+	if _, due := unrecordedCommitID(p, a); !due {
 		return nil
 	}
 	return checkQuoteSum(b.Quote, revision.Taken(a)+a.Leg.Lapsed)
 }
 
-// format3CommitID returns the command ID under which p commits attempt a, which may be nil, and whether there is
+// unrecordedCommitID returns the command ID under which p commits attempt a, which may be nil, and whether there is
 // anything to commit.
-func format3CommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
+func unrecordedCommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
 	unspent := a != nil && (isHeld(a) || a.State == ledger.StateExpired || a.Leg.Lapsed > 0)
 	if !unspent {
 		return "", false
@@ -135,13 +135,13 @@ func format3CommitID(p *Change, a *ledger.Attempt) (id string, due bool) {
 	return revision.AnonymousID(p.Revision), paysIncrease
 }
 
-// format3CommitSteps returns the steps of CommitLate or Commit. Expired holds go first, because only their commits can
+// unrecordedCommitSteps returns the steps of CommitLate or Commit. Expired holds go first, because only their commits can
 // be rejected.
-func format3CommitSteps(o *Order) (steps []ledger.Command) {
+func unrecordedCommitSteps(o *Order) (steps []ledger.Command) {
 	p := o.Pending
 	for _, res := range o.Benefits {
 		a := revision.InCart(res)
-		id, due := format3CommitID(p, a)
+		id, due := unrecordedCommitID(p, a)
 		inPhase := isHeld(a) == (p.Phase == Commit)
 		if !due || !inPhase {
 			continue
@@ -157,7 +157,7 @@ func format3CommitSteps(o *Order) (steps []ledger.Command) {
 	return steps
 }
 
-func endFormat3Commit(o *Order, refusals []ledger.Refusal) outcome {
+func endUnrecordedCommit(o *Order, refusals []ledger.Refusal) outcome {
 	if len(refusals) == 0 {
 		recordCommit(&o.Row, &o.Pending.Command)
 	}
