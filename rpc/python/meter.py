@@ -2,8 +2,6 @@
 
 Each call is held in Coffer before it starts. What it owes is written to a SQLite file as it runs, and a background task
 settles it from there. So neither a cancelled request, nor an outage of Coffer, nor a crash of the process loses a charge.
-
-Below store format 9, the meter bills without tokens, and a difference needs room like any new charge.
 """
 
 from __future__ import annotations

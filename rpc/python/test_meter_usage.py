@@ -102,14 +102,13 @@ class Delivered(UsageCase):
     async def cases(self):
         return (await self.coffer.cases.list_cases(state="CASE_STATE_OPEN"))["cases"]
 
-    def older_server(self, reason):
-        """Rejects the fields that a server of release 0.8.0, or a store before format 9, does not accept."""
+    def rejecting_usage(self):
+        """Rejects the usage of each bill as invalid."""
         def rejecting(send):
             async def request(**fields):
-                is_unknown = fields.get("usage") and reason == "INVALID_ARGUMENT"
-                if fields.get("delivered") or is_unknown:
-                    raise CofferError({"code": "failed_precondition", "reason": reason}, 1, False)
-                return await send(**{**fields, "usage": None})
+                if fields.get("usage"):
+                    raise CofferError({"code": "invalid_argument", "reason": "INVALID_ARGUMENT"}, 1, False)
+                return await send(**fields)
 
             return request
 
@@ -149,22 +148,11 @@ class Delivered(UsageCase):
         await self.assert_billed(150, TOKENS)
         self.assertEqual(await self.cases(), [])
 
-    async def test_an_older_server_bills_without_tokens(self):
-        for calls, reason in enumerate(["UPGRADE_REQUIRED", "INVALID_ARGUMENT"], 1):
-            with self.older_server(reason), self.assertLogs("meter"):
-                for count in 0, 5, 10:
-                    await self.state(await self.use(count), 10, USAGE)
-                await self.assert_billed(30 * calls, {})
-
-    async def test_a_difference_that_an_older_server_rejects_is_listed_until_it_is_written_off(self):
-        await self.limit_to(60)
-        charge = await self.use(10)
-        with self.older_server("UPGRADE_REQUIRED"), self.assertLogs("meter"):
-            await self.state(charge, 90)
-        self.assertEqual(self.meter.unsettled(), {charge: 80})
-
-        await self.state(charge, 10)
-        await self.assert_spent(10)
+    async def test_a_call_whose_usage_is_rejected_is_billed_without_tokens(self):
+        with self.rejecting_usage(), self.assertLogs("meter"):
+            for count in 0, 5, 10:
+                await self.state(await self.use(count), 10, USAGE)
+            await self.assert_billed(30, {})
 
 
 class ChangedWallets(UsageCase):

@@ -4,8 +4,7 @@
  * Each call is held in Coffer before it starts. What it owes is appended to a plain file as it runs, and `run` settles it
  * from there. So neither an aborted request, nor an outage of Coffer, nor a crash of the process loses a charge.
  *
- * This meter does not correct a settled call: the first cost to reach Coffer stands. Below store format 9, it bills without
- * tokens, and what a cost exceeds its hold by may have to wait for that format.
+ * This meter does not correct a settled call: the first cost to reach Coffer stands.
  *
  * To run the tests, use `npm run test:credits` in rpc/typescript.
  */

@@ -104,23 +104,21 @@ export class Ledger {
     }
   }
 
-  /** Holds the next revision. A store takes priced lines from format 7 on, and totals and types from format 6 on. */
+  /** Holds the next revision. */
   private async revise(order: Order, recorded: Recorded, wanted: Benefit[], totalMinor?: bigint) {
     const { reservations } = this.coffer;
     const revision = recorded.revision + 1n;
     const cart = { orderId: order.code, revision, currency: order.currencyCode, attributes: this.attributes(order), ttl: this.ttl, net: true };
     const benefits = unspent(recorded, wanted);
 
-    const holdUntyped = () => reservations.holdOrder({ ...cart, benefits: benefits.map((b) => ({ ...b, codeType: undefined })) });
-    const holdUnpriced = () => reservations.holdOrder({ ...cart, benefits, totalMinor }).catch(onOlderStore(holdUntyped));
     const paidWithoutLines = recorded.paid && !recorded.purchase;
     if (totalMinor === undefined || paidWithoutLines) {
-      return holdUnpriced();
+      return reservations.holdOrder({ ...cart, benefits, totalMinor });
     }
 
     const { lines, quotes } = pricedCartOf(order, wanted, totalMinor);
     const quoted = benefits.map((b) => ({ ...b, quote: quotes.get(b.benefitKey) }));
-    return reservations.holdOrder({ ...cart, benefits: quoted, totalMinor, lines }).catch(onOlderStore(holdUnpriced));
+    return reservations.holdOrder({ ...cart, benefits: quoted, totalMinor, lines });
   }
 
   /** Reports what the shopper is owed, and what the bank has given back. `state` is the one that the order has or enters. */
@@ -256,11 +254,6 @@ function totalToCommit(order: Order, { benefits }: Recorded, wanted: Benefit[]):
 
 function acceptedFor(order: Order, wanted: Benefit[]): bigint {
   return bankShareOf(order) + sum(wanted.map((b) => b.amountMinor));
-}
-
-/** Returns a handler of errors that makes another call if the store's format is too old for the first. */
-function onOlderStore<T>(call: () => Promise<T>): (error: unknown) => Promise<T> {
-  return (error) => (error instanceof CofferError && error.reason === "UPGRADE_REQUIRED" ? call() : Promise.reject(error));
 }
 
 function customerOf({ customerId }: Order): Record<string, string> {
