@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
 
@@ -81,25 +80,7 @@ func (e *Executor) mayForward(c *chain) bool {
 
 	t := c.next()
 	tooRareToForward := unrouted(t.bucket) || t.cmd.Op.OnBudget()
-	if tooRareToForward {
-		return false
-	}
-
-	return e.store.DB().KnownFormat() >= formatToForward(&t.cmd)
-}
-
-// formatToForward returns the store format from which on every peer knows the fields of c. An older peer would refuse them,
-// together with the other commands in the same request.
-func formatToForward(c *ledger.Command) uint64 {
-	namesDate := c.Order != nil && !c.Order.CollectBy.IsZero()
-
-	switch {
-	case c.Usage != nil, c.Delivered, c.Order.SellsGiftCard(), c.Order.StatesTax(), namesDate:
-		return schema.Format9
-	case c.Grant != nil:
-		return schema.Format6
-	}
-	return 0
+	return !tooRareToForward
 }
 
 func (e *Executor) isContendedWallet(id ledger.BudgetID) bool {

@@ -237,7 +237,7 @@ func (v *visit) checkCampaign(c *launch.Launch) error {
 		}
 	}
 
-	if c.NeedsStoredDiscount() {
+	if c.Budget.GetDiscount() != nil {
 		return v.checkDiscountAllowed(c.Budget.GetBudget(), c.Budget.GetDiscount())
 	}
 	return nil

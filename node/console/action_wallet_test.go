@@ -12,7 +12,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -61,7 +60,7 @@ func (b *browser) preview(p *page, values ...string) *page {
 
 func TestGrantNameStaysOutOfURLs(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.Format5)
+	d := newDesk(t)
 	d.grantTwice()
 
 	wallet := d.b.open("wallet?id=w")
@@ -96,7 +95,7 @@ func TestGrantNameStaysOutOfURLs(t *testing.T) {
 
 func TestTakeBackAcceptsAGrantName(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.Format5)
+	d := newDesk(t)
 	d.grantTwice()
 
 	form := d.b.open("take-back?id=w&grant=" + url.QueryEscape(anasStreet))
@@ -107,7 +106,7 @@ func TestTakeBackAcceptsAGrantName(t *testing.T) {
 
 func TestTakeBackSpentCreditsAndUndo(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.Format6)
+	d := newDesk(t)
 	d.grantTwice()
 	d.must(d.api.Charge(context.Background(), &cofferv1.ChargeRequest{JobId: "j", Wallet: "w", AmountMinor: 1800, Currency: "BRL"}))
 

@@ -15,7 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -33,7 +32,7 @@ func (d desk) sellCard(m *cofferv1.SellGiftCardRequest) (wallet, codeID string) 
 
 func TestCardsPageAddsUp(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	card, err := d.api.SellGiftCard(ctx, &cofferv1.SellGiftCardRequest{
 		Wallet: "card", IdempotencyKey: "order-77", AmountMinor: 10000, Currency: "BRL", PriceMinor: new(int64(8000)),
 	})
@@ -69,7 +68,7 @@ func TestCardsStatementKeepsItsPast(t *testing.T) {
 
 func TestGiftCardHasOneName(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	wallet, codeID := d.sellCard(&cofferv1.SellGiftCardRequest{Code: printedCard, Customer: "c-1"})
 	d.must(d.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
 		OrderId: "o", Customer: "c-1", Currency: "BRL", Codes: []string{printedCard},
@@ -105,7 +104,7 @@ func TestGiftCardHasOneName(t *testing.T) {
 
 func TestListOfGiftCards(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	d.b.open("cards").has(t, "There are no gift cards yet.")
 
 	end := timestamppb.New(time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC))
@@ -133,7 +132,7 @@ func TestListOfGiftCards(t *testing.T) {
 
 func TestCreditNeverLandsOnAnotherPersonsCard(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	d.sellCard(&cofferv1.SellGiftCardRequest{Code: printedCard, Wallet: "17"})
 
 	const refusal = "The wallet 17 is gift card …K7PA, which does not belong to this customer."

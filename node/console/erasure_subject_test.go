@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -53,7 +52,7 @@ func (d desk) wantErased(t *testing.T, order, text string) {
 
 func TestEraseGuestByAddress(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	addresses := map[string]string{"o-1": "zq9x@example.com", "o-2": "Zq9x@Example.com", "o-3": "zq9x+other@example.com"}
 	for order, address := range addresses {
 		d.must(d.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
@@ -87,7 +86,7 @@ func TestEraseFindsTheAttribute(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := newDesk(t, schema.MaxFormat)
+			d := newDesk(t)
 			d.chargeTeam(t, map[string]string{"team": "acme", c.attribute: c.value}, map[string]string{"team": "acme", c.attribute: "colleague"})
 
 			d.lookUpAndErase(t, c.query, c.form...)
@@ -101,7 +100,7 @@ func TestEraseFindsTheAttribute(t *testing.T) {
 
 func TestEraseTakesTheCustomerBeforeAMemberOfTheSameName(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.MaxFormat)
+	d := newDesk(t)
 	d.chargeTeam(t, map[string]string{"customer": "zq9x"}, map[string]string{"member": "zq9x"})
 	d.b.open("erase-customer?id=zq9x").has(t, "Other records have member=zq9x")
 
@@ -113,7 +112,7 @@ func TestEraseTakesTheCustomerBeforeAMemberOfTheSameName(t *testing.T) {
 
 func TestErasureOfNobodySaysSo(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.MaxFormat)
+	d := newDesk(t)
 
 	d.lookUpAndErase(t, "nobody@example.com")
 

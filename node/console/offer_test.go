@@ -8,8 +8,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -285,25 +283,6 @@ func TestRestrictedKeyIsOfferedNothingAutomatic(t *testing.T) {
 	o.browserOf(t, "marketing").perform(springPage, "change-discount", "automatic", "yes")
 	b.open(springPage).lacks(t, "Change the discount…")
 	b.open(changeSpring).lacks(t, ">Preview<")
-}
-
-func TestDiscountsBelowFormat9(t *testing.T) {
-	t.Parallel()
-	o := &office{world: &world{Store: storetest.NewAtFormat(t, schema.Format8)}}
-	o.mux = o.node(t)
-	o.at = serve(t, o.mux)
-	b := newBrowser(t, o.at)
-	const message = "only after an operator has upgraded the store to format 9"
-
-	for _, query := range []string{"offer=shipping&via=automatic", "offer=bundle&code=SAVE&buy=2&get=1", "code=SAVE&percent=10&except=sale"} {
-		b.open(newSpring+query).has(t, message, ">Preview<")
-	}
-
-	b.fill(b.open(newSpring+"offer=percent&via=shared&code=SAVE&percent=10")).has(t, "<b>10% off</b>")
-	b.perform(springPage, "add-codes", "code", "RADIO")
-	o.wantDue(9500, "SAVE")
-	o.wantDue(9500, "RADIO")
-	b.open(changeSpring).has(t, message)
 }
 
 func TestCodesFollowTheirCampaign(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -294,13 +293,6 @@ func TestSearchFindsAnAddressInAnyCase(t *testing.T) {
 		p.has(t, "order?id=basket", "order?id=short", "order?id=refused", "order?id=badcode")
 		p.omits(t, "order?id=other")
 	}
-}
-
-func TestSearchFindsAnAddressBeforeFormat5(t *testing.T) {
-	t.Parallel()
-	w := &world{Store: storetest.NewAtFormat(t, schema.Format4)}
-	s := newTill(w, serve(t, w.node(t)))
-	newBrowser(t, s.at).send("search", "q", "Ana@Example.com").has(t, "order?id=basket", "order?id=short")
 }
 
 func TestErasureReachesTheAddressOfARefusedOrder(t *testing.T) {

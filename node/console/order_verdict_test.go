@@ -9,7 +9,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -180,9 +179,9 @@ func TestRefundPreviewNamesWhatItLeavesOut(t *testing.T) {
 	b.send("show?view=refund-order", "id", "basket", sockUnits, "1", "reason", "torn").has(t, "Note: ", "no quote")
 }
 
-func TestOrderHasAdviceBeforeFormat6(t *testing.T) {
+func TestOrderHasAdvice(t *testing.T) {
 	t.Parallel()
-	w := &world{Store: storetest.NewAtFormat(t, schema.Format5)}
+	w := &world{Store: storetest.New(t)}
 	s := newTill(w, serve(t, w.node(t)))
 	b := newBrowser(t, s.at)
 

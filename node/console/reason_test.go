@@ -62,8 +62,15 @@ type desk struct {
 	api *client.Client
 }
 
-func newDesk(t *testing.T, format uint64) desk {
-	w := &world{Store: storetest.NewAtFormat(t, format)}
+func newDesk(t *testing.T) desk { return deskOf(t, storetest.New(t)) }
+
+// oldDesk has a store in which format 4 has given Ana a goodwill credit of 10.00, with the reason "first".
+func oldDesk(t *testing.T) desk {
+	return deskOf(t, storetest.OpenSaved(t, "testdata/goodwill-format-4.gz"))
+}
+
+func deskOf(t *testing.T, st *storetest.Store) desk {
+	w := &world{Store: st}
 	b := newBrowser(t, serve(t, w.node(t)))
 	return desk{w, b, w.client(b.at, "")}
 }
@@ -131,7 +138,7 @@ func (d desk) expectReason(wallet, want string) {
 
 func TestReasonsAreShownUntilErased(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.Format5), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	d.Must(storetest.Create("SPRING", 1, ledger.Policy{}))
 	d.b.fill(d.b.open("fund?id=SPRING"), "amount", "50", "reason", "for spring")
 	d.b.fill(d.b.open("fund?id=SPRING"), "amount", "50", "reason", "for "+anasMail)
@@ -163,9 +170,7 @@ func TestReasonsAreShownUntilErased(t *testing.T) {
 
 func TestGoodwillFindsItsWallet(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.Format4)
-	d.giveGoodwill(ana, "first")
-	d.RaiseFormat()
+	d := oldDesk(t)
 	d.giveGoodwill("bob", "first")
 	random := d.giveGoodwill("eve", "first", "naming", "Random").GetWallet()
 	if random == "eve" {
@@ -191,7 +196,7 @@ func TestGoodwillFindsItsWallet(t *testing.T) {
 // Neither a new store format nor an erasure makes a form take effect again.
 func TestFormWithReasonTakesEffectOnce(t *testing.T) {
 	t.Parallel()
-	d := newDesk(t, schema.Format4)
+	d := deskOf(t, storetest.NewAtFormat(t, schema.OldestFormat))
 	d.must(d.api.CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{Wallet: "w", Currency: "BRL"}))
 
 	before := d.b.open("grant?id=w&amount=1&reason=sorry")
@@ -212,7 +217,7 @@ func TestFormWithReasonTakesEffectOnce(t *testing.T) {
 
 func TestErasureWaitsForGoodwillThatAwaitsApproval(t *testing.T) {
 	t.Parallel()
-	d, ctx := newDesk(t, schema.MaxFormat), t.Context()
+	d, ctx := newDesk(t), t.Context()
 	wallet, err := d.Privacy.AssignWallet(ctx, tenant, ana)
 	d.must(nil, err)
 	d.must(d.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: "BRL"}))
@@ -238,19 +243,13 @@ func TestErasureWaitsForGoodwillThatAwaitsApproval(t *testing.T) {
 func TestErasureListsOldDataOnlyInOldStores(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
-		format      uint64
-		raise, want bool
+		open func(*testing.T) desk
+		want bool
 	}{
-		"new":    {format: schema.Format6},
-		"old":    {format: schema.Format4, want: true},
-		"raised": {format: schema.Format4, raise: true, want: true},
+		"new":      {open: newDesk},
+		"migrated": {open: oldDesk, want: true},
 	} {
-		w := newDesk(t, c.format)
-		if c.raise {
-			w.RaiseFormat()
-		}
-
-		remaining := strings.Join(w.eraseAna().Remaining, "\n")
+		remaining := strings.Join(c.open(t).eraseAna().Remaining, "\n")
 		for _, old := range []string{"before release 0.4.0", "before store format 5"} {
 			if got := strings.Contains(remaining, old); got != c.want {
 				t.Errorf("the %s store lists %q: %t, want %t", name, old, got, c.want)

@@ -46,9 +46,6 @@ type Launch struct {
 	Limits []*cofferv1.Limit
 	// Done is set by Check if an earlier launch has funded the campaign.
 	Done bool
-
-	// usesPayload is set if the codes get the discount as their payload, as they do below store format 9.
-	usesPayload bool
 }
 
 // LimitUses caps the campaign's uses, unless a number is 0. Unlike a code's terms, a limit counts all codes together.
@@ -130,15 +127,13 @@ func (l *Launch) checkSameCode(ctx context.Context, api API) error {
 	return err
 }
 
-// checkSameDiscount lets a repeat go on only with the discount of the first launch. If that launch has put the discount
-// into its codes, so does the repeat.
+// checkSameDiscount lets a repeat go on only with the discount of the first launch.
 func (l *Launch) checkSameDiscount(existing *cofferv1.Budget) error {
-	wanted, own := l.Budget.GetDiscount(), l.Codes.own
-	l.usesPayload = wanted != nil && (existing.GetDiscount() == nil || OwnPayload(own.GetTerms()) != "")
+	wanted := l.Budget.GetDiscount()
 
 	same := proto.Equal(existing.GetDiscount(), wanted)
-	if l.usesPayload {
-		same = l.payload() != "" && (own == nil || OwnPayload(own.GetTerms()) == l.payload())
+	if payload := l.earlierPayload(); payload != "" {
+		same = !wanted.GetAutomatic() && payload == discount.Payload(wanted)
 	}
 
 	if !same {
@@ -147,18 +142,13 @@ func (l *Launch) checkSameDiscount(existing *cofferv1.Budget) error {
 	return nil
 }
 
-// payload returns the payload by which the launch's codes can give its discount, or "" if they cannot.
-func (l *Launch) payload() string {
-	hasCodes := l.Codes.Shared != "" || l.Codes.Unique > 0
-	if !hasCodes || l.Budget.GetDiscount().GetAutomatic() {
+// earlierPayload returns the payload of the launch's shared code, if that stands for the discount. Before store format 9,
+// a launch put the discount there, and created the campaign without it.
+func (l *Launch) earlierPayload() string {
+	if l.Budget.GetDiscount() == nil {
 		return ""
 	}
-	return discount.Payload(l.Budget.GetDiscount())
-}
-
-// NeedsStoredDiscount reports whether the launch fails below store format 9, because no payload can give its discount.
-func (l *Launch) NeedsStoredDiscount() bool {
-	return l.Budget.GetDiscount() != nil && l.payload() == ""
+	return OwnPayload(l.Codes.own.GetTerms())
 }
 
 // Run launches a campaign that has passed Check. If the funding needs an approval, it returns that rejection.
@@ -168,14 +158,16 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 			return nil, err
 		}
 	}
-	if err := l.createBudget(ctx, api); err != nil {
+
+	budget := proto.CloneOf(l.Budget)
+	if l.earlierPayload() != "" {
+		budget.Discount = nil
+	}
+	if _, err := api.CreateBudget(ctx, budget); err != nil {
 		return nil, err
 	}
 
 	codes := l.Codes
-	if l.usesPayload {
-		codes.Payload = l.payload()
-	}
 	if codes.own != nil { // a repeat must not bring back a code that was revoked
 		codes.Shared = ""
 	}
@@ -183,23 +175,6 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 		return nil, err
 	}
 	return api.FundBudget(ctx, l.funding())
-}
-
-// createBudget creates the campaign with its discount, or sets usesPayload.
-func (l *Launch) createBudget(ctx context.Context, api API) error {
-	if !l.usesPayload {
-		_, err := api.CreateBudget(ctx, l.Budget)
-		mayNeedUpgrade := connect.CodeOf(err) == connect.CodeFailedPrecondition
-		if !mayNeedUpgrade || l.payload() == "" {
-			return err
-		}
-		l.usesPayload = true
-	}
-
-	plain := proto.CloneOf(l.Budget)
-	plain.Discount = nil
-	_, err := api.CreateBudget(ctx, plain)
-	return err
 }
 
 // funding has the campaign's ID in its key, because all budgets of a tenant share one set of keys.

@@ -87,13 +87,6 @@ func TestTokensSurviveUnknownCommits(t *testing.T) {
 	}
 }
 
-func TestKeysAndLoginsNeedFormat4(t *testing.T) {
-	s := storetest.NewAtFormat(t, schema.Format3)
-	_, err := apikeys.New(s.DB()).Create(t.Context(), webKey(), "ana")
-	storetest.WantCode(t, ledger.UpgradeRequired, err)
-	storetest.WantCode(t, ledger.UpgradeRequired, s.Cluster.OpenSession(t.Context(), [32]byte{}, schema.Session{Person: "ana"}))
-}
-
 const oneDay = 24 * time.Hour
 
 // keySite is a node's access control in fake time, with the key "web", which expires after 90 days.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -102,7 +101,7 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 // priceFromMemory returns a copy of a new cart whose code has its remembered terms, or nil if the code needs a check.
 func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, offers []offer) *pricing.Cart {
 	terms, remembered := s.terms.of(tenantOf(ctx), cart)
-	if !remembered || !s.peersAreCurrent() {
+	if !remembered {
 		return nil
 	}
 
@@ -112,12 +111,6 @@ func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartR
 		return nil
 	}
 	return copied
-}
-
-// peersAreCurrent reports whether all nodes know the internal fields that make a cart cheaper. An older node would refuse
-// them, together with the other commands that are forwarded in the same request.
-func (s *cartService) peersAreCurrent() bool {
-	return s.store.DB().KnownFormat() >= schema.Format9
 }
 
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
@@ -136,15 +129,11 @@ func (s *cartService) holdWhatFits(
 	refusals := cartRefusals{log: s.callLog}
 	for {
 		priced := cart.Price()
-		if !s.peersAreCurrent() {
-			dropLineDetails(priced.Hold)
-		}
-
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
 		if r != nil {
 			return nil, r
 		}
-		hold.Order.RenewsLazily = m.GetTtl() == nil && s.peersAreCurrent()
+		hold.Order.RenewsLazily = m.GetTtl() == nil
 		priced.StateTerms(&hold)
 
 		result, err := execute(ctx, s.ungated, hold)
@@ -166,13 +155,6 @@ func (s *cartService) holdWhatFits(
 			return nil, err
 		}
 		refusals.note(&hold, rejection)
-	}
-}
-
-// dropLineDetails removes what an older node would refuse, when the hold is forwarded or resent to it.
-func dropLineDetails(hold *cofferv1.HoldOrderRequest) {
-	for _, l := range hold.GetLines() {
-		l.GiftCard, l.TaxMinor = false, 0
 	}
 }
 

@@ -1,7 +1,6 @@
 package simulation
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -60,7 +59,6 @@ func startBuyers(a *agent) {
 		}
 		a.spawn(fmt.Sprint("o-buyer-", i), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod)
-			a.awaitFormat(4)
 			b := &buyer{card: card, order: &order{
 				agent: a, account: a.openAccount(a.topic), ttl: longHold, whole: true,
 				offers: []offer{{"shipping", shippingBudget}, {"coupon:A", couponBudget}, scarce, card},
@@ -69,16 +67,6 @@ func startBuyers(a *agent) {
 			b.shop()
 		})
 	}
-}
-
-// awaitFormat waits until the store has a format, or a later one.
-func (a *agent) awaitFormat(format uint32) {
-	operator := *a
-	operator.role = roleOperator
-	cluster := func(c *api, ctx context.Context, _ string) (*cofferv1.GetClusterResponse, error) {
-		return c.GetCluster(ctx)
-	}
-	a.until(fmt.Sprint("store format ", format), func() bool { return read(&operator, cluster, "the cluster").GetFormat() >= format })
 }
 
 // shop pays for a cart and then for up to two edits.

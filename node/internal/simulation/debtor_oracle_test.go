@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/long"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -150,7 +149,6 @@ func TestSimulationOfResentCollections(t *testing.T) {
 
 func resendCollections(a *agent) {
 	maps.Copy(a.features, map[string]bool{"lost answers": true, "duplicates": true})
-	a.awaitFormat(schema.Format9)
 	a.faulty.Store(true)
 
 	var all []*debtor

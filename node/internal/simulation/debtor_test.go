@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -60,7 +59,6 @@ func startDebtors(a *agent) {
 	for i := range debtors {
 		a.spawn(fmt.Sprint("debtor-", i), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod/2)
-			a.awaitFormat(schema.Format9)
 
 			d := newDebtor(newSolo(a))
 			all = append(all, d)
@@ -83,8 +81,6 @@ func newDebtor(s *solo) *debtor {
 
 // writeOffRest has a part of an order collected, and the rest written off. Few of the random debtors end that way.
 func writeOffRest(s *solo) {
-	s.awaitFormat(schema.Format9)
-
 	d := newDebtor(s)
 	d.collectWithin(nearDate)
 	d.collectPart()

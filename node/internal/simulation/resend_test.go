@@ -15,7 +15,6 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -186,7 +185,6 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 	for name, tc := range map[string]struct {
 		// idle is the time between the hold and the end of the backup.
 		idle                                  time.Duration
-		format                                int
 		unmarked, withoutRole, live, hasRival bool
 		// overtaken is set if an unmarked retry of the payment arrives first.
 		overtaken bool
@@ -201,11 +199,10 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 		"overtaken, too late": {overtaken: true, idle: longHold, want: isShort},
 		"not marked":          {unmarked: true, want: isShort},
 		"without the role":    {withoutRole: true, want: isShort},
-		"format 7":            {format: schema.Format7, want: isShort},
 	} {
 		configure := func(c *node.Config) {
 			keepEvents(c)
-			c.Restore.Wait, c.Cluster.MaxFormat = !tc.withoutRole, tc.format
+			c.Restore.Wait = !tc.withoutRole
 		}
 		t.Run(name, func(t *testing.T) {
 			withBackup(t, 0, configure, func(a *agent) {

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -57,7 +56,6 @@ func startPrepayer(a *agent) {
 	}
 
 	a.spawn("w-prepayer", a.home, roleOperator, func(a *agent) {
-		a.awaitFormat(schema.Format8)
 		w := a.createWalletIn(credits, "w-prepayer", 50, 0)
 		soon := a.now().Add(5 * time.Second)
 

@@ -10,7 +10,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/node"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -112,22 +111,6 @@ func TestWaitingStoreAnswersNoCart(t *testing.T) {
 
 		a.goLive()
 		must(a, (*api).HoldCart, cart)
-	})
-}
-
-func TestHoldCartRequiresFormat8(t *testing.T) {
-	withBackup(t, 0, func(c *node.Config) { c.Cluster.MaxFormat = schema.Format7 }, func(a *agent) {
-		s := newTabShopper(a)
-		plain := s.cartOf(1000)
-		s.getBenefits()
-
-		for _, cart := range []*cofferv1.HoldCartRequest{plain, s.cartOf(1000)} {
-			_, err := attempt(a, (*api).HoldCart, cart)
-			if !strings.Contains(fmt.Sprint(err), "format 8") {
-				a.abort("the error is %v, want one that asks for format 8", err)
-			}
-		}
-		s.expectFunds(s.payers[ofCard], tabCard, 0)
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -27,7 +26,6 @@ type promotionSale struct {
 // and raises a percentage. They then pay, and some return their socks.
 func sellOutPromotions(s *solo) {
 	const shoppers = 6
-	s.awaitFormat(schema.Format9)
 
 	sale := &promotionSale{tag: s.topic, funds: map[string]int64{}, campaigns: map[string]string{}}
 	launch := func(kind, suffix string, funds int64, d *cofferv1.Discount) string {

@@ -6,14 +6,12 @@ import (
 	"maps"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // unpaySoldCards buys shoes and two gift cards. One card comes back, and then the payment is disputed.
 func unpaySoldCards(s *solo) {
 	const shoes, card, discount = 1000, 200, 100
-	s.awaitFormat(schema.Format9)
 
 	sale := s.ownBudget("sale", 1000, &cofferv1.CreateBudgetRequest{Buckets: pick[uint32](s.agent, 1, 3)})
 	page := must(s.agent, (*api).HoldCart, &cofferv1.HoldCartRequest{

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -44,7 +43,6 @@ func startTabShoppers(a *agent) {
 		hasBenefits, hasOnlyCoupon, pays := i < 2, i >= 4, i%2 == 0
 		a.spawn(fmt.Sprint("o-tabs-", i), a.home, roleShop, func(a *agent) {
 			a.pause(0, arrivalPeriod/2)
-			a.awaitFormat(schema.Format8)
 
 			s := newTabShopper(a)
 			if hasBenefits {

@@ -193,9 +193,6 @@ func (r *Ring) update(
 // change runs a transaction that makes all nodes reload the keys, and this node at once.
 func (r *Ring) change(ctx context.Context, write func(kv.Tx) error) error {
 	err := r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		if err := r.db.Require(tx, schema.Format4, "an API key"); err != nil {
-			return err
-		}
 		tx.Set(r.db.Keys.Meta(schema.MetaAPIKeys), []byte(rand.Text()))
 		return write(tx)
 	})
