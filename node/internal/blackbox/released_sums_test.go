@@ -21,12 +21,11 @@ func TestReleasedWalletsReportTheSameDuringTheBuild(t *testing.T) {
 	long.Test(t)
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
 	t.Parallel()
-	w := storyWorld(t, loadRows(t, filepath.Join(releasedWallets, "0.4.0")), t.TempDir())
-	w.goTo(noonOf(savedDay))
+	w := storyWorldAt(t, loadRows(t, filepath.Join(releasedWallets, "0.4.0")), t.TempDir(), instant(noonOf(savedDay)))
 
 	w.raiseAndBuildSums()
 	w.wantSums()
-	w.finishWallets(true)
+	w.finishWallets("0.4.0")
 	w.wantSums()
 }
 

@@ -66,6 +66,8 @@ func describeCredits(v *cofferv1.Wallet) string {
 type storyWallet struct {
 	release
 	name string
+	// allBought is set if the release that began the history had no free credits.
+	allBought bool
 }
 
 // storyGrant holds the optional terms of a grant.
@@ -82,7 +84,10 @@ const storyHold = 10 * 24 * time.Hour
 // id makes a key or the name of a charge, an order or a related wallet unique in the store.
 func (w storyWallet) id(name string) string { return w.name + "-" + name }
 
-func (w storyWallet) related(name string) storyWallet { return storyWallet{w.release, w.id(name)} }
+func (w storyWallet) related(name string) storyWallet {
+	w.name = w.id(name)
+	return w
+}
 
 func (w storyWallet) accepted(_ any, err error) {
 	w.Helper()
@@ -96,6 +101,10 @@ func (w storyWallet) shows(want string) {
 	w.Helper()
 	v, err := w.client.GetWallet(w.Context(), &cofferv1.GetWalletRequest{Wallet: w.name})
 	w.must(nil, err)
+
+	if w.allBought {
+		want = freeCredits.ReplaceAllString(want, "")
+	}
 	if got := describeCredits(v.GetWallet()); got != want {
 		w.Errorf("wallet %s has %q, want %q", w.name, got, want)
 	}

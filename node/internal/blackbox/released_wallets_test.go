@@ -30,13 +30,13 @@ func TestReleasedWalletStory(t *testing.T) {
 	w := storyWorld(t, storyEngine(t), t.TempDir())
 
 	for _, h := range walletHistories {
-		h.march(storyWallet{w, h.name})
+		h.march(storyWallet{release: w, name: h.name})
 	}
 	w.passTo("03-21")
 	w.passTo("04-02")
 	for _, h := range walletHistories {
 		if h.april != nil {
-			h.april(storyWallet{w, h.name})
+			h.april(storyWallet{release: w, name: h.name})
 		}
 	}
 	w.passTo(savedDay)
@@ -44,7 +44,7 @@ func TestReleasedWalletStory(t *testing.T) {
 	if version := os.Getenv("COFFER_TEST_SNAPSHOT"); version != "" {
 		w.saveWallets(filepath.Join(releasedWallets, version))
 	}
-	w.finishWallets(true)
+	w.finishWallets("")
 }
 
 // A release's wallets open with the balances, ends and reports that it gave. Their holds, refunds and undos continue,
@@ -65,8 +65,7 @@ func TestReleasedWalletsContinue(t *testing.T) {
 				}
 				t.Parallel()
 				dir := filepath.Join(releasedWallets, version.Name())
-				w := storyWorld(t, loadRows(t, dir), t.TempDir())
-				w.goTo(noonOf(savedDay))
+				w := storyWorldAt(t, loadRows(t, dir), t.TempDir(), instant(noonOf(savedDay)))
 				if raise {
 					w.raiseFormat()
 				}
@@ -76,7 +75,7 @@ func TestReleasedWalletsContinue(t *testing.T) {
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 				w.wantLines(dir, openMonth, w.reportLines(openMonth))
 
-				w.finishWallets(raise || version.Name() >= "0.8.0")
+				w.finishWallets(version.Name())
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 			})
 		}
@@ -96,19 +95,23 @@ func (w release) saveWallets(dir string) {
 	save(openMonth, strings.Join(w.reportLines(openMonth), ""))
 }
 
-func (w release) finishWallets(hasFormat8 bool) {
-	for _, h := range walletHistories {
-		h.later(storyWallet{w, h.name})
+// finishWallets continues the histories that a release has begun. version is empty for this one.
+func (w release) finishWallets(version string) {
+	histories := historiesOf(version)
+	_, isEarly := earlyHistories[version]
+
+	for _, h := range histories {
+		h.later(storyWallet{w, h.name, isEarly})
 	}
 	w.audit()
 
 	w.passTo("06-15")
-	for _, h := range walletHistories {
-		storyWallet{w, h.name}.shows(h.inJune)
+	for _, h := range histories {
+		storyWallet{w, h.name, isEarly}.shows(h.inJune)
 	}
 
 	var want []string
-	if hasFormat8 {
+	if hasCards := !isEarly; hasCards {
 		want = []string{"REFUND_UNUSABLE ended-a/r-2"} // it went to an expired card
 	}
 	if open := w.openCases(); !slices.Equal(open, want) {
