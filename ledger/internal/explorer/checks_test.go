@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -59,7 +58,7 @@ func (p *product) figuresUntil(cutoff time.Time) (f figures, err error) {
 func TestClosedPeriodsNeverChange(t *testing.T) {
 	t.Parallel()
 	choices := append(slices.Repeat(events{nextDay, void, undoVoid}, 2), everything...)
-	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
+	eachWalk(t, walkPolicies, func(w *walk) {
 		var cutoff time.Time
 		var closed figures
 		read := func() figures {
@@ -75,7 +74,7 @@ func TestClosedPeriodsNeverChange(t *testing.T) {
 			w.take(e)
 
 			if !cutoff.IsZero() && !reflect.DeepEqual(read(), closed) {
-				w.t.Fatalf("the figures until %v have changed from %+v to %+v%s%s", cutoff, closed, read(), saveAdvice, w.script(w.origin, w.format, w.path))
+				w.t.Fatalf("the figures until %v have changed from %+v to %+v%s%s", cutoff, closed, read(), saveAdvice, w.script(w.origin, w.path))
 			}
 			if e.Kind == model.PassDay {
 				cutoff = timeOf(w.state.Today).Add(-time.Hour)
@@ -95,7 +94,7 @@ var tracingIDs = []string{"$free", "", "$$free", "trace-1", "$overdraft", "void:
 // A second store gets the same commands with tracing IDs. Its answers, entries and reports must be the same.
 func TestTracingIDsHaveNoEffect(t *testing.T) {
 	t.Parallel()
-	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
+	eachWalk(t, walkPolicies, func(w *walk) {
 		traced := newProduct(w.t, storetest.New(w.t), w.origin)
 		traced.usesBoth = true
 		traced.trace = func() string { return tracingIDs[w.random.IntN(len(tracingIDs))] }
@@ -161,7 +160,7 @@ func (b *bill) hear(c ledger.Command, accepted bool) {
 // Delivered work costs its price, less partial refunds, whatever happens to the credits that paid for it.
 func TestDeliveredWorkCostsItsPrice(t *testing.T) {
 	t.Parallel()
-	eachWalk(t, schema.MaxFormat, walkPolicies, func(w *walk) {
+	eachWalk(t, walkPolicies, func(w *walk) {
 		bills, checked := map[ledger.OrderKey]*bill{}, 0
 		w.told = func(c ledger.Command, err error) {
 			if !c.Key.IsCharge() {
@@ -196,6 +195,6 @@ func (w *walk) checkBill(key ledger.OrderKey, b *bill) {
 	a := res.Attempt(1)
 	got, want := a.Leg.Committed-a.Leg.Reversed, b.price-b.refunded
 	if got != want {
-		w.t.Fatalf("work %s with %+v costs %d, want %d%s%s", key.Order, *b, got, want, saveAdvice, w.script(w.origin, w.format, w.path))
+		w.t.Fatalf("work %s with %+v costs %d, want %d%s%s", key.Order, *b, got, want, saveAdvice, w.script(w.origin, w.path))
 	}
 }

@@ -27,7 +27,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -73,10 +72,10 @@ type search struct {
 	transitions, failures int
 }
 
-func newSearch(t *testing.T, s *model.State, format uint64) *search {
+func newSearch(t *testing.T, s *model.State) *search {
 	t.Helper()
 	engine, clock := new(memkv.Store), &storetest.Clock{}
-	st := storetest.Open(t, engine, store.Options{Now: clock.Now, MaxFormat: format})
+	st := storetest.Open(t, engine, store.Options{Now: clock.Now})
 	st.Clock = clock
 
 	p := newProduct(t, st, s)
@@ -103,7 +102,7 @@ func (x *search) passes(at *position, err error) bool {
 		return true
 	}
 
-	x.t.Errorf("%v%s%s", err, saveAdvice, x.script(x.origin.state, schema.MaxFormat, at.path))
+	x.t.Errorf("%v%s%s", err, saveAdvice, x.script(x.origin.state, at.path))
 	x.failures++
 	if x.failures == maxShown {
 		x.t.FailNow()
@@ -155,7 +154,7 @@ func eachScenario(t *testing.T, run func(*search, *scenario)) {
 	for _, sc := range scenarios {
 		t.Run(sc.name, func(t *testing.T) {
 			t.Parallel()
-			run(newSearch(t, model.New(sc.policy, sc.policy), schema.MaxFormat), &sc)
+			run(newSearch(t, model.New(sc.policy, sc.policy)), &sc)
 		})
 	}
 }

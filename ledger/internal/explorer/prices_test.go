@@ -13,7 +13,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // compareBooks compares the wallets' books with the model's exact figures. Each lot with a price may be a minor unit off.
@@ -111,7 +110,7 @@ func TestWalksWithPrices(t *testing.T) {
 			t.Parallel()
 			choices := slices.DeleteFunc(slices.Concat(everything, closingEvents), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
 
-			eachWalk(t, schema.MaxFormat, tc.policies, func(w *walk) {
+			eachWalk(t, tc.policies, func(w *walk) {
 				if !w.hasBooks {
 					w.t.Fatal("the store has no books")
 				}

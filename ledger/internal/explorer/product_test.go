@@ -11,7 +11,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -76,7 +75,7 @@ func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
 		create.Kind = ledger.KindWallet
 		st.Must(create)
 	}
-	return &product{Store: st, t: t, hasBooks: st.DB().KnownFormat() >= schema.Format7}
+	return &product{Store: st, t: t, hasBooks: true}
 }
 
 func timeOf(days int) time.Time {

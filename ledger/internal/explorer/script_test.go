@@ -15,13 +15,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 const saveAdvice = "\nTo repeat it, save this script in ledger/internal/lots/testdata:\n\n"
-
-// raise stands in a path for the raise of the store's format.
-var raise = model.Event{Kind: "raise the format"}
 
 // transcript is the commands that a path sends, as a script.
 type transcript struct {
@@ -41,8 +37,8 @@ func (s *transcript) waitUntil(now time.Time) {
 }
 
 // script returns a script that follows a path, and expects what the model then has.
-func (p *product) script(origin *model.State, format uint64, path events) string {
-	s := p.transcribe(origin, format, path)
+func (p *product) script(origin *model.State, path events) string {
+	s := p.transcribe(origin, path)
 	s.linef("\nholdings %s %s\n----", wallets[0].Key, wallets[1].Key)
 	for w, id := range wallets {
 		s.linef("%s has %s", id.Key, holdings{s.state.Credits(w), s.state.Owed(w)})
@@ -57,14 +53,9 @@ func (p *product) script(origin *model.State, format uint64, path events) string
 
 // transcribe replays a path on a new store, and writes down what it sends. It leaves out refused events that change
 // nothing, but the last.
-func (p *product) transcribe(origin *model.State, format uint64, path events) *transcript {
+func (p *product) transcribe(origin *model.State, path events) *transcript {
 	s := &transcript{state: origin, now: firstDay}
-	name := fmt.Sprint(format)
-	if format == schema.MaxFormat {
-		name = "newest"
-	}
-
-	s.linef("story found by the wallet explorer format=%s", name)
+	s.linef("story found by the wallet explorer format=newest")
 	extendsCard := slices.ContainsFunc(path, func(e model.Event) bool { return e.Kind == model.ExtendCard })
 	for w, id := range wallets {
 		s.linef("%s", createLine(id, origin.Wallets[w].Policy))
@@ -73,7 +64,7 @@ func (p *product) transcribe(origin *model.State, format uint64, path events) *t
 		}
 	}
 
-	x := newSearch(p.t, origin, format)
+	x := newSearch(p.t, origin)
 	x.usesBoth = p.usesBoth
 	x.observe = func(c ledger.Command) {
 		s.waitUntil(x.Clock.Now())
@@ -82,13 +73,6 @@ func (p *product) transcribe(origin *model.State, format uint64, path events) *t
 
 	// The replay ignores errors, since it is the script that is to fail on them.
 	for i, e := range path {
-		if e == raise {
-			_ = x.scan()
-			x.RaiseFormat()
-			s.linef("raise")
-			continue
-		}
-
 		next, accepted := s.state.Apply(e)
 		switch {
 		case accepted:
@@ -138,23 +122,18 @@ func (h holdings) String() string {
 	return strings.Join(append(parts, fmt.Sprint("debt ", h.debt)), ", ")
 }
 
-// The scripts' runner runs the files in testdata, which proves that a printed script runs.
+// The scripts' runner runs the file in testdata, which proves that a printed script runs.
 func TestFailuresArePrintedAsScripts(t *testing.T) {
 	t.Parallel()
-	origin, older := model.New(graced, strict), model.New(graced, graced)
-	p := &product{t: t, usesBoth: true}
+	origin, p := model.New(graced, strict), &product{t: t, usesBoth: true}
+	printed := p.script(origin, pathWithEveryKind(origin))
 
-	for name, printed := range map[string]string{
-		"every-event.txt": p.script(origin, schema.MaxFormat, pathWithEveryKind(origin)),
-		"raise.txt":       p.script(older, schema.Format4, events{targets(older, trial)[0], charge1, raise, charge2, charge1}),
-	} {
-		file := filepath.Join("testdata", name)
-		if want, _ := os.ReadFile(file); printed != string(want) {
-			update := filepath.Join(t.ArtifactDir(), name)
-			t.Errorf("%s is outdated; with -artifacts, its new text stays in %s", file, update)
-			if err := os.WriteFile(update, []byte(printed), 0o600); err != nil {
-				t.Error(err)
-			}
+	const file = "testdata/every-event.txt"
+	if want, _ := os.ReadFile(file); printed != string(want) {
+		update := filepath.Join(t.ArtifactDir(), filepath.Base(file))
+		t.Errorf("%s is outdated; with -artifacts, its new text stays in %s", file, update)
+		if err := os.WriteFile(update, []byte(printed), 0o600); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -12,10 +12,10 @@ import (
 // maxShortening is the number of replayed events after which a path counts as short enough.
 const maxShortening = 50_000
 
-// recorded is an event of a failed walk, with the numbers of events, days, lots and charges before it.
+// recorded is an event of a failed walk, with the numbers of days, lots and charges before it.
 type recorded struct {
 	model.Event
-	index, today, lots, charges int
+	today, lots, charges int
 }
 
 // shorten leaves events out of a path for as long as it still ends in a difference, which it returns too.
@@ -25,7 +25,7 @@ func (w *walk) shorten(path events) (events, error) {
 	for i, e := range path {
 		next, accepted := s.Apply(e)
 		if accepted || next != s || i == len(path)-1 {
-			kept = append(kept, recorded{e, i, s.Today, len(s.Lots), len(s.Charges)})
+			kept = append(kept, recorded{e, s.Today, len(s.Lots), len(s.Charges)})
 		}
 		s = next
 	}
@@ -50,20 +50,11 @@ func (w *walk) shorten(path events) (events, error) {
 
 // replay sends those of the events that still apply, with new numbers, up to the first difference.
 func (w *walk) replay(all []recorded) (_ events, err error) {
-	x := newSearch(w.t, w.origin, w.format)
+	x := newSearch(w.t, w.origin)
 	x.usesBoth = true
-	raised := w.raisedAt == 0
 
 	at, lots, charges := x.origin, map[int]int{}, map[int]int{}
 	for _, r := range all {
-		if !raised && r.index >= w.raisedAt {
-			if err := x.scan(); err != nil { // as the walk did
-				return at.path, err
-			}
-			x.RaiseFormat()
-			at.rows, at.path, raised = x.engine.Save(), append(at.path, raise), true
-		}
-
 		s, e := at.state, r.Event
 		e.Lot, e.Charge = lots[e.Lot], charges[e.Charge]
 		if e.Ends != model.Never {

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -31,7 +30,7 @@ func TestStories(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			x := newSearch(t, model.New(story.policy, story.policy), schema.MaxFormat)
+			x := newSearch(t, model.New(story.policy, story.policy))
 			at := x.origin
 			for _, e := range story.events {
 				at = x.follow(at, targets(at.state, e)[0])
@@ -41,31 +40,11 @@ func TestStories(t *testing.T) {
 	}
 }
 
-// In format 4, expired credits stay beside a later debt until the scanner comes. A renewal must neither fail on them nor
-// repay the debt with them, before or after the raise.
-func TestRenewalBesideExpiredCreditsAndDebt(t *testing.T) {
-	t.Parallel()
-	for _, raised := range []bool{false, true} {
-		s := model.New(lenient, lenient)
-		w := &walk{product: newProduct(t, storetest.NewAtFormat(t, schema.Format4), s), origin: s, state: s, format: schema.Format4}
-		for _, e := range (events{trial, nextDay, paidPlan, charge2, charge2, nextDay}) {
-			w.take(targets(w.state, e)[0])
-		}
-
-		if raised {
-			w.RaiseFormat()
-		}
-		if err := cmp.Or(w.scan(), w.compareWallets(w.state), w.audit()); err != nil {
-			t.Errorf("raised %v: %v", raised, err)
-		}
-	}
-}
-
 // The reclaim would owe its cancelled debt again, which restricted credits cannot repay.
 func TestRestrictedCreditsDoNotRaiseTheDebtCap(t *testing.T) {
 	t.Parallel()
 	s := model.New(model.Policy{Overdraft: 2, DebtCap: 3}, lenient)
-	w := &walk{product: newProduct(t, storetest.New(t), s), origin: s, state: s, format: schema.MaxFormat}
+	w := &walk{product: newProduct(t, storetest.New(t), s), origin: s, state: s}
 	for _, e := range (events{special, fail, charge2, restricted, reclaim}) {
 		w.take(targets(w.state, e)[0])
 	}
