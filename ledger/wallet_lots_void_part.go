@@ -39,8 +39,7 @@ func (w *walletTx) voidUnspent(g *namedGrant, c *Command) *Rejection {
 // voidPart takes back an amount of all that a whole void would take, or that one has left as spent. The debt may exceed
 // the debt cap.
 func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
-	keptSpent := g.root != nil && g.root.Void && !g.root.Collected
-	nothingLeft := g.isVoid() && !keptSpent
+	nothingLeft := g.isVoid() && !w.keptSpent(g)
 
 	switch {
 	case nothingLeft && c.Terms.UpTo:
@@ -62,6 +61,23 @@ func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
 		stakes = append(stakes, l.Stake())
 	}
 	return w.takePart(g, c, stakes, false)
+}
+
+// keptSpent reports whether the whole void of a grant has left what was spent of it. A void of a grant of 10.00 that has
+// paid 3.00 takes 7.00 then, and a later one may take the 3.00.
+func (w *walletTx) keptSpent(g *namedGrant) bool {
+	main := g.root
+	if main == nil { // the grant precedes the wallet's lots
+		funded := g.wallet.fundedGrant(g.receipt, g.name)
+		amended := g.wallet.Amendment(funded.Seq)
+
+		// The pool does not know its grants, and no lot has counted what a void took before the conversion.
+		if funded.Seq == 0 || amended != nil && amended.Voided {
+			return false
+		}
+		main = w.inheritedLot(g.wallet, funded)
+	}
+	return main.Void && !main.Collected
 }
 
 func (w *walletTx) takePart(g *namedGrant, c *Command, stakes []lots.Stake, ofPool bool) *Rejection {
