@@ -31,6 +31,7 @@ func (m *Migration) steps() []step {
 		{"dead letters", schema.Format9, origin.lacksCases, table(schema.TableDead), m.openDeadLetterCases},
 		{"parked events", schema.Format9, origin.lacksCases, m.keys.AllParked(), m.openParkedCases},
 		{"changed orders", schema.Format9, origin.predatesLots, m.keys.UnspreadChangedOrders(), m.spreadChangedOrders},
+		{"wallets", schema.Format9, origin.predatesLots, table(schema.TableBucket), m.convertWallets},
 
 		// An order's row only moves from a reservation to its own key, so none is missed in this sequence.
 		{"payments of carts", schema.Format9, origin.lacksPaymentKeys, table(schema.TableReservation), m.indexPayments},
