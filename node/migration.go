@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -44,14 +45,11 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 			"fix the cause, or set snapshots to another directory, and start again", err)
 	}
 
-	n.log.Info().Str("path", path).Int64("size_bytes", size).Str("to_return", ReturnSteps(path)).
+	dir := strings.TrimPrefix(n.cfg.Store, embeddedKind+":")
+	undo := fmt.Sprintf("stop the node, move %s away, and run this with the previous release: coffer store restore %s %s", dir, path, dir)
+	n.log.Info().Str("path", path).Int64("size_bytes", size).Str("to_undo", undo).
 		Msg("took a snapshot before upgrading the store; delete it once you no longer need it")
 	return nil
-}
-
-// ReturnSteps tells an operator how to undo the upgrade of an embedded store, given the snapshot from before it.
-func ReturnSteps(snapshot string) string {
-	return "stop the node, move the store's directory away, and run this with the previous release: coffer store restore " + snapshot + " DIR"
 }
 
 // finishMigration takes the steps that the store's raise has allowed, before the node serves.

@@ -102,7 +102,7 @@ func awaitCursor(read kv.Value) (next []byte, done bool, err error) {
 func (m *Migration) take(ctx context.Context, s step, report func(Progress)) error {
 	progress := Progress{Step: s.name}
 
-	for limit := pageRows; !progress.Done; {
+	for limit := db.BatchSize(ctx, pageRows); !progress.Done; {
 		var rows int
 		var done bool
 		err := m.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-var holdFormat = []string{"COFFER_CLUSTER_MAX_FORMAT=2"}
+var holdFormat = []string{"COFFER_CLUSTER_MAX_FORMAT=9"}
 
 // Only a node raises the format: tools and restored copies keep it, so that a rollback still works.
 func TestToolsKeepTheFormat(t *testing.T) {
@@ -19,7 +19,7 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	dir, restored := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	s := serveEnv(t, dir, holdFormat)
 	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
-	contains(t, s.cli(t, "cluster", "status"), "format   2; to raise it, remove cluster.max_format from this node\n")
+	contains(t, s.cli(t, "cluster", "status"), "format   9; to raise it, remove cluster.max_format from this node\n")
 	s.end(t)
 
 	must(t, "store", "recount", "--store", dir)
@@ -28,7 +28,7 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	snapshot, _, _ := strings.Cut(must(t, "store", "snapshot", "--store", dir, "--to", t.TempDir()), "\n")
 	must(t, "store", "restore", snapshot, restored)
 	for _, store := range []string{dir, restored} {
-		contains(t, must(t, "store", "check", "--store", store, "--timeout", patience.String()), "format       2\n")
+		contains(t, must(t, "store", "check", "--store", store, "--timeout", patience.String()), "format       9\n")
 	}
 
 	s = serve(t, restored)
@@ -55,6 +55,7 @@ func TestToolsRefuseAHigherFormat(t *testing.T) {
 		{"serve", "--listen", "127.0.0.1:0", "--store", dir},
 		{"audit", "--store", dir},
 		{"expiry", "rebuild", "--store", dir},
+		{"store", "migrate", "--store", dir},
 		{"store", "recount", "--store", dir},
 		{"store", "incarnation", "--next", "--store", dir},
 		{"store", "snapshot", "--store", dir, "--to", t.TempDir()},

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/procs"
 	"github.com/coffer-ledger/coffer/internal/redact"
@@ -16,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -157,29 +159,58 @@ func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	return st, nil
 }
 
-// OpenLedger opens an existing ledger. An embedded store must not be in use by a server. The caller must close the
-// returned engine.
+// OpenLedger opens an existing ledger that needs no migration. An embedded store must not be in use by a server. The
+// caller must close the returned engine.
 func (l Location) OpenLedger(ctx context.Context, readOnly bool) (*store.Store, kv.Store, error) {
-	engine, err := l.Open(ctx, true)
+	opt := l.ledgerOptions("cli")
+	opt.ReadOnly = readOnly
+	if !readOnly {
+		if err := l.CheckLedger(ctx); err != nil {
+			return nil, nil, err
+		}
+	}
+	return l.openLedger(ctx, opt)
+}
+
+// MigrateLedger is like OpenLedger for writing, and migrates the ledger if it is old. A node counts as stopped if its
+// heartbeat stays unchanged for the time silence.
+func (l Location) MigrateLedger(ctx context.Context, silence time.Duration, report func(migrate.Progress)) (*store.Store, kv.Store, error) {
+	if err := l.requireLedger(ctx); err != nil {
+		return nil, nil, err
+	}
+
+	opt := l.ledgerOptions("cli")
+	opt.Migration = store.MigrationOptions{Offline: true, Silence: silence, Report: report}
+	return l.openLedger(ctx, opt)
+}
+
+// CheckLedger returns the error of opening the ledger read-only. Opening it for writing would create a missing ledger,
+// and migrate an old one.
+func (l Location) CheckLedger(ctx context.Context) error {
+	_, engine, err := l.OpenLedger(ctx, true)
+	if err != nil {
+		return err
+	}
+	return engine.Close()
+}
+
+// requireLedger is like CheckLedger, and accepts a ledger that needs a migration.
+func (l Location) requireLedger(ctx context.Context) error {
+	if err := l.CheckLedger(ctx); !errors.Is(err, schema.ErrUnmigrated) {
+		return err
+	}
+	return nil
+}
+
+func (l Location) openLedger(ctx context.Context, opt store.Options) (*store.Store, kv.Store, error) {
+	engine, err := l.Open(ctx, opt.ReadOnly)
 	if err != nil {
 		return nil, nil, err
 	}
-	// Open read-only first, because opening for writing would create a missing ledger.
-	opt := l.ledgerOptions("cli")
-	opt.ReadOnly = true
+
 	st, err := store.Open(ctx, engine, opt)
-	if err == nil && readOnly {
-		return st, engine, nil
-	}
-	if err = errors.Join(err, engine.Close()); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", l, err)
-	}
-	if engine, err = l.Open(ctx, false); err != nil {
-		return nil, nil, err
-	}
-	opt.ReadOnly = false
-	if st, err = store.Open(ctx, engine, opt); err != nil {
-		return nil, nil, errors.Join(err, engine.Close())
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", l, errors.Join(err, engine.Close()))
 	}
 	return st, engine, nil
 }

@@ -61,6 +61,7 @@ var storeProblems = []problem{
 	{"PERMISSION", fs.ErrPermission, "run as a user who may read all files in DIR"},
 	{"NO_LEDGER", schema.ErrNoLedger, "start a node with --store STORE, which creates it, or specify another store"},
 	{"SEALED", schema.ErrSealed, "use the new store, or see coffer store copy --help"},
+	{"UNMIGRATED", schema.ErrUnmigrated, ""},
 	{"FORMAT", schema.ErrFormat, "use the version of coffer that wrote it, or a newer one"},
 	{"TIMEOUT", kv.ErrTimedOut, hintTimeout},
 	{"TIMEOUT", context.DeadlineExceeded, hintTimeout},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -24,7 +25,10 @@ type Snapshot struct {
 
 // TakeSnapshot copies an embedded store that no server has open; see [embedded.Store.Snapshot].
 func (l Location) TakeSnapshot(ctx context.Context, dir string, progress func(done, total int64)) (path string, size int64, err error) {
-	_, engine, err := l.OpenLedger(ctx, false)
+	if err := l.requireLedger(ctx); err != nil {
+		return "", 0, err
+	}
+	engine, err := l.Open(ctx, false)
 	if err != nil {
 		return "", 0, err
 	}
@@ -62,40 +66,57 @@ type Restored struct {
 	Was, Now uint64
 }
 
+// RestoreSteps are the parts of a restore that its caller supplies.
+type RestoreSteps struct {
+	// Checksums reports the progress of verifying the snapshot, and Migration that of migrating its copy.
+	Checksums func(done, total int64)
+	Migration func(migrate.Progress)
+	// Replay runs while the store is still an exact copy of the snapshot, as the commits after it expect.
+	Replay func(Snapshot) error
+	// Check runs last.
+	Check func() error
+}
+
 // Restore restores a snapshot to l, which must be empty or absent. It verifies all files of the snapshot before
-// writing any. The restored store has a new incarnation and is in standby.
-//
-// It calls prepare while l is still a copy of the snapshot. If that fails, l is left empty.
-func (l Location) Restore(
-	ctx context.Context, snapshot string, progress func(done, total int64), prepare func(Snapshot) error,
-) (r Restored, err error) {
+// writing any. The restored store is migrated, has a new incarnation and is in standby. If a step fails, l is left empty.
+func (l Location) Restore(ctx context.Context, snapshot string, steps RestoreSteps) (r Restored, err error) {
 	s, err := folder.OpenSnapshot(vfs.Default, snapshot)
 	if err != nil {
 		return r, err
 	}
 	r.Snapshot = Snapshot{Path: s.Path, Taken: s.Taken, Bytes: s.Bytes}
-	// Open the snapshot to check that this binary supports its format. Ignore other errors here: s.Restore verifies the
-	// files and describes any damage better.
-	if _, engine, err := (Location{Kind: l.Kind, Path: s.Path}).OpenLedger(ctx, true); errors.Is(err, schema.ErrFormat) {
-		return r, err
-	} else if err == nil {
-		_ = engine.Close() // a read-only store has nothing to flush
-	}
-	if err := s.Restore(ctx, l.Path, progress, func() error { return prepare(r.Snapshot) }); err != nil {
+
+	// Check that this binary supports the snapshot's format. s.Restore verifies the files and describes any damage better.
+	if err := (Location{Kind: l.Kind, Path: s.Path}).CheckLedger(ctx); errors.Is(err, schema.ErrFormat) {
 		return r, err
 	}
-	// The restored store is marked as a copy. Increment its incarnation number, as a node would when starting on a
-	// copy.
-	ledger, engine, err := l.OpenLedger(ctx, false)
+	if err := s.Restore(ctx, l.Path, steps.Checksums, func() error { return steps.Replay(r.Snapshot) }); err != nil {
+		return r, err
+	}
+
+	r.Was, r.Now, err = l.settleCopy(ctx, steps.Migration)
+	if err == nil {
+		err = steps.Check()
+	}
 	if err != nil {
-		return r, err
+		return r, errors.Join(err, folder.Empty(vfs.Default, l.Path))
+	}
+	return r, nil
+}
+
+// settleCopy migrates a restored store and raises its incarnation, as a node would when starting on a copy.
+func (l Location) settleCopy(ctx context.Context, report func(migrate.Progress)) (was, now uint64, err error) {
+	ledger, engine, err := l.MigrateLedger(ctx, 0, report)
+	if err != nil {
+		return 0, 0, err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
+
 	if e, ok := engine.(*embedded.Store); ok {
 		err = e.Settle(func() error {
-			r.Was, r.Now, err = ledger.Cluster.NextIncarnation(ctx)
+			was, now, err = ledger.Cluster.NextIncarnation(ctx)
 			return err
 		})
 	}
-	return r, err
+	return was, now, err
 }

@@ -21,6 +21,7 @@ type Store struct {
 	Snapshot    storeSnapshot    `cmd:"" help:"Take a snapshot of a store, even while it is in use."`
 	Snapshots   storeSnapshots   `cmd:"" help:"List the snapshots in a directory and check that they are complete."`
 	Restore     storeRestore     `cmd:"" help:"Restore a store from a snapshot."`
+	Migrate     storeMigrate     `cmd:"" help:"Migrate the store of an older release, so that this one can serve it."`
 	Copy        storeCopy        `cmd:"" help:"Move a stopped ledger to another store, on any engine."`
 	Switchover  storeSwitchover  `cmd:"" help:"Announce a planned switchover of PostgreSQL to an asynchronous standby."`
 	Incarnation storeIncarnation `cmd:"" help:"Show or raise a store's incarnation, for example after a restore."`
@@ -59,6 +60,7 @@ a cluster may be in use. On success the last line is "store: ok". Otherwise the 
   NOT_A_STORE       the directory is not a store, or the database cannot hold one
   NO_LEDGER         there is no ledger under the prefix
   FORMAT            a newer version of coffer wrote it
+  UNMIGRATED        an older version wrote it; run "coffer store migrate"
   SEALED            "coffer store copy" has moved the ledger away, or is unfinished
   DAMAGED           a file is damaged, truncated or missing
   DISK_FULL         the disk is full

@@ -41,7 +41,8 @@ owner's.
 If the location has the commits of a continuous backup, the command replays them to the end,
 or to --until. It prints the moment that it has reached. If a file is missing or modified, it
 names the file and creates no store. If only the last commits are missing, it warns where it
-can tell. The backup is left unchanged. Run the command as the server's user.
+can tell. The store of an older release is then migrated. The backup is left unchanged. Run
+the command as the server's user.
 
 Commands acknowledged after that moment are not in the restored store; have callers resend
 them with the same keys. Subscribers keep their cursors. New events have a new incarnation,
@@ -172,12 +173,15 @@ func (s *storeRestore) restore(c *cli.Context, loc storage.Location) (r restored
 	progress, clearProgress := checksumProgress(c)
 	defer clearProgress()
 
-	r.Restored, err = loc.Restore(c.Ctx, snapshot, progress, func(copied storage.Snapshot) (err error) {
-		clearProgress()
-		if r.replayResult, err = s.replay(c, loc.Path, copied.Taken); err != nil {
+	r.Restored, err = loc.Restore(c.Ctx, snapshot, storage.RestoreSteps{
+		Checksums: progress,
+		Migration: migrationProgress(c),
+		Replay: func(copied storage.Snapshot) (err error) {
+			clearProgress()
+			r.replayResult, err = s.replay(c, loc.Path, copied.Taken)
 			return err
-		}
-		return s.audit(c, loc)
+		},
+		Check: func() error { return s.audit(c, loc) },
 	})
 	return r, err
 }

@@ -30,7 +30,7 @@ func (s *Snapshot) Restore(ctx context.Context, dir string, progress func(done, 
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(WriteFault(err), removeAll(s.fs, dir))
+			err = errors.Join(WriteFault(err), Empty(s.fs, dir))
 		}
 	}()
 	data := s.fs.PathJoin(dir, dataName)
@@ -67,8 +67,8 @@ func (s *Snapshot) restore(name, dir string) error {
 	return vfs.Copy(s.fs, s.pathOf(name), to)
 }
 
-// removeAll removes the contents of dir.
-func removeAll(fs vfs.FS, dir string) error {
+// Empty removes the contents of dir.
+func Empty(fs vfs.FS, dir string) error {
 	names, err := fs.List(dir)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
