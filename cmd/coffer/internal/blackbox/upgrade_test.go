@@ -36,6 +36,11 @@ func (r oldRelease) binary(t *testing.T) string {
 	return os.Getenv(name)
 }
 
+// refusal returns what the release says about a store of a later format.
+func (r oldRelease) refusal(format int) string {
+	return fmt.Sprintf("it has format %d, this version reads %d", format, r.reads)
+}
+
 var (
 	release010 = oldRelease{"0.1.0", 1, 1}
 	release020 = oldRelease{"0.2.0", 2, 1}
@@ -59,36 +64,61 @@ type drill struct {
 	wallets  *drillWallets // nil if the old release cannot merge wallets
 }
 
-// TestUpgradeDrill takes a cluster under load from an earlier release to this version, back, and
-// forward again, one node at a time. ".ci/run drills" builds the old binaries.
+// TestUpgradeDrill upgrades a cluster under load from each earlier release. ".ci/run drills" builds the old binaries.
 func TestUpgradeDrill(t *testing.T) {
-	t.Run(release020.name, func(t *testing.T) { runDrill(t, release020, release010) })
-	t.Run(release030.name, func(t *testing.T) { runDrill(t, release030) })
-	t.Run(release040.name, func(t *testing.T) { runDrill(t, release040) })
-	t.Run(release050.name, func(t *testing.T) { runDrill(t, release050) })
-	t.Run(release060.name, func(t *testing.T) { runDrill(t, release060) })
-	t.Run(release070.name, func(t *testing.T) { runDrill(t, release070) })
-	t.Run(release080.name, func(t *testing.T) { runDrill(t, release080) })
-	t.Run(release090.name, func(t *testing.T) { runDrill(t, release090) })
+	t.Run(release020.name, func(t *testing.T) { runMigration(t, release020, release010) })
+	for _, from := range []oldRelease{release030, release040, release050, release060, release070, release080} {
+		t.Run(from.name, func(t *testing.T) { runMigration(t, from) })
+	}
+	t.Run(release090.name, func(t *testing.T) { runRollingUpgrade(t, release090) })
 }
 
-// runDrill upgrades from a release. That release and the earlier ones must then refuse the store.
-func runDrill(t *testing.T, from oldRelease, earlier ...oldRelease) {
+// startDrill returns a cluster of an old release that is under load, and has work in flight.
+func startDrill(t *testing.T, from oldRelease) *drill {
 	t.Helper()
-	outdated := map[string]oldRelease{}
-	for _, r := range append(earlier, from) {
-		outdated[r.binary(t)] = r
-	}
 	d := newDrill(t, from.binary(t))
 	d.fund(4)
-	if from.format >= schema.Format3 {
+	if from.format >= release030.format {
 		d.fundCarts()
 	}
-	if from.format >= schema.Format4 {
+	if from.format >= release040.format {
 		d.wallets = &drillWallets{}
 	}
+
 	d.startLoad()
 	d.check(from.name+" on all nodes", d.old)
+	return d
+}
+
+// runMigration stops the nodes of an old release, and migrates their store. That release and the earlier ones must then
+// refuse the store.
+func runMigration(t *testing.T, from oldRelease, earlier ...oldRelease) {
+	t.Helper()
+	d := startDrill(t, from)
+	d.refused(d.current, "stop all nodes, and run coffer store migrate")
+	fails(t, exitFailed, "is running at", "store", "migrate", "--store", d.place, "--silence", "3s")
+	d.settle(d.old)
+
+	d.terminate(d.nodes[0])
+	d.terminate(d.nodes[1])
+	d.kill(d.nodes[2]) // which leaves its heartbeat behind
+	contains(t, must(t, "store", "migrate", "--store", d.place, "--silence", "1s"), "is migrated")
+	checkAudit(t, must(t, "audit", "--store", d.place))
+	for _, r := range append(earlier, from) {
+		d.refused(r.binary(t), r.refusal(schema.OldestFormat))
+	}
+
+	for _, n := range d.nodes {
+		d.start(n, d.current)
+	}
+	d.wantFormat(fmt.Sprint(schema.MaxFormat))
+	d.finish()
+}
+
+// runRollingUpgrade goes from the last release to this version, back, and forward again, one node at a time.
+func runRollingUpgrade(t *testing.T, from oldRelease) {
+	t.Helper()
+	d := startDrill(t, from)
 
 	hold := fmt.Sprint("COFFER_CLUSTER_MAX_FORMAT=", from.format)
 	for _, n := range d.nodes {
@@ -97,7 +127,7 @@ func runDrill(t *testing.T, from oldRelease, earlier ...oldRelease) {
 	}
 	d.wantFormat(fmt.Sprint(from.format, "; to raise it, remove cluster.max_format from these nodes: n1, n2, n3"))
 	for _, n := range d.nodes {
-		d.replace(n, d.old, hold) // 0.2.0 only warns about the variable
+		d.replace(n, d.old, hold)
 		d.check(n.id+" rolled back", d.old, d.current)
 	}
 	for _, n := range d.nodes[:2] {
@@ -113,10 +143,14 @@ func runDrill(t *testing.T, from oldRelease, earlier ...oldRelease) {
 	}
 
 	d.raiseBehind(d.nodes[2])
-	for binary, r := range outdated {
-		d.refused(binary, r.reads)
-	}
+	d.refused(d.old, from.refusal(schema.MaxFormat))
 	d.start(d.nodes[2], d.current)
+	d.finish()
+}
+
+// finish puts the upgraded cluster under load, and completes the work that has been in flight since the old release.
+func (d *drill) finish() {
+	d.Helper()
 	d.waitConnected()
 	d.startLoad()
 	d.check("format raised", d.current)
@@ -214,13 +248,18 @@ func (d *drill) signal(n *process, s syscall.Signal) {
 	}
 }
 
-func (d *drill) replace(n *process, binary string, env ...string) {
+func (d *drill) terminate(n *process) {
 	d.Helper()
 	d.signal(n, syscall.SIGTERM)
 	err := n.cmd.Wait()
 	if n.gone = true; err != nil {
 		d.Fatalf("%s: %v:\n%s", n.id, err, n.cmd.Stderr)
 	}
+}
+
+func (d *drill) replace(n *process, binary string, env ...string) {
+	d.Helper()
+	d.terminate(n)
 	d.start(n, binary, env...)
 	d.waitConnected()
 }
@@ -322,7 +361,8 @@ func (d *drill) forget(node string) {
 	})
 }
 
-func (d *drill) refused(binary string, reads int) {
+// refused checks that a node of that binary does not start, and gives the reason.
+func (d *drill) refused(binary, reason string) {
 	d.Helper()
 	ctx, cancel := context.WithTimeout(d.Context(), patience)
 	defer cancel()
@@ -330,6 +370,6 @@ func (d *drill) refused(binary string, reads int) {
 	if exit := (*exec.ExitError)(nil); !errors.As(err, &exit) || exit.ExitCode() != exitFailed {
 		d.Errorf("%s: %v, want exit code %d", binary, err, exitFailed)
 	}
-	contains(d.T, string(out), fmt.Sprintf("it has format %d, this version reads %d", schema.MaxFormat, reads))
+	contains(d.T, string(out), reason)
 	d.Logf("%s: %s", filepath.Base(binary), out)
 }
