@@ -22,10 +22,13 @@ func (s *flashSale) storedBenefits() int {
 
 func TestNothingIsDeletedUntilAllNodesReadTheArchive(t *testing.T) {
 	long.Test(t)
-	for name, format := range map[string]uint64{"the leader archives": schema.Format6, "all nodes archive": schema.Format7} {
+
+	// Only a single node can keep to a rate.
+	for name, rate := range map[string]int{"the leader archives": 1000, "all nodes archive": 0} {
 		t.Run(name, func(t *testing.T) {
 			const orders = 12
-			onFlashSale(t, orders, format, func(s *flashSale) {
+			onFlashSale(t, orders, func(s *flashSale) {
+				s.cfg.Archive.Rate = rate
 				s.cfg.Archive.Files, s.cfg.Archive.MinEntries, s.cfg.Archive.Interval = "memory", 2, 10*time.Second
 				s.cfg.Archive.Retention, s.cfg.Relay.Retention = time.Minute, time.Minute
 				s.sell(orders)

@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -63,7 +62,7 @@ func TestCostOfATaughtCart(t *testing.T) {
 	long.Test(t)
 	const carts, batch, tick = 2400, 120, 80 * time.Millisecond
 
-	onFlashSale(t, carts/2, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, carts/2, func(s *flashSale) {
 		m := s.openMeteredShop()
 		defer s.till.exec.Drain(context.Background())
 
@@ -98,7 +97,7 @@ func TestCostOfACartAtAShoppersPace(t *testing.T) {
 	long.Test(t)
 	const carts, gap, pause = 1200, 10 * time.Millisecond, 12*time.Second + time.Millisecond
 
-	onFlashSale(t, carts, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, carts, func(s *flashSale) {
 		m := s.openMeteredShop()
 		defer s.till.exec.Drain(context.Background())
 
@@ -131,7 +130,7 @@ func TestCostOfACartAtAShoppersPace(t *testing.T) {
 // Each order goes through one sequence of four amounts, where 0 removes the benefit. The index runs after the revisions that
 // a round's bits select.
 func TestRevisedCartKeepsOneRowByState(t *testing.T) {
-	onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 1, func(s *flashSale) {
 		const revisions, sequences = 4, 27
 		index := func() {
 			for more := true; more; {

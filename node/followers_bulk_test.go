@@ -25,7 +25,7 @@ func walletBucket(i int) ledger.BucketID {
 // No fake time passes between a commit and its deliveries, also after the watches have been renewed.
 func TestFollowersDeliverAtOnceOnAQuietCluster(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 50, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 50, func(s *flashSale) {
 		s.startCluster()
 		for i, wallets := range []int{1, 1, 50, 2, 50, 1} {
 			time.Sleep(time.Minute + 123*time.Millisecond)
@@ -59,7 +59,7 @@ func TestFollowersPassADamagedPartition(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onFlashSale(t, wallets, schema.MaxFormat, func(s *flashSale) {
+			onFlashSale(t, wallets, func(s *flashSale) {
 				s.startCluster()
 				damage(s)
 
@@ -89,7 +89,7 @@ func TestFollowersPassADamagedPartition(t *testing.T) {
 // The cursors are further apart than one read of bundles reaches.
 func TestFollowersReadTheSamePagesTogether(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 20, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 20, func(s *flashSale) {
 		events := s.store.Outbox
 		var cursors []event.Position
 		for batch := range 400 {
@@ -114,7 +114,7 @@ func TestFollowersReadTheSamePagesTogether(t *testing.T) {
 }
 
 func TestFollowersShareACommitButNotALostLease(t *testing.T) {
-	onFlashSale(t, 50, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 50, func(s *flashSale) {
 		s.createSink()
 		events, id := s.store.Outbox, schema.SinkID{Tenant: "t1", Name: "all"}
 		view, err := events.RelayView(s.Context())

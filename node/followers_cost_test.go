@@ -7,7 +7,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -44,7 +43,7 @@ func (s *flashSale) meterCalls(op ledger.Op, first, n int) {
 
 func TestFollowersCostOfAnIdleSecond(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 100, func(s *flashSale) {
 		const seconds = 60
 		m := s.startMetered()
 
@@ -84,7 +83,7 @@ func TestFollowersCostOfATask(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			onFlashSale(t, tasks/2, schema.MaxFormat, func(s *flashSale) {
+			onFlashSale(t, tasks/2, func(s *flashSale) {
 				s.cfg.Reconcile.Grace, s.cfg.Reconcile.Interval = 2*time.Second, 2*time.Second
 				m := s.startMetered()
 

@@ -45,13 +45,13 @@ type flashSale struct {
 	events map[event.Position]bool
 }
 
-func onFlashSale(t *testing.T, wallets int, format uint64, run func(*flashSale)) {
+func onFlashSale(t *testing.T, wallets int, run func(*flashSale)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		counter := kvtest.Counting(testengine.Embedded(t, vfs.NewMem(), nil))
 		s := &flashSale{T: t, cfg: DefaultConfig(), engine: counter, counts: counter.Counts, wallets: wallets, events: map[event.Position]bool{}}
-		s.cfg.Reconcile.Grace, s.cfg.Cluster.MaxFormat = 5*time.Second, int(format)
-		s.store = storetest.Open(t, counter, store.Options{MaxFormat: format, Now: time.Now})
+		s.cfg.Reconcile.Grace = 5 * time.Second
+		s.store = storetest.Open(t, counter, store.Options{Now: time.Now})
 
 		_, s.till = s.assemble("till", counter)
 		defer s.till.exec.Drain(context.Background())

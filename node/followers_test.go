@@ -16,7 +16,7 @@ import (
 
 func TestFollowersShareAFlashSale(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 100, func(s *flashSale) {
 		s.startCluster()
 		work := s.workOf(func() { s.sell(100) })
 
@@ -38,7 +38,7 @@ func TestFollowersLoseNothingWithANode(t *testing.T) {
 	t.Parallel()
 	for name, victim := range map[string]int{"first": 0, "second": 1, "leader": 2} {
 		t.Run(name, func(t *testing.T) {
-			onFlashSale(t, 50, schema.MaxFormat, func(s *flashSale) {
+			onFlashSale(t, 50, func(s *flashSale) {
 				s.startCluster()
 				earlierEvents := s.distinctEvents()
 
@@ -61,18 +61,8 @@ func TestFollowersLoseNothingWithANode(t *testing.T) {
 	}
 }
 
-func TestFollowersStayOnTheLeaderBeforeFormat5(t *testing.T) {
-	onFlashSale(t, 1, schema.Format4, func(s *flashSale) {
-		s.startCluster()
-		for _, name := range []string{indexFollower, integrityFollower, reconcileFollower} {
-			s.want("the leader's partitions of "+name, s.nodes[2].parts.partitionsOf(name), schema.Partitions)
-			s.want("a former leader's partitions of "+name, s.nodes[0].parts.partitionsOf(name), 0)
-		}
-	})
-}
-
 func TestFollowersWithARateStayOnTheLeader(t *testing.T) {
-	onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 1, func(s *flashSale) {
 		s.cfg.Reconcile.Rate = 2000
 		s.startCluster()
 
@@ -85,7 +75,7 @@ func TestAllNodesArchiveUnlessARateIsSet(t *testing.T) {
 	long.Test(t)
 	for rate, divided := range map[int]bool{0: true, 2000: false} {
 		t.Run(fmt.Sprint("rate ", rate), func(t *testing.T) {
-			onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {
+			onFlashSale(t, 1, func(s *flashSale) {
 				s.cfg.Archive.Files, s.cfg.Archive.Rate = "memory", rate
 				s.startCluster()
 
@@ -101,7 +91,7 @@ func TestAllNodesArchiveUnlessARateIsSet(t *testing.T) {
 func TestFollowersReportDifferencesToTheLeader(t *testing.T) {
 	long.Test(t)
 	const wallets = 12
-	onFlashSale(t, wallets, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, wallets, func(s *flashSale) {
 		s.startCluster()
 		s.sell(wallets)
 
@@ -147,7 +137,7 @@ func TestFollowersHoldBackTheTrim(t *testing.T) {
 	t.Parallel()
 	for name, first := range map[string]int{"reconciler is late": 0, "index is late": 1} {
 		t.Run(name, func(t *testing.T) {
-			onFlashSale(t, 1, schema.MaxFormat, func(s *flashSale) {
+			onFlashSale(t, 1, func(s *flashSale) {
 				s.cfg.Relay.Retention = 0
 				_, p := s.assemble("relay", s.engine)
 				defer p.exec.Drain(context.Background())
@@ -181,7 +171,7 @@ func TestFollowersHoldBackTheTrim(t *testing.T) {
 // One interval of the integrity scanner, at 400 checkouts a second.
 func TestFollowersCostPerCheckout(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 1000, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 1000, func(s *flashSale) {
 		const checkouts = 4000
 		p, ctx := s.till, s.Context()
 		s.check(p.lists.CatchUp(ctx))
@@ -228,7 +218,7 @@ func TestFollowersCostPerCheckout(t *testing.T) {
 
 func TestFollowersShareTransactionsUnderLoad(t *testing.T) {
 	long.Test(t)
-	onFlashSale(t, 100, schema.MaxFormat, func(s *flashSale) {
+	onFlashSale(t, 100, func(s *flashSale) {
 		const checkouts = 1200
 		s.startCluster()
 

@@ -127,6 +127,8 @@ func OpenSaved(t testengine.TB, path string) *Store {
 // LoadSaved is like [OpenSaved], but the store stays below the current format until the test calls RaiseFormat.
 func LoadSaved(t testengine.TB, saved Saved) *Store {
 	t.Helper()
+	testengine.OnlyEmbedded(t, "saved rows have the stamps of that engine")
+
 	s, prefix := &Store{}, []byte(schema.DefaultPrefix)
 	engine := testengine.Embedded(t, vfs.NewMem(), &embedded.Faults{OnCommit: s.commitFault})
 	saved.LoadInto(t, engine, prefix)

@@ -151,8 +151,8 @@ func TestNodesArchiveAtOnce(t *testing.T) {
 type archiveFaults struct {
 	*shopModel
 	term uint64
-	// divided is set from format 7. raises is set until the format has been raised within a file.
-	divided, raises bool
+	// divided is set if several nodes archive. divides is set until the leader has handed over its work within a file.
+	divided, divides bool
 }
 
 // reassign returns the nodes that archive next. A plan may come back, so that a paused node is not even fenced.
@@ -172,7 +172,7 @@ func (a *archiveFaults) reassign() []context.Context {
 // runFaulty runs a pass whose node is killed at a random point, or is paused there while the shop and other nodes go on.
 func (a *archiveFaults) runFaulty(ctx context.Context, mayPause bool) {
 	countdown, pauses, dead := a.random.IntN(60), mayPause && a.random.IntN(2) == 0, false
-	withinFile := a.raises || a.random.IntN(4) > 0
+	withinFile := a.divides || a.random.IntN(4) > 0
 
 	// What the pass returns does not matter. The last passes must succeed.
 	_ = a.passOn(db.WithSmallerBatches(ctx, 7*a.random.IntN(2)), func(bool) error {
@@ -186,9 +186,8 @@ func (a *archiveFaults) runFaulty(ctx context.Context, mayPause bool) {
 			return nil
 		}
 
-		if a.raises {
-			a.RaiseFormat()
-			a.divided, a.raises = true, false
+		if a.divides {
+			a.divided, a.divides = true, false
 		}
 		if !pauses {
 			dead = true
@@ -205,7 +204,7 @@ func (a *archiveFaults) runFaulty(ctx context.Context, mayPause bool) {
 	})
 }
 
-// Seeds take turns at format 6, format 7 and a raise within a file.
+// Seeds take turns at one node, several nodes and a division within a file.
 // For a long run, set COFFER_TEST_ARCHIVE_SEEDS=500.
 func TestArchiveSurvivesKillsAndPauses(t *testing.T) {
 	t.Parallel()
@@ -217,12 +216,8 @@ func TestArchiveSurvivesKillsAndPauses(t *testing.T) {
 				long.Test(t)
 			}
 			t.Parallel()
-			a := &archiveFaults{divided: seed%3 == 1, raises: seed%3 == 2}
-			format := uint64(schema.Format6)
-			if a.divided {
-				format = schema.Format7
-			}
-			a.shopModel = newShopModel(newMall(t, storetest.NewAtFormat(t, format), 2), rand.New(rand.NewPCG(seed, 0)))
+			a := &archiveFaults{divided: seed%3 == 1, divides: seed%3 == 2}
+			a.shopModel = newShopModel(newMall(t, storetest.New(t), 2), rand.New(rand.NewPCG(seed, 0)))
 
 			for range 3 {
 				a.trade(16)
@@ -232,7 +227,7 @@ func TestArchiveSurvivesKillsAndPauses(t *testing.T) {
 				}
 				a.compare()
 			}
-			a.expect("that the raise is still to come", a.raises, false)
+			a.expect("that the division is still to come", a.divides, false)
 
 			a.drain()
 		})

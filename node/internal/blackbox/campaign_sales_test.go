@@ -30,8 +30,8 @@ func sold(rows []*cofferv1.SalesRow) (all []string) {
 
 func TestCampaignKnowsWhatItHasSold(t *testing.T) {
 	t.Parallel()
-	d := newOrderDesk(t, storetest.NewAtFormat(t, schema.Format7))
-	d.Must(storetest.Create("vip", 4, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "vip", "vip", 1000))
+	// The store has the campaigns spring and vip, and Ann has paid the order "earlier" with spring.
+	d := newOrderDesk(t, openSaved(t, "format7-sale"))
 	edit := func(id string, campaigns ...string) {
 		cart := shoeCart(id, nil, campaigns...)
 		cart.Lines = append(cart.Lines, &cofferv1.PricedLine{LineId: "hat", Quantity: 1, PriceMinor: 50})
@@ -40,9 +40,7 @@ func TestCampaignKnowsWhatItHasSold(t *testing.T) {
 		d.pay(o)
 	}
 
-	// An order from before the raise costs, but never counts.
-	d.pay(d.hold("earlier", "ann", "spring"))
-	d.RaiseFormat()
+	// An order from before format 8 costs, but never counts.
 	edit("earlier", "spring", "spring")
 	d.pay(d.hold("twice", "ann", "spring", "spring"))
 	d.pay(d.hold("both", "ann", "spring", "vip"))

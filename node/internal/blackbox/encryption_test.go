@@ -182,10 +182,10 @@ func TestEncryptedFilesHoldNoSecret(t *testing.T) {
 	expectSecrets("in a snapshot", snapshots, []string{"cart-paying"})
 }
 
-// The key changes only once the format and every node allow it, and a node needs each key that a row may have.
+// The key changes only once every node allows it, and a node needs each key that a row may have.
 func TestKeyRotation(t *testing.T) {
 	t.Parallel()
-	w, ctx := release{newWorld(t, storetest.NewAtFormat(t, schema.Format3))}, t.Context()
+	w, ctx := release{newWorld(t, storetest.New(t))}, t.Context()
 	id := w.offerCode(&cofferv1.CreateCodeRequest{Budget: w.budget("B", 1, 100, nil), Code: "FIRST"})
 	starts := func(node, keys string) *storetest.Store {
 		t.Helper()
@@ -202,12 +202,10 @@ func TestKeyRotation(t *testing.T) {
 			t.Errorf("with the keys %q: %v, want %s", keys, err, want)
 		}
 	}
-	first := starts("n1", "a")
-	w.encrypt(first, "waiting for store format 4")
-	w.store.RaiseFormat()
 	for _, node := range []string{"n1", "n2"} {
 		w.store.Set(w.store.Keys.Member(schema.MemberRows, node), schema.EncodeMember(&schema.Member{Run: 1}))
 	}
+	first := starts("n1", "a")
 	w.encrypt(first, "waiting for node n2")
 	starts("n2", "")
 	starts("n2", "a")

@@ -310,18 +310,15 @@ func TestErasureStaysInItsTenant(t *testing.T) {
 // An archive file of format 3 keeps its attributes, and the erasure says so.
 func TestErasureAfterAnUpgrade(t *testing.T) {
 	t.Parallel()
-	location, _ := blobstore.New(t.TempDir(), nil)
-	base := storetest.NewAtFormat(t, schema.Format3)
+
+	// Ana's order "old" in the campaign SPRING is archived.
+	base, dir := openSaved(t, "format3-archive"), t.TempDir()
+	copySavedArchive(t, "format3-archive", dir)
+	location, _ := blobstore.New(dir, nil)
 	w := shopOfAna{options: store.Options{Archive: location}}
 	w.world = newWorld(t, base.OpenPeer(base.Engine, w.options))
 	w.client = w.client.ForTenant("t1")
-	w.budget("SPRING", 1, 1000, nil)
-	w.spend(anasReserve("old", 1))
-	w.store.Clock.Advance(2 * time.Hour)
-	w.store.ArchiveBudget("SPRING", time.Hour)
-	early := &cofferv1.EraseCustomerRequest{ErasureId: "e-1", Customer: ana}
-	w.refused(lastError(w.client.EraseCustomer(t.Context(), early)), ledger.UpgradeRequired)
-	w.store.RaiseFormat()
+
 	w.eraseAna(false)
 	e, _ := w.runErasure()
 	w.expectAll("the result", e.GetNotReached(), "archive file t1/SPRING/00000001-1, whose digest covers its attributes")

@@ -99,8 +99,9 @@ func TestOneCustomerTakesFlatReads(t *testing.T) {
 func TestOneCustomerInEveryStateOfTheIndex(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	for _, format := range []uint64{schema.Format4, schema.Format5} {
-		m, ctx := newMall(t, storetest.NewAtFormat(t, format), 2), t.Context()
+	for _, isOld := range []bool{true, false} {
+		var m *mall
+		ctx := t.Context()
 		rebuild := func(when string) {
 			for more := true; more; {
 				m.expectCustomerOne(when)
@@ -111,13 +112,15 @@ func TestOneCustomerInEveryStateOfTheIndex(t *testing.T) {
 			m.expectCustomerOne("after " + when)
 		}
 
-		m.openWallets(0, 3)
-		m.overspend(1)
-		m.checkOut(0, 3)
-		rebuild("lagging")
-		if format == schema.Format4 {
-			m.RaiseFormat()
+		if isOld { // it has the same history as the new store, and its index lacks what later formats have added
+			m = openMall(t, openSaved(t, "format4-customers"), 2)
 			rebuild("upgrading")
+		} else {
+			m = newMall(t, storetest.New(t), 2)
+			m.openWallets(0, 3)
+			m.overspend(1)
+			m.checkOut(0, 3)
+			rebuild("lagging")
 		}
 		m.check(m.Lists.Drop(ctx))
 		rebuild("rebuilding")

@@ -135,22 +135,12 @@ func TestPaidOrdersAreListed(t *testing.T) {
 	d.Audit()
 }
 
-func TestBackfillListsEarlierOrders(t *testing.T) {
+// In format 7, Ann has paid the orders coupon, plain and busy, has returned the socks of plain, and has left the cart
+// abandoned. An hour later the store got format 9. She has paid new and returned the socks of busy, before any leader
+// had listed the earlier orders.
+func TestMigrationListsEarlierOrders(t *testing.T) {
 	t.Parallel()
-	d := newOrderDesk(t, storetest.NewAtFormat(t, schema.Format7))
-	d.pay(d.hold("coupon", "ann", "spring"))
-	d.pay(d.hold("plain", "ann"))
-	d.pay(d.hold("busy", "ann", "spring"))
-	d.returnSocks("plain")
-	d.hold("abandoned", "ann")
-	d.expect("the keys in format 7", len(d.Rows(d.Keys.Table("n").All())), 0)
-
-	d.Clock.Advance(time.Hour)
-	d.RaiseFormat()
-	d.pay(d.hold("new", "ann"))
-	d.returnSocks("busy")
-	_, err := d.rowsOf("", &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset_EXPORT_DATASET_SALES, AllOrders: true})
-	d.expect("an export of all orders before the backfill", rpcDetail(err).GetField(), "all_orders")
+	d := newOrderDesk(t, openSaved(t, "format9-unlisted-orders"))
 
 	d.expect("the orders", d.listed(&cofferv1.ListOrdersRequest{}), "new ann 100 0 0, busy ann 60 6 36, plain  60 0 40, coupon ann 100 10 0")
 	d.expect("the order of an earlier return", d.found("return-plain"), "[plain]")

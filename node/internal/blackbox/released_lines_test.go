@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -100,9 +99,7 @@ func (w release) wantListed() {
 }
 
 func (w release) finishLines() {
-	if w.store.DB().KnownFormat() >= schema.Format8 {
-		w.wantListed()
-	}
+	w.wantListed()
 
 	owing, err := w.client.ListOwingOrders(w.Context(), &cofferv1.ListOwingOrdersRequest{})
 	w.must(nil, err)

@@ -441,17 +441,6 @@ func TestBadBenefitOptionsChangeNothing(t *testing.T) {
 	})
 }
 
-func TestBenefitOptionsRequireFormat3(t *testing.T) {
-	t.Parallel()
-	w, ctx := newWorld(t, storetest.NewFormat2(t)), context.Background()
-	b := w.budget("spring", 1, 100, nil)
-	for _, r := range []*cofferv1.ReserveRequest{upTo(reserve(b, "o", 1)), zeroCost(b, "o"), fromWallet(w.issueCard("card", 1, nil), "o", 1)} {
-		w.refused(lastError(w.client.Reserve(ctx, r)), ledger.UpgradeRequired)
-	}
-	w.refused(lastError(w.client.Commit(ctx, increaseBy("o", "e", 1))), ledger.UpgradeRequired)
-	w.refused(lastError(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"id"}, Fold: true})), ledger.UpgradeRequired)
-}
-
 func TestZeroCostUseOutlivesAnUnpaidRaise(t *testing.T) {
 	t.Parallel()
 	ctx, st := context.Background(), storetest.New(t)

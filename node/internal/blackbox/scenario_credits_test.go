@@ -10,7 +10,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -219,27 +218,6 @@ func TestWalletUpdate(t *testing.T) {
 		w.has(-30, "")
 		w.refused(lastError(w.client.UpdateWallet(ctx, &cofferv1.UpdateWalletRequest{Wallet: "acme", IdempotencyKey: "nothing"})), ledger.InvalidArgument)
 	})
-}
-
-func TestCreditFeaturesRequireFormat3(t *testing.T) {
-	t.Parallel()
-	w, ctx := newWorld(t, storetest.NewFormat2(t)), t.Context()
-	w.createWallet(nil)
-	w.give("bought", 100, time.Hour, 0)
-	w.ok(w.client.Charge(ctx, charge("j", 30)))
-	w.ok(w.client.Hold(ctx, holdJob("k", 30)))
-	for _, err := range []error{
-		lastError(w.client.VoidGrant(ctx, voiding("bought", false))),
-		lastError(w.client.SetPlan(ctx, monthly("subscribe", 100, 0, "2020-01-01T00:00:00Z", ""))),
-		lastError(w.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "k", AmountMinor: 1, Currency: "CREDIT", StartTime: timestamppb.Now()})),
-		lastError(w.client.UpdateWallet(ctx, &cofferv1.UpdateWalletRequest{Wallet: "acme", IdempotencyKey: "k", DebtCapMinor: proto.Int64(1)})),
-		lastError(w.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "other", Currency: "USD/6"})),
-		lastError(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "j", RefundId: "r", AmountMinor: 1})),
-		lastError(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "k"})),
-	} {
-		w.refused(err, ledger.UpgradeRequired)
-	}
-	w.has(40, "bought 40")
 }
 
 // Plans and voids cannot bypass the rules for funding and defunding, and an approved request runs with its terms.

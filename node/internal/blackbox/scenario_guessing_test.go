@@ -11,7 +11,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -128,17 +127,4 @@ func TestGuessersWaitOnEveryNode(t *testing.T) {
 		t.Error("a retry of an accepted reserve is not a replay")
 	}
 	w.audit()
-}
-
-func TestRedeemingRequiresFormat3(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, storetest.NewFormat2(t))
-	w.budget("SPRING", 1, 1000, nil)
-	w.refused(w.redeem("SAVE20", "o", "customer", "c"), ledger.UpgradeRequired)
-	if got := w.checkCode("SAVE20", "c").GetRejection().GetReason(); got != string(ledger.UpgradeRequired) {
-		t.Errorf("the check is rejected with %q", got)
-	}
-	if rows := w.store.Rows(w.store.Keys.Table(schema.TableGuess).All()); len(rows) > 0 {
-		t.Errorf("the store has %d rows of guesses", len(rows))
-	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -131,10 +130,6 @@ func TestCodeThatCannotWorkEverywhereIsRejected(t *testing.T) {
 	if res := answered(us.client.CreateCode(t.Context(), typo))(us.world); res.GetProblem() == "" {
 		t.Errorf("a code that has no uses anywhere gets no warning: %v", res)
 	}
-
-	old := openRegionsAt(t, schema.Format5, 1000, "eu")[0]
-	old.refused(lastError(old.client.CreateCode(t.Context(), everywhere("SAVE20", nil))), ledger.UpgradeRequired)
-	old.refused(lastError(old.client.CreateLimit(t.Context(), &cofferv1.Limit{Limit: "first", AllRegions: true})), ledger.UpgradeRequired)
 }
 
 func TestCopyNeverReplacesACode(t *testing.T) {

@@ -91,18 +91,12 @@ func (l *testRegion) ConfirmCode(ctx context.Context, id ledger.BudgetID, name s
 // openRegions creates regions that share a clock and the budget SPRING. The first region has all the funds.
 func openRegions(t *testing.T, funds int64, names ...string) []*testRegion {
 	t.Helper()
-	return openRegionsAt(t, schema.MaxFormat, funds, names...)
-}
-
-// openRegionsAt is like openRegions, with stores of the given format.
-func openRegionsAt(t *testing.T, format uint64, funds int64, names ...string) []*testRegion {
-	t.Helper()
 	ctx, clock := context.Background(), &storetest.Clock{}
 	testRegions := make([]*testRegion, len(names))
 	for i, name := range names {
 		engine, prefix := testengine.Open(t)
 		l := &testRegion{name: name, clock: clock, cut: &atomic.Bool{}}
-		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *server.Deps) {
+		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now}), func(deps *server.Deps) {
 			deps.Sharing = l
 		})
 		others := regionLink{regions.New("", nil, false), l.cut}

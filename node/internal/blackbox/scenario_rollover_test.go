@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -21,18 +20,16 @@ func (w *world) subscribeInJanuary() {
 
 func TestVoidedRenewalLeavesTheRollover(t *testing.T) {
 	t.Parallel()
-	for format, want := range map[uint64]int64{schema.Format3: -100, schema.Format4: 0} {
-		w := newWorld(t, storetest.NewAtFormat(t, format))
-		w.subscribeInJanuary()
-		w.goTo("2031-02-01T00:00:00Z")
-		w.ok(w.client.Charge(w.Context(), charge("j", 100)))
-		request := voiding("pro/2031-02-01", false)
-		w.succeeds(w.client.VoidGrant(w.Context(), request))
-		w.has(want, "")
-		request.IdempotencyKey = "again"
-		w.refused(lastError(w.client.VoidGrant(w.Context(), request)), ledger.GrantIllegalState)
-		w.audit()
-	}
+	w := newWorld(t, storetest.New(t))
+	w.subscribeInJanuary()
+	w.goTo("2031-02-01T00:00:00Z")
+	w.ok(w.client.Charge(w.Context(), charge("j", 100)))
+	request := voiding("pro/2031-02-01", false)
+	w.succeeds(w.client.VoidGrant(w.Context(), request))
+	w.has(0, "")
+	request.IdempotencyKey = "again"
+	w.refused(lastError(w.client.VoidGrant(w.Context(), request)), ledger.GrantIllegalState)
+	w.audit()
 }
 
 func TestAbandonedCartRollsOver(t *testing.T) {

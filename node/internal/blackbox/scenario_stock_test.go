@@ -344,14 +344,3 @@ func TestBadCodeRequestsChangeNothing(t *testing.T) {
 		}
 	})
 }
-
-func TestCodesRequireFormat3(t *testing.T) {
-	t.Parallel()
-	w := campaign{newWorld(t, storetest.NewFormat2(t))}
-	w.budget("SPRING", 1, 100, nil)
-	w.rejects(failure(w.create("SPRING", "SAVE20")), ledger.UpgradeRequired, "")
-	w.rejects(w.startGenerate("b", "", 1, nil), ledger.UpgradeRequired, "")
-	w.rejects(failure(w.get("SAVE20")), ledger.CodeNotFound, "")
-	w.store.RaiseFormat()
-	answered(w.create("SPRING", "SAVE20"))(w)
-}

@@ -147,8 +147,8 @@ const (
 	lostHold   = "reserve coupon 1000; start p; release coupon; succeed p; reconcile; "
 )
 
-// inAnyFormat lists the scripts that pass with and without a recorded cart.
-var inAnyFormat = []cartRow{
+// withoutCart lists the scripts that do not depend on a recorded cart.
+var withoutCart = []cartRow{
 	{name: "fact pays the attempts that hold money", script: cartChange + "fact payment_succeeded", spent: 1300},
 	{name: "fact reclaims no replaced attempt", script: cartChange + "fact payment_succeeded", late: lateReclaim, spent: 1300},
 	{name: "fact of attempt 2 pays attempt 1 of others", script: cartChange + "fact payment_succeeded #2", spent: 1300},
@@ -195,7 +195,7 @@ var inAnyFormat = []cartRow{
 	{name: "refunded payment spends no later coupon", script: "start p; succeed p; refund p 10000; reserve coupon 1000", held: 1000},
 }
 
-// withCart lists the scripts that need the cart recorded by format 3.
+// withCart lists the scripts that need the recorded cart.
 var withCart = []cartRow{
 	{name: "refund before the success releases", script: "reserve coupon 1000; start p; refund p 10000 coupon=1000; succeed p"},
 	{name: "only coupon removed before the payment", script: "reserve coupon 1000; release coupon; start p; succeed p", late: lateReclaim},
@@ -235,27 +235,21 @@ const (
 func TestWhatAPaymentPaysFor(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	for format, rows := range map[int][]cartRow{2: inAnyFormat, 3: slices.Concat(inAnyFormat, withCart)} {
-		for _, row := range rows {
-			t.Run(fmt.Sprintf("format %d/%s", format, row.name), func(t *testing.T) {
-				t.Parallel()
-				open := storetest.New
-				if format == 2 {
-					open = storetest.NewFormat2
-				}
-				w := newWorld(t, open(t))
-				b := w.budget("SPRING", 1, 100000, &cofferv1.BudgetPolicy{LateCommit: row.late})
-				w.checkout(b, row.script+"; reconcile")
-				got := w.balances(b)
-				if spent, held := got.GetCommittedMinor()-got.GetReversedMinor(), got.GetReservedMinor(); spent != row.spent || held != row.held {
-					t.Errorf("%d spent and %d held, want %d and %d", spent, held, row.spent, row.held)
-				}
-				if cases := w.stakes(); cases != row.cases {
-					t.Errorf("open cases: %q, want %q", cases, row.cases)
-				}
-				w.audit()
-			})
-		}
+	for _, row := range slices.Concat(withoutCart, withCart) {
+		t.Run(row.name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, storetest.New(t))
+			b := w.budget("SPRING", 1, 100000, &cofferv1.BudgetPolicy{LateCommit: row.late})
+			w.checkout(b, row.script+"; reconcile")
+			got := w.balances(b)
+			if spent, held := got.GetCommittedMinor()-got.GetReversedMinor(), got.GetReservedMinor(); spent != row.spent || held != row.held {
+				t.Errorf("%d spent and %d held, want %d and %d", spent, held, row.spent, row.held)
+			}
+			if cases := w.stakes(); cases != row.cases {
+				t.Errorf("open cases: %q, want %q", cases, row.cases)
+			}
+			w.audit()
+		})
 	}
 }
 

@@ -306,12 +306,9 @@ func TestNoticeThatDoesNotFitIsACase(t *testing.T) {
 	})
 }
 
-func TestEarlyReportIsRefusedBelowFormat3(t *testing.T) {
+func TestEarlyReportWaitsForItsPayment(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, storetest.NewFormat2(t))
-	_, err := w.client.ReportPayment(t.Context(), &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
-	w.refused(err, ledger.PaymentNotFound)
-	w.store.RaiseFormat()
+	w := newWorld(t, storetest.New(t))
 	w.report("p", "", succeeded)
 	if p := w.pay("p", "o"); p.GetRestMinor() != 10000 {
 		t.Error(p)

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -37,8 +36,6 @@ func (w *world) playCredits(steps ...string) {
 			w.store.Clock.Advance(2 * time.Hour)
 		case "scan":
 			w.expire(2 * time.Hour)
-		case "raise format":
-			w.store.RaiseFormat()
 		default:
 			w.Fatalf("unknown step %q", step)
 		}
@@ -110,22 +107,20 @@ func TestStatementShowsRestoredCredits(t *testing.T) {
 	})
 }
 
-// Format 2 has no list of lapsed credits and no positive BREAKAGE.
-func TestLapsedCreditsAcrossTheFormatRaise(t *testing.T) {
+// Format 2 has no list of lapsed credits and no positive BREAKAGE. Each wallet has got 500 for good and 1000 for an hour.
+// A charge of 400 was refunded after that hour, and in one store it was then reclaimed.
+func TestLapsedCreditsOfFormat2(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		steps   []string
 		balance int64
 	}{
-		"reclaimed before": {[]string{"charge", "scan", "refund", "scan", "reclaim", "raise format"}, 100},
-		"reclaimed after":  {[]string{"charge", "scan", "refund", "scan", "raise format", "reclaim"}, 500},
+		"format2-reclaimed": {nil, 100},
+		"format2-refunded":  {[]string{"reclaim"}, 500},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := newWorld(t, storetest.NewFormat2(t))
-			w.createWallet(nil)
-			w.give("bought", 500, 0, 0)
-			w.give("plan", 1000, time.Hour, 0)
+			w := newWorld(t, openSaved(t, name))
 			w.playCredits(tc.steps...)
 			w.walletIs(tc.balance, 400, 0)
 			w.audit()

@@ -9,7 +9,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -27,7 +26,7 @@ func cappedCustomer(n int) map[string]string {
 }
 
 func regionsWithCaps(t *testing.T) (eu, us *testRegion) {
-	regions := openRegionsAt(t, schema.Format6, 1000, "eu", "us")
+	regions := openRegions(t, 1000, "eu", "us")
 	for _, l := range regions {
 		l.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 1})
 	}
@@ -98,7 +97,7 @@ func TestExceptionsOfRegionsThatWereCutOffAllArrive(t *testing.T) {
 // The store of a test fails a transaction that reads the limits one after another.
 func TestRegionAdoptsTheChangesOfAllLimitsTogether(t *testing.T) {
 	t.Parallel()
-	regions := openRegionsAt(t, schema.Format6, 1000, "eu", "us")
+	regions := openRegions(t, 1000, "eu", "us")
 	eu, us := regions[0], regions[1]
 	ending := &cofferv1.LimitException{Attributes: cappedCustomer(0), Max: 5, EndTime: timestamppb.New(eu.clock.Now().Add(time.Hour))}
 

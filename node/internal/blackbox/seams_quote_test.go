@@ -105,14 +105,11 @@ func TestQuoteStaysAfterARefund(t *testing.T) {
 	})
 }
 
-func TestCommitWithAQuoteNeedsFormat3(t *testing.T) {
+func TestCommitWithAQuoteReleasesTheRest(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, storetest.NewFormat2(t))
+	w := newWorld(t, storetest.New(t))
 	w.reserveQuoted(shoesQuote("q-1", 250))
-	_, err := w.commitQuoted(1000, shoesQuote("q-2", 0))
-	w.refused(err, ledger.UpgradeRequired)
 	w.expect("SPRING", 2000, 750, 1250, 0, 0)
-	w.store.RaiseFormat()
 	w.ok(w.commitQuoted(1000, shoesQuote("q-2", 0)))
 	w.expect("SPRING", 2000, 1000, 0, 1000, 0)
 	w.audit()

@@ -11,7 +11,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/region"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -90,9 +89,9 @@ func accepted(round string, testRegions ...*testRegion) (n int) {
 }
 
 // limitOfTen makes regions that share a limit of 10 uses.
-func limitOfTen(t *testing.T, format uint64, names ...string) []*testRegion {
+func limitOfTen(t *testing.T, names ...string) []*testRegion {
 	t.Helper()
-	testRegions := openRegionsAt(t, format, 1000, names...)
+	testRegions := openRegions(t, 1000, names...)
 	for i, l := range testRegions {
 		l.limit(&cofferv1.Limit{Limit: "first", Max: []int64{10, 0, 0}[i]})
 	}
@@ -204,7 +203,7 @@ func TestSharedLimitHasOneTotal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us")
+			testRegions := limitOfTen(t, "eu", "us")
 			tc.change(testRegions[0], testRegions[1])
 			if n := accepted("a", testRegions...); n != tc.want {
 				t.Errorf("%d orders were accepted, want %d", n, tc.want)
@@ -220,7 +219,7 @@ func TestSharedLimitHasOneTotal(t *testing.T) {
 
 func TestIncreasesDuringAPartitionDoNotAddUp(t *testing.T) {
 	t.Parallel()
-	testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us", "ap")
+	testRegions := limitOfTen(t, "eu", "us", "ap")
 	cutOff(true, testRegions...)
 	testRegions[0].confirmedBy(testRegions[0].setTotal(20), "", "ap,us")
 	testRegions[1].clock.Advance(time.Second)
@@ -238,7 +237,7 @@ func TestIncreasesDuringAPartitionDoNotAddUp(t *testing.T) {
 
 func TestLimitIsRaisedWithoutADrainedRegion(t *testing.T) {
 	t.Parallel()
-	testRegions := limitOfTen(t, schema.MaxFormat, "eu", "us")
+	testRegions := limitOfTen(t, "eu", "us")
 	eu := testRegions[0]
 	eu.lose(testRegions[1], 500)
 	eu.confirmedBy(eu.setTotal(12), "", "us")
@@ -272,25 +271,6 @@ func TestLimitSettingsReachEveryRegion(t *testing.T) {
 	eu.confirmedBy(eu.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "each", Exceptions: vip("c1", -1)}).GetRegions(), "us", "")
 	if left("c1") != 2 {
 		t.Errorf("without its exception c1 has %d, want 2", left("c1"))
-	}
-}
-
-func TestFormat2KeepsChangesLocalAndSaysSo(t *testing.T) {
-	t.Parallel()
-	testRegions := limitOfTen(t, schema.Format2, "eu", "us")
-	eu, us := testRegions[0], testRegions[1]
-	eu.confirmedBy(eu.setTotal(6), "", "us")
-	eu.confirmedBy(eu.freeze("f1"), "", "us")
-	eu.lose(us, 500)
-	us.ok(us.client.Reserve(t.Context(), reserveFor("SPRING", "o1", 400, "home", "us")))
-	cutOff(false, eu, us)
-	passes(us, eu)
-	id := ledger.ParseBudget("default", "SPRING")
-	for _, l := range testRegions {
-		rows := len(l.store.Rows(l.store.Keys.BudgetSettings(id).All())) + len(l.store.Rows(l.store.Keys.LimitSettings("default", "first").All()))
-		if cases := l.casesOf(casefile.RegionOverspent); rows != 0 || len(cases) != 0 {
-			t.Errorf("region %s wrote format 3: %d settings, cases %v", l.name, rows, cases)
-		}
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -63,14 +62,6 @@ func TestUsageTotalsAreRebuiltFromTheArchive(t *testing.T) {
 		w.expect("opens of the next pass", w.opensOf(func() { w.archiveAfter(0) }), 0)
 		w.expect("leaves that wait for the archive", len(w.Rows(w.Keys.Sums().Uint(19).All())), 0)
 	}
-}
-
-func TestArchivedUsageIsNotRebuiltBesideEarlierReleases(t *testing.T) {
-	t.Parallel()
-	w := newArchivedTeam(t, storetest.NewAtFormat(t, schema.Format7))
-	w.restore()
-	w.archiveAfter(0)
-	w.expect("spans", len(w.spans()), 0)
 }
 
 func TestArchivedUsageYieldsToASweep(t *testing.T) {

@@ -16,7 +16,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -125,7 +124,7 @@ func TestUsageTotalsLeaveOutManyValues(t *testing.T) {
 
 func TestUsageTotalsAreBuiltFromHistory(t *testing.T) {
 	t.Parallel()
-	w := newLargeTeam(t, storetest.NewAtFormat(t, schema.Format6))
+	w := newLargeTeam(t, storetest.New(t))
 	w.meter(525, time.Hour)
 	for i := range 9 { // more buckets before the wallet's than one step of the backfill visits
 		w.Must(storetest.Create(fmt.Sprint("campaign-", i), 32, ledger.Policy{}))
@@ -135,7 +134,6 @@ func TestUsageTotalsAreBuiltFromHistory(t *testing.T) {
 		name string
 		run  func()
 	}{
-		{"the raise", func() { w.total(); w.RaiseFormat() }},
 		{"a reindex", func() { w.check(w.Lists.DropTotals(t.Context())) }},
 		{"a restore", func() {
 			_, _, err := w.Cluster.NextIncarnation(t.Context())

@@ -55,6 +55,15 @@ type mall struct {
 
 func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 	t.Helper()
+	m := openMall(t, base, minEntries)
+	m.follow()
+	m.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
+	return m
+}
+
+// openMall is like newMall, and leaves the store as it is.
+func openMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
+	t.Helper()
 	m := &mall{t: t, base: base, counter: kvtest.Counting(base.Engine), dir: t.TempDir()}
 	location, _ := blobstore.New(m.dir, nil)
 	m.files = &countedFiles{Files: location}
@@ -66,8 +75,6 @@ func newMall(t *testing.T, base *storetest.Store, minEntries int) *mall {
 	m.exec = chain.Orders
 
 	m.configure(minEntries, false)
-	m.follow()
-	m.Must(storetest.Create("spring", 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, "spring", "f", 1<<40))
 	return m
 }
 

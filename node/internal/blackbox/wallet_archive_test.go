@@ -72,11 +72,9 @@ func TestWalletsShareAFile(t *testing.T) {
 func TestUpgradedStoreKeepsSmallWallets(t *testing.T) {
 	t.Parallel()
 	const minEntries = 20
-	m := newMall(t, storetest.NewAtFormat(t, schema.Format4), minEntries)
-	m.openWallets(0, 30)
-	m.checkOut(0, 2)
 
-	m.RaiseFormat()
+	// The store has 30 wallets, two of which have paid an order.
+	m := newMall(t, openSaved(t, "format4-small-wallets"), minEntries)
 	m.archiveAfter(pastRetention)
 	m.expect("the archived ledgers", len(m.Rows(m.Keys.BeginPrefix().All())), 0)
 
@@ -106,13 +104,11 @@ func TestSettingKeepsSmallWallets(t *testing.T) {
 // A wallet's chain runs from its own file of format 4 through shared files.
 func TestWalletChainsCrossFiles(t *testing.T) {
 	t.Parallel()
-	m := newMall(t, storetest.NewAtFormat(t, schema.Format4), 2)
-	m.openWallets(0, 2)
-	m.archiveAfter(pastRetention)
+	m := openMall(t, openSaved(t, "format4-archived-wallets"), 2)
+	copySavedArchive(t, "format4-archived-wallets", m.dir)
 	m.expect("the files of format 4", m.contents(), "spring 0 orders, w-0000000 0 orders, w-0000001 0 orders")
 	m.expect("the queue of format 4", len(m.Rows(m.Keys.ArchiveQueue().All())), 0)
 
-	m.RaiseFormat()
 	m.configure(2, true)
 	for i := range 2 {
 		m.checkOut(i, i+1)

@@ -8,7 +8,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -27,8 +26,9 @@ func wantBudgets(t *testing.T, got []views.Budget, err error, want ...string) {
 // The first page has the first campaign before, during and after the build of the index, and its token stays valid.
 func TestCampaignsBehindManyWallets(t *testing.T) {
 	t.Parallel()
-	s := storetest.NewAtFormat(t, schema.Format4)
-	s.Must(wallet("acct", ledger.Policy{}), create("summer", 1, ledger.Policy{}), create("winter", 1, ledger.Policy{}))
+
+	// The store has the wallet acct, and the campaigns summer and winter.
+	s := storetest.OpenSaved(t, "testdata/format4-budgets.gz")
 	row := s.Rows(kv.KeyRange(s.Keys.Budget(budgetID("acct"))))[0]
 	s.Tamper(func(tx kv.Tx) {
 		for i := range 5000 {
@@ -39,7 +39,6 @@ func TestCampaignsBehindManyWallets(t *testing.T) {
 	first, token, err := s.Budgets(t.Context(), "t1", db.Page{Size: 1})
 	wantBudgets(t, first, err, "summer")
 
-	s.RaiseFormat()
 	s.Must(create("zenith", 1, ledger.Policy{}))
 	for more := true; more; {
 		if _, more, err = s.Lists.Follow(t.Context()); err != nil {

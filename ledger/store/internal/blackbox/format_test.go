@@ -12,10 +12,11 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
-// legacyHeartbeat writes a heartbeat as release 0.2.0 does, without a format row.
+// legacyHeartbeat writes a heartbeat as release 0.9.0 does.
 func legacyHeartbeat(s *storetest.Store, node string, run uint64) {
 	s.Tamper(func(tx kv.Tx) {
 		tx.Set(s.Keys.Member(schema.MemberRows, node), schema.EncodeMember(&schema.Member{Run: run, Beat: 1}))
+		tx.Set(s.Keys.Member(schema.MemberFormat, node), schema.EncodeNodeFormat(schema.NodeFormat{Run: run, Reads: 9, Allows: 9}))
 	})
 }
 
@@ -44,21 +45,21 @@ func TestFormatOfNewStore(t *testing.T) {
 
 func TestFormatIsRaisedWhenAllNodesAllowIt(t *testing.T) {
 	t.Parallel()
-	held := storetest.NewFormat2(t)
+	held := storetest.NewAtFormat(t, schema.Format9)
 	s := held.OpenPeer(held.Engine, store.Options{})
 	s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	blocked := func(steps string) {
 		t.Helper()
-		if st, err := s.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != 2 || st.Steps != steps {
-			t.Fatalf("raise: %+v, %v; want format 2 and %q", st, err, steps)
+		if st, err := s.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != 9 || st.Steps != steps {
+			t.Fatalf("raise: %+v, %v; want format 9 and %q", st, err, steps)
 		}
-		r := storetest.WantCode(t, ledger.UpgradeRequired, s.Cluster.Require(t.Context(), schema.Format3, "a feature"))
-		if want := "a feature requires store format 3, and the store has format 2; " + steps; !strings.HasSuffix(r.Error(), want) {
+		r := storetest.WantCode(t, ledger.UpgradeRequired, s.Cluster.Require(t.Context(), schema.Format10, "a feature"))
+		if want := "a feature requires store format 10, and the store has format 9; " + steps; !strings.HasSuffix(r.Error(), want) {
 			t.Errorf("refusal is %q, want %q", r, want)
 		}
-		// Release 0.2.0 accepts only these bytes.
-		wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 1)
-		wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 1)
+		// Release 0.9.0 accepts only these bytes.
+		wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, 9)
+		wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 1, 9)
 	}
 	heartbeat(t, s, "a", 1)
 	legacyHeartbeat(s, "b", 1)
@@ -66,13 +67,13 @@ func TestFormatIsRaisedWhenAllNodesAllowIt(t *testing.T) {
 	blocked("upgrade these nodes: b, c")
 	heartbeat(t, held, "b", 2)
 	blocked("upgrade these nodes: c; remove cluster.max_format from these nodes: b")
-	legacyHeartbeat(s, "a", 2) // rolled back after a crash, which left its format row behind
+	legacyHeartbeat(s, "a", 2) // rolled back
 	heartbeat(t, s, "b", 3)
 	heartbeat(t, s, "c", 2)
 	blocked("upgrade these nodes: a")
 	heartbeat(t, s, "a", 3)
 
-	if st, err := held.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != 2 {
+	if st, err := held.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != 9 {
 		t.Fatalf("a process that holds the format raised it: %+v, %v", st, err)
 	}
 	s.RaiseFormat()
@@ -81,45 +82,14 @@ func TestFormatIsRaisedWhenAllNodesAllowIt(t *testing.T) {
 	if raised, err := held.Cluster.AtLeast(t.Context(), schema.Format10); err != nil || !raised {
 		t.Errorf("a running process does not see the raise: %v", err)
 	}
+	heartbeat(t, held, "a", 4)
+	if st, err := s.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != 10 || st.Steps != "" {
+		t.Errorf("a node that holds the format has lowered it: %+v, %v", st, err)
+	}
 	s.Must(reserve("spring", "a", 10))
 	if _, err := s.Cluster.SetIncarnation(t.Context(), 7); err != nil {
 		t.Fatal(err)
 	}
 	wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 7, 10)
 	s.Audit()
-}
-
-func TestFormatIsRaisedAsFarAsAllNodesAllow(t *testing.T) {
-	t.Parallel()
-	s := storetest.NewFormat2(t)
-	s = s.OpenPeer(s.Engine, store.Options{})
-	held := s.OpenPeer(s.Engine, store.Options{MaxFormat: schema.Format3})
-	raise := func(format uint64, steps string) {
-		t.Helper()
-		if st, err := s.Cluster.RaiseFormat(t.Context()); err != nil || st.Format != format || st.Steps != steps {
-			t.Fatalf("raise: %+v, %v; want format %d and %q", st, err, format, steps)
-		}
-		wantMeta(t, s, schema.MetaFormat, 0, 0, 0, 0, 0, 0, 0, byte(format))
-		wantMeta(t, s, schema.MetaIncarnation, 0, 0, 0, 0, 0, 0, 0, 1, byte(format))
-		for n := uint64(schema.Format2); n <= schema.MaxFormat; n++ {
-			if open, err := held.Cluster.AtLeast(t.Context(), n); err != nil || open != (n <= format) {
-				t.Errorf("at format %d, the gate of format %d: %v, %v", format, n, open, err)
-			}
-		}
-	}
-	legacyHeartbeat(s, "a", 1)
-	s.Tamper(func(tx kv.Tx) { // as release 0.3.0 does
-		tx.Set(s.Keys.Member(schema.MemberFormat, "a"), schema.EncodeNodeFormat(schema.NodeFormat{Run: 1, Reads: 3, Allows: 3}))
-	})
-	raise(3, "upgrade these nodes: a")
-	r := storetest.WantCode(t, ledger.UpgradeRequired, s.Cluster.Require(t.Context(), schema.Format4, "a feature"))
-	if want := "a feature requires store format 4, and the store has format 3; upgrade these nodes: a"; !strings.HasSuffix(r.Error(), want) {
-		t.Errorf("refusal is %q, want %q", r, want)
-	}
-	heartbeat(t, held, "a", 2)
-	raise(3, "remove cluster.max_format from these nodes: a")
-	heartbeat(t, s, "a", 3)
-	raise(10, "")
-	heartbeat(t, held, "a", 4)
-	raise(10, "")
 }

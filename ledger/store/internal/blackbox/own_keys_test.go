@@ -35,7 +35,7 @@ func ownCommands() []ledger.Command {
 
 func TestCallerKeysWithSharedPrefixes(t *testing.T) {
 	t.Parallel()
-	s := storetest.NewFormat2(t)
+	s := storetest.New(t)
 	s.Must(create("spring", 1, ledger.Policy{}))
 	keys := []string{"note:1", "gate:north", "archive:2026:q1", "transfer:8812", "threshold:spent:80"}
 	for _, key := range keys {
@@ -60,10 +60,10 @@ func TestCallerKeysWithSharedPrefixes(t *testing.T) {
 	s.Audit()
 }
 
-// Caller keys and internal keys never collide, in either order, even across a format raise.
+// Caller keys and internal keys never collide, in either order.
 func TestOwnKeysAreSeparateFromCallers(t *testing.T) {
 	t.Parallel()
-	s := storetest.NewFormat2(t)
+	s := storetest.New(t)
 	own := ownCommands()[:3]
 	s.Must(create("spring", 1, ledger.Policy{}), own[0])
 	for _, c := range own {
@@ -71,7 +71,6 @@ func TestOwnKeysAreSeparateFromCallers(t *testing.T) {
 			t.Errorf("a caller's key %s replays the ledger's command", c.ID)
 		}
 	}
-	s.RaiseFormat()
 	for i, c := range own {
 		if replayed := s.Must(c).Replayed; replayed != (i == 0) {
 			t.Errorf("%s: replayed %t", c.ID, replayed)
@@ -102,14 +101,12 @@ func TestKeyStoredByFormat1IsReplayed(t *testing.T) {
 
 func TestSharedPrefixesDoNotBypassApprovals(t *testing.T) {
 	t.Parallel()
-	s := storetest.NewFormat2(t)
+	s := storetest.New(t)
 	s.Must(create("spring", 1, ledger.Policy{}))
 	p := approval.Policy{Tenant: "t1", Rules: []approval.Rule{{Op: ledger.OpFund}}}
 	if _, err := s.Approvals.SetPolicy(t.Context(), p, ledger.Caller{Person: "ana"}); err != nil {
 		t.Fatal(err)
 	}
-	s.Refused(ledger.UpgradeRequired, byPerson(callerFund(t, "note:1"), "ana"))
-	s.RaiseFormat()
 	for _, key := range []string{"note:1", "transfer:eu>us:1", ownCommands()[0].ID} {
 		s.Refused(ledger.ApprovalRequired, byPerson(callerFund(t, key), "ana"))
 	}
