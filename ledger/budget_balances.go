@@ -62,13 +62,13 @@ type Bucket struct {
 	// Grants lists a wallet's grants in spending order. Their amounts are included in Available. It is nil if the
 	// wallet never had a grant.
 	Grants []Grant
-	// Lapsed lists grant credits that expired unspent, oldest first. They are not part of any balance, but they can
-	// still pay for a charge that was refunded and later succeeds. Only Seq, Expires and Amount are always set. An
-	// element without an expiry records credits that were defunded instead.
+	// Lapsed lists grant credits that expired unspent before the wallet had lots, oldest first. They are not part of any
+	// balance, but they can still pay for a charge that was refunded and later succeeds. Only Seq, Expires and Amount are
+	// always set. An element without an expiry records credits that were defunded instead.
 	Lapsed []Grant
-	// Wallet is nil unless the wallet has had a plan, an amended grant or an update of its debt limits.
+	// Wallet is nil until the wallet has lots, a scheduled grant, an alert or an update of its debt limits.
 	Wallet *WalletState
-	// Lots is nil until a wallet's credits change in store format 5. From then on, Wallet is set, Grants is derived by
-	// [Bucket.SetLots], and Lapsed no longer changes.
+	// Lots is nil until a wallet's credits first change. From then on, Grants is derived by [Bucket.SetLots]. The migration
+	// gives lots to the wallets from before store format 5.
 	Lots *lots.Wallet
 }

@@ -77,8 +77,18 @@
 //   - [RefreshWallet] renews plans and writes off expired credits before any command on the wallet is decided, and
 //     readers do so in memory. The expiry scanner is therefore needed only for idle wallets. It spreads their renewals
 //     over [RenewalSpread].
-//   - Up to store format 4, wallets had no lots. The files prelots_*.go convert such a wallet, and trace its old charges
-//     and grants when a command returns or voids them.
+//
+// # Wallets from before lots
+//
+// Up to store format 4, a wallet had only its list of grants, and no charge recorded which credits had paid for it. The
+// files prelots_*.go explain that history, and decide no command.
+//
+//   - The migration converts each such wallet once; see [Conversion]. The wallet keeps its lists of lapsed credits,
+//     amendments, periods and repayments.
+//   - An old charge gets its allocations from its receipts and from those lists, when a command first returns its credits
+//     or takes them again. Tracing uses up repayments and room under rollover caps, so doing it for all charges in advance
+//     would change balances.
+//   - An old grant has a pooled lot, which does not count what was spent. A void works that out from the grant's receipt.
 //
 // # Design decisions
 //

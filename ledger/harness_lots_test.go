@@ -11,7 +11,7 @@ func TestHarnessGivesWalletsLots(t *testing.T) {
 		t.Error("a grant was decided without lots")
 	}
 
-	charged := newWallet(t, 10, 0, 0)
+	charged := newWallet(t, 0, 10, 10)
 	charged.ok(charged.openCharge(OpCharge, 1))
 	if charged.bucket.Lots == nil {
 		t.Error("a charge was decided without lots")

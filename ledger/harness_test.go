@@ -175,6 +175,16 @@ func (w *world) onBudget(c Command) BudgetDecision {
 	return d
 }
 
+// startWith replaces the fixture's funds with an amount that a command has added, so that a wallet has the lot for it.
+func (w *world) startWith(amount int64) {
+	w.t.Helper()
+	w.bucket.Balances, w.bucket.Seq = Balances{}, 1
+	if amount > 0 {
+		w.fund(amount)
+	}
+	w.entries = nil
+}
+
 // fund adds plain funds.
 func (w *world) fund(amount int64) {
 	w.t.Helper()

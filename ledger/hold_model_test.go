@@ -69,7 +69,7 @@ func newModel(t testing.TB, wallet bool) *model {
 		m.w.budget.Kind = KindWallet
 		m.w.budget.Policy.Overdraft, m.w.budget.Policy.DebtCap = 15, 40
 	}
-	m.w.bucket.Balances = Balances{Funded: m.available, Available: m.available}
+	m.w.startWith(m.available)
 	return m
 }
 

@@ -8,9 +8,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// A wallet gets its lots in the first decision that needs them. Each grant becomes a lot whose number is the grant's Seq,
-// and the general balance becomes the pool or one debt. These lots are pooled, since nobody knows how much of them was
-// spent. The wallet keeps its old lists, with which prelots_adopt.go reads the receipts of earlier charges.
+// A wallet from before store format 5 gets its lots when its store is migrated. Each grant becomes a lot whose number is
+// the grant's Seq, and the general balance becomes the pool or one debt. These lots are pooled, since nobody knows how much
+// of them was spent. The wallet keeps its old lists, with which prelots_adopt.go reads the receipts of earlier charges.
 
 // Conversion records how a wallet stood when it got its lots.
 type Conversion struct {
@@ -30,8 +30,8 @@ func (o *openWallet) convert(now time.Time) {
 	for i := range plans {
 		o.recordPeriod(&plans[i]) // a void needs the period's own amount
 	}
-	o.Wallet.Conversion = Conversion{Seq: o.Seq, Debt: o.Debt(), Merged: o.Wallet.MergedInto != ""}
-	o.Lots = &lots.Wallet{Clock: o.Seq}
+	o.openLots()
+	o.Wallet.Conversion.Debt, o.Wallet.Conversion.Merged = o.Debt(), o.Wallet.MergedInto != ""
 
 	switch general, pool := o.unrestricted(), (lots.ID{Wallet: o.name}); {
 	case general < 0:

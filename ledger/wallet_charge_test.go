@@ -12,7 +12,7 @@ func newWallet(t testing.TB, available, overdraft, debtCap int64) *world {
 	w := newWorld(t)
 	w.budget.Kind = KindWallet
 	w.budget.Policy = Policy{LateCommit: LateReclaim, MaxLifetime: time.Hour, Overdraft: overdraft, DebtCap: debtCap}
-	w.bucket.Balances = Balances{Funded: available, Available: available}
+	w.startWith(available)
 	w.row.Key = ChargeKey("t1", "j")
 	return w
 }

@@ -178,8 +178,5 @@ func (b *Bucket) Debt() int64 { return max(0, -b.unrestricted()) }
 
 // Extended reports whether the expiry of one of the wallet's Grants was changed after it was granted.
 func (b *Bucket) Extended(g *Grant) bool {
-	if b.Lots == nil {
-		return b.Amendment(g.Seq) != nil
-	}
 	return slices.ContainsFunc(b.Lots.Lots, func(l lots.Lot) bool { return l.Extended && l.Listing.Entry == g.Seq })
 }

@@ -149,13 +149,7 @@ func (b *Bucket) lotsDue() (due []Due) {
 
 // RefreshDue reports whether [RefreshWallet] has something to do.
 func (b *Bucket) RefreshDue(now time.Time) bool {
-	switch {
-	case b.RenewalDue(now):
-		return true
-	case b.Lots != nil:
-		return b.Lots.Overdue(now)
-	}
-	return slices.ContainsFunc(b.Grants, func(g Grant) bool { return g.Expired(now) })
+	return b.RenewalDue(now) || b.Lots != nil && b.Lots.Overdue(now)
 }
 
 // RefreshWallet renews a wallet's plans, writes off its expired credits and gives its notices. The store applies it
@@ -217,11 +211,17 @@ func beginWallet(source Wallets, budget *Budget, b *Bucket, now time.Time) *wall
 func (w *walletTx) include(budget *Budget, b *Bucket) *openWallet {
 	o := &openWallet{Bucket: *b, name: b.ID.Budget.String(), budget: budget}
 	if b.Lots == nil {
-		o.convert(w.now)
+		o.openLots()
 	}
 	o.books = w.booksAtStart(o)
 	w.open = append(w.open, o)
 	return o
+}
+
+// openLots gives a wallet its lots, at the first change of its credits.
+func (o *openWallet) openLots() {
+	o.state().Conversion = Conversion{Seq: o.Seq}
+	o.Lots = &lots.Wallet{Clock: o.Seq}
 }
 
 // unread stands for the definition of a wallet that is yet to be read.

@@ -40,16 +40,11 @@ func addCapped(a, b int64) int64 { return min(a, math.MaxInt64-b) + b }
 func (b Balances) returnable() int64 { return b.Reserved + b.Committed - b.Reversed }
 
 // restorable returns the written-off credits, which a late success or an undone refund can bring back.
-func (b *Bucket) restorable(now time.Time) (sum int64) {
-	if b.Lots != nil {
-		return b.Lots.Expired
+func (b *Bucket) restorable() int64 {
+	if b.Lots == nil {
+		return 0
 	}
-	for _, g := range b.Lapsed {
-		if g.Expired(now) {
-			sum = addCapped(sum, g.Amount)
-		}
-	}
-	return sum
+	return b.Lots.Expired
 }
 
 // policyValue covers more debt, and settings that let funds be spent for longer.
@@ -61,7 +56,7 @@ func policyValue(v *BudgetView, old, next *Policy) int64 {
 		return addCapped(value, total.Funded+old.Debt())
 	case next.RefundGrace > old.RefundGrace && v.Buckets[0].Grants != nil:
 		graced := addCapped(value, total.Funded-max(0, v.Buckets[0].unrestricted()))
-		graced = addCapped(graced, v.Buckets[0].restorable(v.Now))
+		graced = addCapped(graced, v.Buckets[0].restorable())
 		for _, p := range v.Buckets[0].Plans() {
 			graced = addCapped(graced, p.Amount)
 		}
@@ -75,7 +70,7 @@ func extensionValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	value := d.Result.Outcome.Amount + v.Buckets[0].returnable()
 	if v.Grant.isFundOf(v.Budget.ID) && !c.extendsCard() {
 		granted, _ := v.Grant.Amount()
-		return min(addCapped(value, v.Buckets[0].restorable(v.Now)), granted)
+		return min(addCapped(value, v.Buckets[0].restorable()), granted)
 	}
 	return value
 }

@@ -19,7 +19,7 @@ func OfWalletHistory(v *ledger.View, after *ledger.Attempt) []Case {
 		return nil
 	}
 	before := v.Row.Attempt(after.Number)
-	if before == nil || v.Bucket.Lots != nil && !v.Bucket.PrecedesLots(before) { // lots forget nothing
+	if before == nil || v.Bucket.Lots == nil || !v.Bucket.PrecedesLots(before) { // lots forget nothing
 		return nil
 	}
 	var format string

@@ -191,7 +191,7 @@ func (s *Step) normalize(earlier []Step) {
 	}
 	// Re-encode With, so that a JSON escape cannot hide a ${...} reference from validation.
 	if v, err := decode(s.With); err == nil {
-		// Rewrite a TTL given in days, because release 0.2.0 cannot parse the unit "d" in a stored saga.
+		// Rewrite a TTL given in days, as stored sagas have it, so that a repeated start has the same definition.
 		if with, ok := v.(map[string]any); ok && s.Command != "" {
 			ttl, _ := with["ttl"].(string)
 			if d, err := bounds.ParseDuration(ttl); err == nil && strings.Contains(ttl, "d") {

@@ -40,9 +40,8 @@ type batch struct {
 	// detours lists the budgets whose commands have read outside the plan.
 	detours []ledger.BudgetID
 
-	// incarnation and format are those of the store. Every transaction reads them, so a change takes effect from the next
-	// commit.
-	incarnation, format uint64
+	// incarnation is that of the store. Every transaction reads it, so a change takes effect from the next commit.
+	incarnation uint64
 	// notLive is the result of requireLive, once that has failed.
 	notLive error
 	// leader is the current leader. It is read only if a command has a term.

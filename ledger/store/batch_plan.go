@@ -178,15 +178,16 @@ func (b *batch) loadIncarnation(read kv.Value, start time.Time) error {
 		return schema.Corrupt("incarnation", schema.ErrNoLedger)
 	}
 
-	b.incarnation, b.format, err = schema.DecodeIncarnation(raw)
-	if b.format > schema.MaxFormat {
+	incarnation, format, err := schema.DecodeIncarnation(raw)
+	if format > schema.MaxFormat {
 		return err // this node is too old for the store; the caller can retry on another
 	}
 	if err != nil {
 		return schema.Corrupt("incarnation", err)
 	}
 
-	b.s.db.ObserveFormat(b.format)
+	b.incarnation = incarnation
+	b.s.db.ObserveFormat(format)
 	return nil
 }
 

@@ -14,9 +14,6 @@ import (
 // grantSum holds a grant's totals from the entries and receipts in the audit's snapshot.
 type grantSum struct {
 	remaining int64
-	// lost is the sum of the expired amounts (breakage) and the voided amounts, minus the amounts that late commits
-	// restored.
-	lost int64
 	// refundExpiry is the latest expiry among refunds to the grant.
 	refundExpiry time.Time
 	// issued is set if a plan, a schedule or a merge created the grant. Such a grant has no FUND receipt.
@@ -56,9 +53,6 @@ func (a *audit) visitGrantEntry(k *bucketAudit, e *schema.RawEntry) {
 		sum := k.grantTotals(e.RefersTo)
 		sum.remaining += e.Delta.Funded
 		sum.issued = sum.issued || e.Kind == ledger.EntryIssue
-		if e.Kind == ledger.EntryBreakage || e.Kind == ledger.EntryVoid {
-			sum.lost -= e.Delta.Funded
-		}
 	}
 	if e.Kind == ledger.EntryRollover && !a.exact {
 		k.rolledOver += e.Delta.Funded
@@ -153,8 +147,7 @@ func (p *pageAudit) screenGrants(k *bucketAudit) {
 		k.SetLots(k.Lots.WithQueue(k.queued))
 	}
 	p.count(uint64(len(k.grants)), checkGrants)
-	k.checkLapsed(func(checkID, string, ...any) { k.doubted = true })
-	for _, g := range k.liveGrants() {
+	for _, g := range termsOfLots(k) {
 		g.due = slices.ContainsFunc(indexed, ledger.Due{Seq: g.Seq, At: g.Expires}.Equal)
 		p.collectTerms(g)
 	}
@@ -168,36 +161,14 @@ func (a *audit) checkGrants(ctx context.Context, buckets []*bucketAudit) error {
 			a.reportOverdrawn(k, seq, k.overdrawn[seq])
 		}
 		if !k.grantsUnknown {
-			k.checkLapsed(a.report)
 			a.checkRemainders(k)
-			live = append(live, k.liveGrants()...)
+			live = append(live, termsOfLots(k)...)
 		}
 	}
 
 	return a.checkTerms(ctx, live)
 }
 
-// checkLapsed compares the lapsed grants of a wallet without lots with its breakage.
-func (k *bucketAudit) checkLapsed(report func(checkID, string, ...any)) {
-	if k.Lots != nil || k.Grants == nil && k.grants == nil {
-		return
-	}
-
-	lapsed := map[uint64]int64{}
-	for _, l := range k.Lapsed {
-		if !l.Expires.IsZero() { // a lapsed grant without an expiry was defunded, which is not breakage
-			lapsed[l.Seq] += l.Amount
-		}
-		k.grantTotals(l.Seq)
-	}
-
-	for seq, sum := range k.grants {
-		if lapsed[seq] > sum.lost {
-			report(checkGrants, "grant %d of wallet %s of tenant %s lists %d as lapsed, but its net breakage is %d",
-				seq, k.ID.Budget, k.ID.Budget.Tenant, lapsed[seq], sum.lost)
-		}
-	}
-}
 
 func (a *audit) checkRemainders(k *bucketAudit) {
 	remaining := map[uint64]int64{}
@@ -214,13 +185,3 @@ func (a *audit) checkRemainders(k *bucketAudit) {
 	}
 }
 
-func (k *bucketAudit) liveGrants() (grants []walletGrant) {
-	if k.Lots != nil {
-		return termsOfLots(k)
-	}
-	for i := range k.Grants {
-		g := &k.Grants[i]
-		grants = append(grants, walletGrant{wallet: k, Grant: g, sum: k.grantTotals(g.Seq)})
-	}
-	return grants
-}

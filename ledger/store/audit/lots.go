@@ -281,6 +281,10 @@ func (a *audit) listQueuedGrants(ctx context.Context, buckets []*bucketAudit) er
 
 // termsOfLots returns the grants of a wallet with lots, each with how its terms follow from a receipt.
 func termsOfLots(k *bucketAudit) (grants []walletGrant) {
+	if k.Lots == nil {
+		return nil
+	}
+
 	for i := range k.Lots.Lots {
 		l := &k.Lots.Lots[i]
 		if !l.Listed() {

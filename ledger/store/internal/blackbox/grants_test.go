@@ -133,7 +133,6 @@ func TestAuditFindsPlantedGrants(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := &bench{Store: openSaved(t, "three-grants")}
-			b.Must(onBudget(ledger.OpFund, "acme", "converts", 1))
 			if got := b.grants(); got != "gpu 0 plan 30 " {
 				t.Fatalf("the wallet has %s", got)
 			}
