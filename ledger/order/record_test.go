@@ -193,6 +193,13 @@ func TestSaleToRecord(t *testing.T) {
 		return a
 	}
 
+	stepsOf := func(budgets ...ledger.BudgetID) (steps []ledger.Command) {
+		for _, id := range budgets {
+			steps = append(steps, ledger.Command{Budget: id, Step: &ledger.Step{}})
+		}
+		return steps
+	}
+
 	// The commit has started at minute 20, and spends this hold.
 	hold := of(spring, heldAt(1, nil))
 
@@ -212,9 +219,9 @@ func TestSaleToRecord(t *testing.T) {
 		{name: "the first discount", order: newOrder(hold), counts: true},
 		{name: "no total", order: newOrder(hold), noTotal: true},
 		{name: "a wallet", order: newOrder(credit)},
-		{name: "after a step of the campaign", order: newOrder(hold), earlier: []ledger.Command{{Budget: vip}, {Budget: spring}}},
-		{name: "after a step of another", order: newOrder(hold), earlier: []ledger.Command{{Budget: vip}}, counts: true},
-		{name: "after a step of a namesake", order: newOrder(hold), earlier: []ledger.Command{{Budget: namesake}}, counts: true},
+		{name: "after a step of the campaign", order: newOrder(hold), earlier: stepsOf(vip, spring)},
+		{name: "after a step of another", order: newOrder(hold), earlier: stepsOf(vip), counts: true},
+		{name: "after a step of a namesake", order: newOrder(hold), earlier: stepsOf(namesake), counts: true},
 		{name: "a namesake was spent before", order: newOrder(hold, of(namesake, spentAt(19, nil))), counts: true},
 		{name: "the campaign was spent before", order: newOrder(hold, of(spring, spentAt(19, nil)))},
 		{name: "another was spent before", order: newOrder(hold, of(vip, spentAt(19, nil))), counts: true},

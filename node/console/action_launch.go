@@ -222,7 +222,7 @@ func (v *visit) parseLaunchOffer(currency string) (d *cofferv1.Discount, codes l
 }
 
 // checkCampaign rejects an invalid ID or currency, IDs that another budget or limit already uses, and a discount that
-// cannot be stored.
+// the user's key rules out.
 func (v *visit) checkCampaign(c *launch.Launch) error {
 	if err := c.Check(v.ctx, v.launchAPI(), v.now); err != nil {
 		return err
@@ -237,7 +237,7 @@ func (v *visit) checkCampaign(c *launch.Launch) error {
 		}
 	}
 
-	if c.Budget.GetDiscount() != nil {
+	if c.Budget.GetDiscount().GetAutomatic() {
 		return v.checkDiscountAllowed(c.Budget.GetBudget(), c.Budget.GetDiscount())
 	}
 	return nil

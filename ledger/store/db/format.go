@@ -72,10 +72,6 @@ func (s *DB) ObserveFormat(format uint64) bool {
 // have been raised since.
 func (s *DB) KnownFormat() uint64 { return s.format.Load() }
 
-// Spreads reports whether a new row gets spread index entries; see [schema.ReadSpread]. It reads nothing: a node that
-// has not yet seen the raise writes plain entries, which every format accepts.
-func (s *DB) Spreads() bool { return s.KnownFormat() >= schema.Format4 }
-
 // Require returns nil if the given format may be written. Otherwise it returns a read error or an UPGRADE_REQUIRED
 // *ledger.Rejection that lists the nodes to upgrade. feature is the subject of the message, such as "a payment with
 // line items".

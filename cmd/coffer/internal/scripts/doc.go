@@ -91,14 +91,14 @@
 //
 // # Saved stores
 //
-// A story can begin with a store that an earlier release has written, in place of the state before the first story:
+// A story can begin with a store that was written in an older format, in place of the state before the first story:
 //
 //	story a paid order knows its payment store=format-3-orders-1
 //
 // The runner loads stores/format-3-orders-1.gz from the script's directory, migrates it, and raises its format. Time
 // continues from the moment at which the store was saved. Comments give the commands that have written the store, and
-// after "=>" the rejections and cases that they printed. No release after 0.9.0 can write these files again; see
-// storetest.Saved for their layout.
+// after "=>" the rejections and cases that they printed. The code that wrote these formats is gone, so never
+// change the files. storetest.Saved describes their layout.
 //
 // # Variants
 //

@@ -27,12 +27,6 @@ func ReadPlaces(keys *schema.Keys, r kv.Reader, tenant, id string) schema.OrderR
 	}
 }
 
-// Read starts reading an order's history, and returns a function that waits for it.
-func Read(keys *schema.Keys, r kv.Reader, tenant, id string) func() (*revision.History, error) {
-	places := ReadPlaces(keys, r, tenant, id)
-	return func() (*revision.History, error) { return keys.AwaitHistory(tenant, id, places) }
-}
-
 // Rows is the stored history of one order, for a transaction that may change it.
 type Rows struct {
 	keys       *schema.Keys
