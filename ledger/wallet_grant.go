@@ -46,9 +46,7 @@ type Grant struct {
 func (g *Grant) Expired(now time.Time) bool { return !g.Expires.IsZero() && !now.Before(g.Expires) }
 
 // canPay reports whether the grant may pay for a charge of the given kind.
-func (g *Grant) canPay(kind string, now time.Time) bool {
-	return !g.Expired(now) && (len(g.Kinds) == 0 || slices.Contains(g.Kinds, kind))
-}
+func (g *Grant) canPay(kind string) bool { return len(g.Kinds) == 0 || slices.Contains(g.Kinds, kind) }
 
 // compareGrants defines the spending order: by priority, then expiry, then creation.
 func compareGrants(a, b Grant) int {
@@ -74,10 +72,10 @@ func sumCredits(grants []Grant) (sum int64) {
 }
 
 // Ineligible returns the part of the available balance that cannot pay for a charge of the given kind, because it is in
-// grants that have expired or are restricted to other kinds.
-func (b *Bucket) Ineligible(kind string, now time.Time) (n int64) {
+// grants that are restricted to other kinds.
+func (b *Bucket) Ineligible(kind string) (n int64) {
 	for i := range b.Grants {
-		if g := &b.Grants[i]; !g.canPay(kind, now) {
+		if g := &b.Grants[i]; !g.canPay(kind) {
 			n += g.Amount
 		}
 	}
@@ -145,7 +143,7 @@ func (v *View) withEligibility(c *Command) *View {
 			viewCopy.kind = a.Value
 		}
 	}
-	eligible := v.payer().Available - v.payer().Ineligible(viewCopy.kind, v.Now)
+	eligible := v.payer().Available - v.payer().Ineligible(viewCopy.kind)
 	viewCopy.ineligible = v.Bucket.Available - eligible
 	return &viewCopy
 }

@@ -107,7 +107,7 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
 	policy, bucket := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
 	// Grants that are restricted to certain kinds of charges cannot repay debt, so they are left out.
-	unrestricted := total.Available - bucket.Ineligible("", time.Time{})
+	unrestricted := total.Available - bucket.Ineligible("")
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
 		Policy: &cofferv1.WalletPolicy{
