@@ -169,7 +169,6 @@ func (a *audit) checkGrants(ctx context.Context, buckets []*bucketAudit) error {
 	return a.checkTerms(ctx, live)
 }
 
-
 func (a *audit) checkRemainders(k *bucketAudit) {
 	remaining := map[uint64]int64{}
 	for i := range k.Grants {
@@ -184,4 +183,3 @@ func (a *audit) checkRemainders(k *bucketAudit) {
 		}
 	}
 }
-
