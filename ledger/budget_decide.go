@@ -93,7 +93,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	if rc.Epoch.Number != 0 {
 		original.Epoch = rc.Epoch
 	}
-	if !rc.FromFormat1() {
+	if !rc.LacksPolicy() {
 		original.Policy, original.Limits, original.Version = rc.Policy, rc.Limits, rc.Version
 	}
 

@@ -77,6 +77,6 @@ func (c *Command) AcceptCallerKey() *Rejection {
 	return nil
 }
 
-// FromFormat1 reports whether the receipt was written by release 0.1.0, whose receipts have no policy. That release had
+// LacksPolicy reports whether the receipt was written by release 0.1.0, whose receipts have no policy. That release had
 // no internal keys with the prefixes in sharedPrefixes, so any such key in its receipts is a caller's.
-func (r *BudgetReceipt) FromFormat1() bool { return r.Policy.MaxLifetime == 0 }
+func (r *BudgetReceipt) LacksPolicy() bool { return r.Policy.MaxLifetime == 0 }

@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/due"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/internal/assign"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
@@ -163,7 +164,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 	}
 
 	// Only one process can open an embedded store, so no node of an older release is running.
-	options.Migration = store.MigrationOptions{Offline: n.deps.StoreKind == embeddedKind, Report: logMigration(n.log)}
+	options.Migration = migrate.Options{Offline: n.deps.StoreKind == embeddedKind, Report: logMigration(n.log)}
 
 	monitored := health.Config{
 		Node:      n.cfg.NodeID,

@@ -59,7 +59,7 @@ type Options struct {
 	// raised to. The default is schema.MaxFormat. Open never raises a store above schema.OldestFormat.
 	MaxFormat uint64
 	// Migration says how Open migrates the rows of older releases.
-	Migration MigrationOptions
+	Migration migrate.Options
 	// KeyFile, if set, is the path of the file with the keys that encrypt codes and secrets; see [Store.ProposeKey].
 	KeyFile string
 	// KeepAttributes names the attributes that are not personal data.
@@ -182,7 +182,7 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	}
 	database.ObserveFormat(in.Format)
 
-	if err := s.migrate(ctx, opt.Migration); err != nil {
+	if err := s.Migration.Prepare(ctx, opt.Migration); err != nil {
 		return nil, fmt.Errorf("open ledger store: %w", err)
 	}
 	return s, nil

@@ -24,10 +24,10 @@ import (
 // a transaction uses cluster.Cluster.
 //
 // The format never decreases, so the gate reads nothing once this process has seen the format. Until then it reads one
-// row, which conflicts with a format upgrade unless r is a snapshot. Decoders accept all formats, because the upgrade
-// rewrites no data.
+// row, which conflicts with a format upgrade unless r is a snapshot. Decoders accept all formats, because history is
+// never rewritten.
 //
-// New stores start at schema.MaxFormat. Tests can create an older one with storetest.NewAtFormat or
+// New stores start at schema.MaxFormat. Tests can create one of the last release with storetest.NewAtFormat or
 // store.Options.MaxFormat, and raise it with cluster.Cluster.RaiseFormat.
 func (s *DB) AtLeast(r kv.Reader, format uint64) Gate {
 	if s.KnownFormat() >= format {
@@ -60,12 +60,11 @@ func (g Gate) Wait() (bool, error) {
 	return format >= g.want, nil
 }
 
-// ObserveFormat caches a committed store format for [DB.KnownFormat], and reports whether it is 3 or higher.
-func (s *DB) ObserveFormat(format uint64) bool {
+// ObserveFormat caches a committed store format for [DB.KnownFormat].
+func (s *DB) ObserveFormat(format uint64) {
 	for known := s.format.Load(); known < format; known = s.format.Load() {
 		s.format.CompareAndSwap(known, format)
 	}
-	return format >= schema.Format3
 }
 
 // KnownFormat returns the highest format that this process has seen the store in. It reads nothing, so the store may
@@ -130,7 +129,7 @@ func (s *DB) AllowedFormat() uint64 {
 }
 
 // NodeFormats returns the formats of all nodes that have a heartbeat, ordered by ID. If a node's current process has
-// not advertised its formats, the node is assumed to run release 0.2.0 or earlier.
+// not advertised its formats, as release 0.2.0 and earlier do not, they are 0.
 func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	heartbeatsRead := r.Range(s.Keys.MembersOf(schema.MemberRows).All(), kv.RangeOptions{})
 	formatsRead := r.Range(s.Keys.MembersOf(schema.MemberFormat).All(), kv.RangeOptions{})
@@ -144,7 +143,7 @@ func (s *DB) NodeFormats(r kv.Reader) ([]schema.NodeFormat, error) {
 	}
 	nodes := make([]schema.NodeFormat, len(members))
 	for i, m := range members {
-		nodes[i] = schema.NodeFormat{Node: m.Node, Run: m.Run, Reads: schema.Format2, Allows: schema.Format2}
+		nodes[i] = schema.NodeFormat{Node: m.Node, Run: m.Run}
 		for _, f := range advertised {
 			if f.Node == m.Node && f.Run == m.Run {
 				nodes[i] = f

@@ -3,7 +3,7 @@
 //
 // A migration has two parts:
 //
-//  1. [Migration.RaiseOldStore] gives an older store the oldest format that nodes serve, in one transaction. All nodes
+//  1. [Migration.Prepare] gives an older store the oldest format that nodes serve, in one transaction. All nodes
 //     must have stopped, and no older release can write afterwards.
 //  2. [Migration.Run] takes the steps in steps.go, in order. A step reads a range of keys in pages, and saves its
 //     cursor in the transaction that writes a page. A migration that is killed therefore resumes where it was.

@@ -41,12 +41,6 @@ type Progress struct {
 	Done bool
 }
 
-// IsPending reports whether a step up to the given format remains.
-func (m *Migration) IsPending(ctx context.Context, format uint64) (bool, error) {
-	pending, err := m.pending(ctx, format)
-	return len(pending) > 0, err
-}
-
 // Run takes the remaining steps up to a format, which the store must have. If report is not nil, Run calls it after
 // each page.
 func (m *Migration) Run(ctx context.Context, format uint64, report func(Progress)) error {

@@ -23,6 +23,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -67,7 +68,7 @@ func (s oldStore) open(ctx context.Context, opt store.Options) (*store.Store, er
 func (s oldStore) upgrade(ctx context.Context) error {
 	ctx = db.WithSmallerBatches(ctx, 5)
 
-	st, err := s.open(ctx, store.Options{Migration: store.MigrationOptions{Offline: true}})
+	st, err := s.open(ctx, store.Options{Migration: migrate.Options{Offline: true}})
 	if err != nil {
 		return err
 	}
@@ -230,7 +231,7 @@ func TestRunningNodeStopsTheMigration(t *testing.T) {
 		const silence = 2 * time.Second
 		s := load(t, released(t, "0.8.0"), nil)
 		migrate := func() error {
-			_, err := s.open(t.Context(), store.Options{Migration: store.MigrationOptions{Offline: true, Silence: silence}})
+			_, err := s.open(t.Context(), store.Options{Migration: migrate.Options{Offline: true, Silence: silence}})
 			return err
 		}
 

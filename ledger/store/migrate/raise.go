@@ -16,12 +16,12 @@ const (
 	formatWithOrderKeys = 8
 )
 
-// RaiseOldStore raises an older store to [schema.OldestFormat]. It fails, and changes nothing, if a node writes a
+// raiseOldStore raises an older store to [schema.OldestFormat]. It fails, and changes nothing, if a node writes a
 // heartbeat within the time silence.
 //
 // It deletes the heartbeats that killed nodes have left, which would hold back the next raise. A node that was only
 // paused cannot execute commands afterwards, because it cannot decode the incarnation row.
-func (m *Migration) RaiseOldStore(ctx context.Context, silence time.Duration) error {
+func (m *Migration) raiseOldStore(ctx context.Context, silence time.Duration) error {
 	nodes := cluster.New(m.db)
 	silent, _, err := nodes.Members(ctx)
 	if err != nil {

@@ -314,10 +314,6 @@ const (
 // MaxIncarnation limits the incarnation number, which is part of keys.
 const MaxIncarnation = 1 << 32
 
-// FormatVersion is the number that the MetaFormat row holds in both store format 1 and store format 2. See MaxFormat
-// for the current format.
-const FormatVersion = 1
-
 // Errors returned when opening a store.
 var (
 	// ErrFormat means that the store has an unsupported format.

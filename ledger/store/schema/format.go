@@ -6,22 +6,8 @@ import (
 	"fmt"
 )
 
-// Store formats. Format 1, from release 0.1.0, is a subset of format 2.
+// The store formats that a node serves. Release 0.N.0 has format N.
 const (
-	// Format2 is the format of release 0.2.0.
-	Format2 = 2
-	// Format3 is the format of release 0.3.0.
-	Format3 = 3
-	// Format4 is the format of release 0.4.0.
-	Format4 = 4
-	// Format5 is the format of release 0.5.0.
-	Format5 = 5
-	// Format6 is the format of release 0.6.0.
-	Format6 = 6
-	// Format7 is the format of release 0.7.0.
-	Format7 = 7
-	// Format8 is the format of release 0.8.0.
-	Format8 = 8
 	// Format9 is the format of release 0.9.0.
 	Format9 = 9
 	// Format10 is the format of release 0.10.0.
@@ -31,6 +17,10 @@ const (
 	// MaxFormat is the highest format that this binary reads.
 	MaxFormat = Format10
 )
+
+// labelledFormat is the first format that the metadata states by its own number. Formats 1 and 2 are both stored as 1, and
+// format 1 is a subset of format 2.
+const labelledFormat = 3
 
 // FormatSealed replaces the format in the incarnation row of a store that no node of any release may use.
 const FormatSealed = 255
@@ -45,10 +35,10 @@ var ErrUnmigrated = errors.New("the store must be migrated")
 // The row is absent before the step starts, and empty once it is done.
 func (s *Keys) MigrationCursor(step string) Key { return s.Meta(metaMigration).Str(step) }
 
-// EncodeFormat encodes the format row. Format 2 is stored as 1, the only value that release 0.2.0 accepts.
+// EncodeFormat encodes the format row.
 func EncodeFormat(format uint64) []byte {
-	if format <= Format2 {
-		format = FormatVersion
+	if format < labelledFormat {
+		format = 1
 	}
 	return binary.BigEndian.AppendUint64(nil, format)
 }
@@ -59,7 +49,7 @@ func DecodeFormat(v []byte) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return max(stored, Format2), checkFormat(stored)
+	return max(stored, labelledFormat-1), checkFormat(stored)
 }
 
 func checkFormat(format uint64) error {
@@ -74,7 +64,7 @@ func checkFormat(format uint64) error {
 // format fails to decode the row, and so cannot write any more batches.
 func EncodeIncarnation(incarnation, format uint64) []byte {
 	v := binary.BigEndian.AppendUint64(nil, incarnation)
-	if format >= Format3 {
+	if format >= labelledFormat {
 		v = append(v, byte(format))
 	}
 	return v
@@ -84,7 +74,7 @@ func EncodeIncarnation(incarnation, format uint64) []byte {
 func DecodeIncarnation(v []byte) (incarnation, format uint64, err error) {
 	switch len(v) {
 	case 8:
-		return binary.BigEndian.Uint64(v), Format2, nil
+		return binary.BigEndian.Uint64(v), labelledFormat - 1, nil
 	case 9:
 		if v[8] == FormatSealed {
 			return 0, FormatSealed, ErrSealed

@@ -175,7 +175,7 @@ var rowTypes = map[string]rowType{
 type meta struct{ Incarnation, Format uint64 }
 
 // withFormat alternates between format 2 and the current one, which are stored differently.
-func withFormat(m *meta, f filler) { m.Format = []uint64{MaxFormat, Format2}[f.seed%2] }
+func withFormat(m *meta, f filler) { m.Format = []uint64{MaxFormat, 2}[f.seed%2] }
 
 // present is a kv.Value that has already been read.
 type present []byte

@@ -18,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -135,6 +136,6 @@ func LoadSaved(t testengine.TB, saved Saved) *Store {
 
 	clock := &Clock{}
 	clock.Advance(saved.Now.Sub(Start))
-	s.open(t, engine, clock, store.Options{Prefix: prefix, Migration: store.MigrationOptions{Offline: true}})
+	s.open(t, engine, clock, store.Options{Prefix: prefix, Migration: migrate.Options{Offline: true}})
 	return s
 }

@@ -39,12 +39,6 @@ func New(t testengine.TB) *Store {
 	return NewAtFormat(t, schema.MaxFormat)
 }
 
-// NewFormat2 is like New but the store has format 2, as during a rolling upgrade, until the test calls RaiseFormat.
-func NewFormat2(t testengine.TB) *Store {
-	t.Helper()
-	return NewAtFormat(t, schema.Format2)
-}
-
 // RaiseFormat raises the store to the current format and finishes its migration, as another node would.
 func (s *Store) RaiseFormat() {
 	s.Helper()

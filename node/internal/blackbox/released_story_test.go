@@ -24,6 +24,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -153,7 +154,7 @@ func storyWorldAt(t *testing.T, engine kv.Store, dir string, now time.Time) rele
 	clock := &storetest.Clock{}
 	clock.Advance(now.Sub(storetest.Start))
 	st := storetest.Open(t, engine, store.Options{
-		Prefix: []byte(storyPrefix), Now: clock.Now, Archive: archive, Migration: store.MigrationOptions{Offline: true},
+		Prefix: []byte(storyPrefix), Now: clock.Now, Archive: archive, Migration: migrate.Options{Offline: true},
 	})
 	st.Clock = clock
 	w := newWorld(t, st)

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -73,7 +74,7 @@ func (n *node) upgrade() error {
 	n.resume()
 
 	// The store of the services has seen the newest format already.
-	st, err := store.Open(n.ctx, &n.engine, store.Options{Now: n.store.Now, Migration: store.MigrationOptions{Offline: true}})
+	st, err := store.Open(n.ctx, &n.engine, store.Options{Now: n.store.Now, Migration: migrate.Options{Offline: true}})
 	if err != nil {
 		return err
 	}

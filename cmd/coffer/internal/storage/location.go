@@ -180,7 +180,7 @@ func (l Location) MigrateLedger(ctx context.Context, silence time.Duration, repo
 	}
 
 	opt := l.ledgerOptions("cli")
-	opt.Migration = store.MigrationOptions{Offline: true, Silence: silence, Report: report}
+	opt.Migration = migrate.Options{Offline: true, Silence: silence, Report: report}
 	return l.openLedger(ctx, opt)
 }
 

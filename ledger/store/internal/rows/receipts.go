@@ -68,7 +68,7 @@ func (s *Rows) loadReceipts() error {
 		if err := r.legacy.Load(s.tx, cell.Serializable, decode); err != nil {
 			return err
 		}
-		if r.legacy.Exists && r.legacy.Value.FromFormat1() { // a newer receipt there belongs to an internal command
+		if r.legacy.Exists && r.legacy.Value.LacksPolicy() { // a newer receipt there belongs to an internal command
 			r.Value = r.legacy.Value
 		}
 	}
