@@ -17,6 +17,7 @@ func TestReleasedBackupsRestore(t *testing.T) {
 		t.Fatalf("%d backups: %v", len(releases), err)
 	}
 
+	commits := map[string]string{"0.8.0": "12", "0.9.0": "16"}
 	for _, version := range releases {
 		t.Run(version.Name(), func(t *testing.T) {
 			t.Parallel()
@@ -24,7 +25,8 @@ func TestReleasedBackupsRestore(t *testing.T) {
 			if err := os.CopyFS(backup, os.DirFS(filepath.Join(releasedBackups, version.Name()))); err != nil {
 				t.Fatal(err)
 			}
-			contains(t, must(t, "store", "restore", backup, restored, "--audit"), "commits replayed after the snapshot: 16\n", "audit: ok\n")
+			replayed := "commits replayed after the snapshot: " + commits[version.Name()] + "\n"
+			contains(t, must(t, "store", "restore", backup, restored, "--audit"), replayed, "audit: ok\n")
 
 			s := serve(t, restored)
 			s.runLine(t, "cluster live")
