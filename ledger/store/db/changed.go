@@ -8,5 +8,5 @@ import (
 
 // MarkChanged schedules the reconciliation of an order whose payments or facts changed at the given time.
 func (s *DB) MarkChanged(tx kv.Tx, at time.Time, tenant, order string) {
-	tx.Set(s.Keys.ChangedOrder(at, tenant, order), nil)
+	tx.Set(s.Keys.SpreadChangedOrder(at, tenant, order), nil)
 }

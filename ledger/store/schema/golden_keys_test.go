@@ -53,6 +53,11 @@ func (s *Keys) Dead(died time.Time, k queue.Key) Key {
 	return DeadTasks.Prefix(s, k.Tenant, k.Queue, died, k.ID)
 }
 
+// ChangedOrder is the marker of format 2, which the migration reads.
+func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
+	return s.Table(tableReconcile).Uint(reconcileChanged).Uint(keyMillis(at)).Str(tenant).Str(order)
+}
+
 // indexKeys returns the keys of r's entries in the given indexes.
 func indexKeys[R any](s *Keys, r *R, indexes ...*Index[R]) (keys []Key) {
 	for _, x := range indexes {

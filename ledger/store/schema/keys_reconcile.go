@@ -44,8 +44,8 @@ func (s *Keys) ReconcileCursor(partition uint64) Key {
 	return s.Table(tableReconcile).Uint(reconcileCursors).Uint(partition)
 }
 
-// ChangedOrder returns the key of the marker that records a change to an order's payments or facts.
-func (s *Keys) ChangedOrder(at time.Time, tenant, order string) Key {
+// SpreadChangedOrder returns the key of the marker that records a change to an order's payments or facts.
+func (s *Keys) SpreadChangedOrder(at time.Time, tenant, order string) Key {
 	return s.changedSlot(changedSlotOf(tenant, order)).Uint(keyMillis(at)).Str(tenant).Str(order)
 }
 
@@ -77,7 +77,7 @@ func (s *Keys) UnspreadChangedOrders() kv.Range {
 	return s.Table(tableReconcile).Uint(reconcileChanged).All()
 }
 
-// ReadChangedOrder parses a key built by ChangedOrder, or one of UnspreadChangedOrders.
+// ReadChangedOrder parses a key built by SpreadChangedOrder, or one of UnspreadChangedOrders.
 func (s *Keys) ReadChangedOrder(k []byte) (at time.Time, tenant, order string, err error) {
 	r := s.Read(k, tableReconcile)
 	sub, slot := r.Uint(), uint64(0)

@@ -1696,7 +1696,7 @@ components:
           description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
           type: boolean
         tax_minor:
-          description: The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+          description: The part of the price that is tax, for receipts. HoldCart sets it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

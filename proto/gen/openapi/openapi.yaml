@@ -3433,7 +3433,7 @@ components:
     FindReservationsRequest:
       properties:
         attribute:
-          description: If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and includes rejected reservations. Below store format 5, it has only accepted ones, as spelled or in lower case.
+          description: If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and includes rejected reservations.
           maxLength: 128
           type: string
         id:
@@ -5321,7 +5321,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         used_per_hour:
-          description: The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set only for the serving region, from store format 6 on.
+          description: The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set only for the serving region.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5806,7 +5806,7 @@ components:
     ListOrdersResponse:
       properties:
         incomplete:
-          description: True after an upgrade, until the earlier orders have been added to the list.
+          description: Always false, because the migration of a store lists its earlier orders.
           type: boolean
         next_page_token:
           description: Empty on the last page.
@@ -7293,7 +7293,7 @@ components:
           description: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
           type: boolean
         tax_minor:
-          description: The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+          description: The part of the price that is tax, for receipts. HoldCart sets it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9240,7 +9240,7 @@ components:
           type: integer
       type: object
     SalesRow:
-      description: SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it has a total and the store has format 8 by then. An order with two campaigns counts for both.
+      description: SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it has a total and that day is not from before store format 8. An order with two campaigns counts for both.
       properties:
         budget:
           type: string
@@ -9664,7 +9664,7 @@ components:
         demand:
           allOf:
             - $ref: '#/components/schemas/ShareDemand'
-          description: The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+          description: The orders that the share could not pay for. Set only for the serving region.
         drained:
           description: The regions to which this region sends no funds.
           items:
@@ -15086,7 +15086,7 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/ListOrders:
     post:
-      description: ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+      description: ListOrders lists the orders that have been paid, newest first, until they are archived.
       operationId: ReservationListOrders
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -33,7 +33,7 @@ func TestLedgerOfAnEarlierVersionGoesOn(t *testing.T) {
 }
 
 func goesOn(t *testing.T, rows string) {
-	saved := storetest.Saved{Now: storetest.Start.Add(16 * time.Minute), Rows: storetest.ParseRows(t, rows)}
+	saved := storetest.Saved{Now: storetest.Start.Add(17 * time.Minute), Rows: storetest.ParseRows(t, rows)}
 	b := &bench{Store: storetest.LoadSaved(t, saved)}
 	b.Audit()
 

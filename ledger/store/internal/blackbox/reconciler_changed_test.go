@@ -71,7 +71,7 @@ func TestChangedOrdersAreSpread(t *testing.T) {
 func TestAuditFindsUnreadableMarker(t *testing.T) {
 	t.Parallel()
 	s := openShop(t)
-	key := s.Keys.ChangedOrder(storetest.Start, "t1", "o1")
+	key := s.Keys.SpreadChangedOrder(storetest.Start, "t1", "o1")
 	key[len(key)-2]++ // another order, which belongs in another slot
 	s.Set(key, nil)
 	rep, err := s.Auditor().Audit(s.ctx, nil)

@@ -2984,7 +2984,7 @@ type Share struct {
 	Settings []*SharedSetting `protobuf:"bytes,10,rep,name=settings,proto3" json:"settings,omitempty"`
 	// The budget's shared coupon codes. Set only for the serving region.
 	Codes *SharedCodes `protobuf:"bytes,11,opt,name=codes,proto3" json:"codes,omitempty"`
-	// The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+	// The orders that the share could not pay for. Set only for the serving region.
 	Demand *ShareDemand `protobuf:"bytes,12,opt,name=demand,proto3" json:"demand,omitempty"`
 	// The budget's shared codes and limits. Set only for the serving region.
 	Definitions   *ShareDefinitions `protobuf:"bytes,13,opt,name=definitions,proto3" json:"definitions,omitempty"`
@@ -3623,7 +3623,7 @@ type LimitShare struct {
 	Given map[string]int64 `protobuf:"bytes,4,rep,name=given,proto3" json:"given,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Got   map[string]int64 `protobuf:"bytes,5,rep,name=got,proto3" json:"got,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set
-	// only for the serving region, from store format 6 on.
+	// only for the serving region.
 	UsedPerHour   int64        `protobuf:"varint,6,opt,name=used_per_hour,json=usedPerHour,proto3" json:"used_per_hour,omitempty"`
 	Demand        *ShareDemand `protobuf:"bytes,7,opt,name=demand,proto3" json:"demand,omitempty"`
 	unknownFields protoimpl.UnknownFields

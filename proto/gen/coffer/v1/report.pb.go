@@ -1331,7 +1331,7 @@ func (x *CreditsRow) GetDeferredMinor() int64 {
 }
 
 // SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
-// has a total and the store has format 8 by then. An order with two campaigns counts for both.
+// has a total and that day is not from before store format 8. An order with two campaigns counts for both.
 type SalesRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty in a row of totals.
@@ -1448,8 +1448,8 @@ type ExportRequest struct {
 	Daily bool `protobuf:"varint,5,opt,name=daily,proto3" json:"daily,omitempty"`
 	// If set, revenue, its details and postings have only this currency.
 	Currency string `protobuf:"bytes,6,opt,name=currency,proto3" json:"currency,omitempty"`
-	// If true, sales also has the orders that were first paid in the period and have spent no benefit. It requires store
-	// format 8, and excludes the scope's budget and funder.
+	// If true, sales also has the orders that were first paid in the period and have spent no benefit. It
+	// excludes the scope's budget and funder.
 	AllOrders bool `protobuf:"varint,7,opt,name=all_orders,json=allOrders,proto3" json:"all_orders,omitempty"`
 	// If true, the revenue details are each wallet's roll-forward by month instead.
 	ByWallet      bool `protobuf:"varint,8,opt,name=by_wallet,json=byWallet,proto3" json:"by_wallet,omitempty"`

@@ -151,7 +151,6 @@ func (OrderStatus) EnumDescriptor() ([]byte, []int) {
 type OrderVerdict int32
 
 const (
-	// Below store format 6, only GetOrder has a verdict.
 	OrderVerdict_ORDER_VERDICT_UNSPECIFIED OrderVerdict = 0
 	// Nothing is paid, or all has gone back with a payment.
 	OrderVerdict_ORDER_VERDICT_UNPAID OrderVerdict = 1
@@ -675,7 +674,7 @@ type PricedLine struct {
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
 	// Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
 	GiftCard bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
-	// The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+	// The part of the price that is tax, for receipts. HoldCart sets it.
 	TaxMinor      int64 `protobuf:"varint,6,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2371,7 +2370,7 @@ type ListOrdersResponse struct {
 	Orders []*PaidOrder           `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// True after an upgrade, until the earlier orders have been added to the list.
+	// Always false, because the migration of a store lists its earlier orders.
 	Incomplete    bool `protobuf:"varint,3,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5190,7 +5189,7 @@ type FindReservationsRequest struct {
 	PageSize  uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken string `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and
-	// includes rejected reservations. Below store format 5, it has only accepted ones, as spelled or in lower case.
+	// includes rejected reservations.
 	Attribute     string `protobuf:"bytes,4,opt,name=attribute,proto3" json:"attribute,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -563,7 +563,7 @@ class LimitShare(TypedDict):
     given: Dict[str, int]
     got: Dict[str, int]
     #: The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are
-    #: set only for the serving region, from store format 6 on.
+    #: set only for the serving region.
     used_per_hour: int
     demand: NotRequired[ShareDemand]
 
@@ -656,7 +656,7 @@ class Share(TypedDict):
     settings: List[SharedSetting]
     #: The budget's shared coupon codes. Set only for the serving region.
     codes: NotRequired[SharedCodes]
-    #: The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+    #: The orders that the share could not pay for. Set only for the serving region.
     demand: NotRequired[ShareDemand]
     #: The budget's shared codes and limits. Set only for the serving region.
     definitions: NotRequired[ShareDefinitions]
@@ -1923,7 +1923,7 @@ class PricedLine(TypedDict, total=False):
     #: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it
     #: unpaid.
     gift_card: bool
-    #: The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+    #: The part of the price that is tax, for receipts. HoldCart sets it.
     tax_minor: int
 
 
@@ -2100,7 +2100,6 @@ class OrderRefund(TypedDict):
 #: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
 #: spent and the payments that stand. Without a total, it follows the note and the refunds.
 OrderVerdict = Literal[
-    # Below store format 6, only GetOrder has a verdict.
     "ORDER_VERDICT_UNSPECIFIED",
     # Nothing is paid, or all has gone back with a payment.
     "ORDER_VERDICT_UNPAID",
@@ -2314,7 +2313,7 @@ class ListOrdersResponse(TypedDict):
     orders: List[PaidOrder]
     #: Empty on the last page.
     next_page_token: str
-    #: True after an upgrade, until the earlier orders have been added to the list.
+    #: Always false, because the migration of a store lists its earlier orders.
     incomplete: bool
 
 
@@ -5542,7 +5541,7 @@ class GetReportResponse(TypedDict):
 
 class SalesRow(TypedDict):
     """SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign,
-    if it has a total and the store has format 8 by then. An order with two campaigns counts for both.
+    if it has a total and that day is not from before store format 8. An order with two campaigns counts for both.
     """
     #: Empty in a row of totals.
     day: str

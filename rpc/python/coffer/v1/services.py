@@ -2436,8 +2436,7 @@ class ReservationService(Service):
         page_size: int | None = None,
         page_token: str | None = None,
     ) -> messages.ListOrdersResponse:
-        """ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store
-        format 8.
+        """ListOrders lists the orders that have been paid, newest first, until they are archived.
 
         customer: If set, lists only this customer's orders. Those from the last two seconds may be missing.
 
@@ -2933,8 +2932,7 @@ class ReservationService(Service):
         page_size: Maximum number of results, up to 1000. Defaults to 100.
 
         attribute: If set, id is a value of this attribute, such as email, in any case. The result is a single page,
-        newest first, and includes rejected reservations. Below store format 5, it has only accepted ones, as
-        spelled or in lower case.
+        newest first, and includes rejected reservations.
         """
         return self._unary("ReservationService/FindReservations", messages.FindReservationsResponse, {
             "id": id,
@@ -5090,7 +5088,7 @@ class ReportService(Service):
         currency: If set, revenue, its details and postings have only this currency.
 
         all_orders: If true, sales also has the orders that were first paid in the period and have spent no benefit.
-        It requires store format 8, and excludes the scope's budget and funder.
+        It excludes the scope's budget and funder.
 
         by_wallet: If true, the revenue details are each wallet's roll-forward by month instead.
         """

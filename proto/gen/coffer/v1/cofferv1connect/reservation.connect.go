@@ -372,7 +372,7 @@ type ReservationServiceClient interface {
 	//
 	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
-	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+	// ListOrders lists the orders that have been paid, newest first, until they are archived.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
 	// ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
 	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)
@@ -539,7 +539,7 @@ type ReservationServiceHandler interface {
 	//
 	// An unknown order is rejected with RESERVATION_NOT_FOUND.
 	GetOrder(context.Context, *v1.GetOrderRequest) (*v1.GetOrderResponse, error)
-	// ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+	// ListOrders lists the orders that have been paid, newest first, until they are archived.
 	ListOrders(context.Context, *v1.ListOrdersRequest) (*v1.ListOrdersResponse, error)
 	// ListOrdersToCollect lists the orders that have a date by which you collect their money, oldest first.
 	ListOrdersToCollect(context.Context, *v1.ListOrdersToCollectRequest) (*v1.ListOrdersToCollectResponse, error)

@@ -1437,7 +1437,7 @@ export type Share = Message<"coffer.v1.Share"> & {
   codes?: SharedCodes | undefined;
 
   /**
-   * The orders that the share could not pay for. Set only for the serving region, from store format 6 on.
+   * The orders that the share could not pay for. Set only for the serving region.
    *
    * @generated from field: coffer.v1.ShareDemand demand = 12;
    */
@@ -1777,7 +1777,7 @@ export type LimitShare = Message<"coffer.v1.LimitShare"> & {
 
   /**
    * The region's hourly usage over the last few minutes, and the orders that its part could not admit. Both are set
-   * only for the serving region, from store format 6 on.
+   * only for the serving region.
    *
    * @generated from field: int64 used_per_hour = 6;
    */

@@ -749,7 +749,7 @@ export const CreditsRowSchema: GenMessage<CreditsRow> = /*@__PURE__*/
 
 /**
  * SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
- * has a total and the store has format 8 by then. An order with two campaigns counts for both.
+ * has a total and that day is not from before store format 8. An order with two campaigns counts for both.
  *
  * @generated from message coffer.v1.SalesRow
  */
@@ -852,8 +852,8 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
   currency: string;
 
   /**
-   * If true, sales also has the orders that were first paid in the period and have spent no benefit. It requires store
-   * format 8, and excludes the scope's budget and funder.
+   * If true, sales also has the orders that were first paid in the period and have spent no benefit. It
+   * excludes the scope's budget and funder.
    *
    * @generated from field: bool all_orders = 7;
    */

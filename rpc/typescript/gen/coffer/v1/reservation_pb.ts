@@ -291,7 +291,7 @@ export type PricedLine = Message<"coffer.v1.PricedLine"> & {
   giftCard: boolean;
 
   /**
-   * The part of the price that is tax, for receipts. HoldCart sets it, and orders keep it from store format 9 on.
+   * The part of the price that is tax, for receipts. HoldCart sets it.
    *
    * @generated from field: int64 tax_minor = 6;
    */
@@ -1302,7 +1302,7 @@ export type ListOrdersResponse = Message<"coffer.v1.ListOrdersResponse"> & {
   nextPageToken: string;
 
   /**
-   * True after an upgrade, until the earlier orders have been added to the list.
+   * Always false, because the migration of a store lists its earlier orders.
    *
    * @generated from field: bool incomplete = 3;
    */
@@ -2871,7 +2871,7 @@ export type FindReservationsRequest = Message<"coffer.v1.FindReservationsRequest
 
   /**
    * If set, id is a value of this attribute, such as email, in any case. The result is a single page, newest first, and
-   * includes rejected reservations. Below store format 5, it has only accepted ones, as spelled or in lower case.
+   * includes rejected reservations.
    *
    * @generated from field: string attribute = 4;
    */
@@ -3673,8 +3673,6 @@ export const OrderStatusSchema: GenEnum<OrderStatus> = /*@__PURE__*/
  */
 export enum OrderVerdict {
   /**
-   * Below store format 6, only GetOrder has a verdict.
-   *
    * @generated from enum value: ORDER_VERDICT_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
@@ -3981,7 +3979,7 @@ export const ReservationService: GenService<{
     output: typeof GetOrderResponseSchema;
   },
   /**
-   * ListOrders lists the orders that have been paid, newest first, until they are archived. It requires store format 8.
+   * ListOrders lists the orders that have been paid, newest first, until they are archived.
    *
    * @generated from rpc coffer.v1.ReservationService.ListOrders
    */
