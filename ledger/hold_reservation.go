@@ -78,6 +78,8 @@ type Attempt struct {
 	RejectedCommits []RejectedCommit
 	// Charge records which of a wallet's credits pay for the attempt, or is nil (since store format 5).
 	Charge *lots.Charge
+	// BeforeLots divides what a hold took before its wallet had lots; see [CountOldHold]. It requires store format 10.
+	BeforeLots lots.Portions
 	// Grant is the grant that a redemption has paid for, or has abandoned, or nil (since store format 6).
 	Grant       *RedeemedGrant
 	Correlation string

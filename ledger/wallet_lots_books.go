@@ -30,18 +30,25 @@ func (v *View) hasBooks() bool {
 
 // booksAtStart returns the books with which a wallet enters a decision.
 func (w *walletTx) booksAtStart(o *openWallet) lots.Books {
-	opensNow := o.Books().Currency == "" && IsCurrency(o.budget.Currency) && w.Wallets != nil
-	if !opensNow {
+	if w.Wallets == nil { // a projection books nothing
 		return *o.Books()
 	}
-
-	b := o.newBooks(o.budget.Currency)
-	b.Opening = o.totals().Bought(o.Balances)
-	return b
+	return o.BooksAtNextChange(o.budget)
 }
 
-func (o *openWallet) newBooks(currency string) lots.Books {
-	return lots.Books{Currency: currency, Earlier: o.Funded + o.Lots.Expired}
+// BooksAtNextChange returns the books of a wallet with lots, or those that it would open now.
+func (b *Bucket) BooksAtNextChange(budget *Budget) lots.Books {
+	if b.Books().Currency != "" || !IsCurrency(budget.Currency) {
+		return *b.Books()
+	}
+
+	books := b.newBooks(budget.Currency)
+	books.Opening = b.totals().Bought(b.Balances)
+	return books
+}
+
+func (b *Bucket) newBooks(currency string) lots.Books {
+	return lots.Books{Currency: currency, Earlier: b.Funded + b.Lots.Expired}
 }
 
 // openBooks opens a wallet's books for prices in a currency, which may be empty.
@@ -79,7 +86,7 @@ func (a *Attempt) usage(key OrderKey) lots.Usage {
 		return lots.Usage{}
 	}
 
-	u := lots.Usage{Taken: a.Leg.taken(), Held: a.Leg.Held, IsOrder: !key.IsCharge()}
+	u := lots.Usage{BeforeLots: a.BeforeLots, Taken: a.Leg.taken(), Held: a.Leg.Held, IsOrder: !key.IsCharge()}
 	if a.Charge != nil {
 		u.Allocations = a.Charge.Allocations
 	}

@@ -21,12 +21,12 @@ func (t WalletTotals) Bought(b Balances) int64 {
 }
 
 // HeldCredits is the part of a wallet's open holds that was not bought. It is recorded because a receipt keeps only the
-// last of several adjustments. Holds from before the wallet had lots are left out, so they count as spent.
+// last of several adjustments. It lacks the holds that the wallet omits; see [Bucket.OmitsHold].
 type HeldCredits struct{ Free, Overdraft int64 }
 
 // CountHeld updates a wallet's held credits after a command. before is nil if the command has opened the attempt.
 func (b *Bucket) CountHeld(before, after *Attempt) {
-	if b.Lots == nil || b.PrecedesLots(after) {
+	if b.Lots == nil || b.OmitsHold(after) {
 		return
 	}
 
@@ -41,7 +41,12 @@ func (b *Bucket) CountHeld(before, after *Attempt) {
 }
 
 func (a *Attempt) heldCredits() (held HeldCredits) {
-	if a == nil || a.State != StateReserved || !a.DrawsOnUnbought() {
+	if a == nil || a.State != StateReserved {
+		return held
+	}
+
+	held.Overdraft = a.overdraftHeldBeforeLots()
+	if !a.DrawsOnUnbought() {
 		return held
 	}
 

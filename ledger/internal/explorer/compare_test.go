@@ -186,3 +186,14 @@ func (p *product) audit() error {
 	}
 	return err
 }
+
+// auditWithReports brings the sums of reports up to date, so that the audit compares them with the books.
+func (p *product) auditWithReports() error {
+	for more := true; more; {
+		var err error
+		if _, more, err = p.Lists.Follow(p.t.Context()); err != nil {
+			return err
+		}
+	}
+	return p.audit()
+}

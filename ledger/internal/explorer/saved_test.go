@@ -97,17 +97,6 @@ func (p *product) wantHoldings(when, want string) {
 	}
 }
 
-// auditWithReports brings the sums of reports up to date, so that the audit compares them with the books.
-func (p *product) auditWithReports() error {
-	for more := true; more; {
-		var err error
-		if _, more, err = p.Lists.Follow(p.t.Context()); err != nil {
-			return err
-		}
-	}
-	return p.audit()
-}
-
 // Without debts, voids and graces, format 4 followed the model too, so such a history continues exactly. The later events
 // extend no card and merge no wallet, because format 4 forgot a spent grant when it ended, and knew no grant's age.
 func TestWalksContinueAfterTheRaise(t *testing.T) {

@@ -81,7 +81,7 @@ func (w *walk) compare(n int, from events) {
 		w.take(w.draw(from))
 		if len(w.path)%checkEvery == 0 {
 			w.check(w.compareJournal(w.state))
-			w.check(w.audit())
+			w.check(w.auditWithReports())
 		}
 	}
 }

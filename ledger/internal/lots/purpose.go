@@ -12,6 +12,8 @@ type Purpose struct {
 // Usage is a charge before or after a command.
 type Usage struct {
 	Allocations []Allocation
+	// BeforeLots divides what the charge has taken without allocations. If it is empty, all of that counts as bought.
+	BeforeLots Portions
 	// Taken is what the charge holds and has spent.
 	Taken, Held int64
 	IsOrder     bool
@@ -31,27 +33,43 @@ func (t *Tx) classify(w *account, u Usage, sign int64) {
 		return
 	}
 
-	if beforeLots := u.Taken - Sum(u.Allocations); beforeLots > 0 {
-		u.Allocations = append([]Allocation{{Source: t.Pool(w.name).ID, Amount: beforeLots}}, u.Allocations...)
+	// The credits that were taken first are spent first.
+	takeHeld := func(amount int64) int64 {
+		held := min(u.Held, amount)
+		u.Held -= held
+		return held
 	}
 
-	// The credits that were taken first are spent first.
 	for _, a := range slices.Backward(u.Allocations) {
-		held := min(u.Held, a.Amount)
-		u.Held -= held
+		t.classifyAllocation(w, a, takeHeld(a.Amount), u.IsOrder, sign)
+	}
 
+	for _, p := range slices.Backward(u.BeforeLots.First(max(0, u.Taken-Sum(u.Allocations)))) {
+		held := takeHeld(p.Amount)
 		switch {
-		case a.IsDebt && u.IsOrder:
-			w.Books.OrderDebt += sign * a.Amount
-		case a.IsDebt:
-		case u.IsOrder:
-			l := t.lot(a.Source)
-			l.Held += sign * held
-			l.HeldOrders += sign * held
-			l.Orders += sign * a.Amount
-		case held > 0:
-			t.lot(a.Source).Held += sign * held
+		case p.Amount == 0:
+		case p.Origin == Bought:
+			t.classifyAllocation(w, Allocation{Source: t.Pool(w.name).ID, Amount: p.Amount}, held, u.IsOrder, sign)
+		case p.Origin == OrderDebt:
+			w.Books.OrderDebt += sign * p.Amount
+		case p.Origin == Free && u.IsOrder && w.InMoney: // 4.00 of free credits that pay for an order are a discount
+			w.Books.Totals[Discount] += sign * (p.Amount - held)
 		}
+	}
+}
+
+func (t *Tx) classifyAllocation(w *account, a Allocation, held int64, isOrder bool, sign int64) {
+	switch {
+	case a.IsDebt && isOrder:
+		w.Books.OrderDebt += sign * a.Amount
+	case a.IsDebt:
+	case isOrder:
+		l := t.lot(a.Source)
+		l.Held += sign * held
+		l.HeldOrders += sign * held
+		l.Orders += sign * a.Amount
+	case held > 0:
+		t.lot(a.Source).Held += sign * held
 	}
 }
 

@@ -40,5 +40,6 @@
 // damage that it finds.
 //
 // The audit recomputes the sums of reports, but not the usage totals. It leaves the spans of time that change while it
-// runs to the next audit, and checks archived periods only against their own parts.
+// runs to the next audit, and checks archived periods only against their own parts. It also compares the revenue that those
+// sums defer for each wallet with the wallet's books, unless the wallet has archived blocks or awaits the migration.
 package audit

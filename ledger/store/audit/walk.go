@@ -143,6 +143,7 @@ func (w *walker) hashBlock(k, v []byte) {
 // replayEntries replays a block's entries.
 func (w *walker) replayEntries(h *schema.BlockHeader) {
 	decoder, e := &h.Entries, &w.raw
+	restated := false
 	for range h.Count {
 		decoder.Entry(e)
 		if decoder.Bad {
@@ -153,6 +154,7 @@ func (w *walker) replayEntries(h *schema.BlockHeader) {
 		w.seq++
 		w.entries++
 		e.Seq = w.seq
+		restated = restated || restatesBooks(e)
 		if w.lost {
 			w.lost = false // the effect of the lost entries is unknown
 			w.after = e.After
@@ -164,7 +166,7 @@ func (w *walker) replayEntries(h *schema.BlockHeader) {
 			w.onEntry(e)
 		}
 	}
-	w.readTotals(decoder, h.First)
+	w.readTotals(decoder, h.First, restated)
 	if len(decoder.B) != 0 {
 		w.report(checkReadable, "block %d of bucket %s has %d bytes after its last entry", h.First, w.bucket, len(decoder.B))
 	}
@@ -275,13 +277,18 @@ func (w *walker) finish(row *ledger.Bucket) {
 	}
 }
 
-// readTotals reads what follows a block's entries. Its flows must lead from the previous deferred revenue to its own.
-func (w *walker) readTotals(decoder *schema.Reader, block uint64) {
+// readTotals reads what follows a block's entries. Its flows must lead from the previous deferred revenue to its own,
+// unless the block has restated the opening of the books.
+func (w *walker) readTotals(decoder *schema.Reader, block uint64, restated bool) {
 	totals, flows := decoder.TotalsAndFlows()
 
-	follows := w.totals.Known && w.totals.PriceCurrency != "" && totals.Known && !w.hasGaps
+	follows := w.totals.Known && w.totals.PriceCurrency != "" && totals.Known && !w.hasGaps && !restated
 	if want := w.totals.Deferred + flows.Net(); follows && totals.Deferred != want {
 		w.report(checkReplay, "block %d of bucket %s has a deferred revenue of %d, but its flows lead to %d", block, w.bucket, totals.Deferred, want)
 	}
 	w.totals = totals
+}
+
+func restatesBooks(e *schema.RawEntry) bool {
+	return e.Kind == ledger.EntryNote && string(e.Cause) == ledger.CauseRevenueMoved && string(e.Correlation) == ledger.CorrelationRestated
 }

@@ -104,6 +104,13 @@ func (m *Migration) take(ctx context.Context, s step, report func(Progress)) err
 			return err
 		})
 
+		if prepare, isAsked := errors.AsType[preparation](err); isAsked {
+			if err := prepare(ctx); err != nil {
+				return err
+			}
+			continue
+		}
+
 		overwhelmed := errors.Is(err, kv.ErrTxTooLarge) || errors.Is(err, kv.ErrTimedOut)
 		if overwhelmed && limit > 1 && ctx.Err() == nil {
 			limit /= 2

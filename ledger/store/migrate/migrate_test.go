@@ -1,6 +1,7 @@
 package migrate_test
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -85,12 +86,17 @@ func (s oldStore) mustUpgrade() {
 	}
 }
 
-// rows returns the rows of a range as text.
+// rows returns the rows of a range as sorted text. It omits the stamps of events, which come from the engine's clock.
 func (s oldStore) rows(rng kv.Range) (lines []string) {
 	s.Helper()
 	for _, row := range (&storetest.Store{TB: s.T, Engine: s.engine}).Rows(rng) {
+		const stampBytes = 12
+		if bytes.HasPrefix(row.Key, keys.Table(schema.TableOutbox)) || bytes.HasPrefix(row.Key, keys.Bundles()) {
+			row.Key = row.Key[:len(row.Key)-stampBytes]
+		}
 		lines = append(lines, fmt.Sprintf("%x %x", row.Key, row.Value))
 	}
+	slices.Sort(lines)
 	return lines
 }
 

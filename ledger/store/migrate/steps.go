@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -21,6 +22,12 @@ type step struct {
 	page func(tx kv.Tx, rows []kv.KeyValue) error
 }
 
+// preparation is the error by which a page asks for work that may take longer than a transaction. The page is tried again
+// after that work.
+type preparation func(context.Context) error
+
+func (preparation) Error() string { return "the page must be prepared" }
+
 // steps lists the steps in their order.
 func (m *Migration) steps() []step {
 	table := func(name string) kv.Range { return m.keys.Table(name).All() }
@@ -38,6 +45,9 @@ func (m *Migration) steps() []step {
 		{"payments of orders", schema.Format9, origin.lacksPaymentKeys, table(schema.TableOrder), m.indexPayments},
 		{"paid carts", schema.Format9, origin.lacksOrderKeys, table(schema.TableReservation), m.listOrders},
 		{"paid orders", schema.Format9, origin.lacksOrderKeys, table(schema.TableOrder), m.listOrders},
+
+		{"holds", schema.Format10, origin.predatesLots, table(schema.TableReservation), m.countHolds},
+		{schema.MigrationOfBooks, schema.Format10, origin.predatesLots, table(schema.TableBucket), m.newRestater().restateBooks},
 	}
 }
 

@@ -20,11 +20,8 @@ func (m *Migration) convertWallets(tx kv.Tx, rows []kv.KeyValue) error {
 		}
 	}
 
-	return m.changeWallets(tx, withoutLots, func(budget *ledger.Budget, wallet *ledger.Bucket, apply func(*ledger.WalletChanges)) error {
-		if wallet.Lots == nil {
-			apply(ledger.ConvertWallet(budget, wallet, m.db.Now()))
-		}
-		return nil
+	return m.changeWallets(tx, withoutLots, func(budget *ledger.Budget, wallet *ledger.Bucket, apply func(*ledger.WalletChanges)) {
+		apply(ledger.ConvertWallet(budget, wallet, m.db.Now()))
 	})
 }
 
@@ -41,10 +38,10 @@ func (m *Migration) decodeBuckets(rows []kv.KeyValue) (buckets []ledger.Bucket) 
 }
 
 // walletChange decides on a wallet, and passes each change to apply, which also updates the wallet.
-type walletChange func(budget *ledger.Budget, wallet *ledger.Bucket, apply func(*ledger.WalletChanges)) error
+type walletChange func(budget *ledger.Budget, wallet *ledger.Bucket, apply func(*ledger.WalletChanges))
 
-// changeWallets calls change for each of the buckets that is a readable wallet, and writes the changes. It takes two
-// rounds of reads, so that it does not conflict with the orders of campaigns.
+// changeWallets calls change for each of the buckets that is a wallet, and writes the changes. The transaction must have
+// seen their rows readable. It reads the budgets first, so that it does not conflict with the orders of campaigns.
 func (m *Migration) changeWallets(tx kv.Tx, ids []ledger.BucketID, change walletChange) error {
 	if len(ids) == 0 {
 		return nil
@@ -62,7 +59,7 @@ func (m *Migration) changeWallets(tx kv.Tx, ids []ledger.BucketID, change wallet
 	var wallets []ledger.BucketID
 	for _, id := range ids {
 		budget, err := cache.Budget(id.Budget)
-		if unlessCorrupt(err) != nil {
+		if err != nil && !schema.IsCorrupt(err) {
 			return err
 		}
 		if budget != nil && budget.Kind == ledger.KindWallet {
@@ -73,22 +70,14 @@ func (m *Migration) changeWallets(tx kv.Tx, ids []ledger.BucketID, change wallet
 
 	for _, id := range wallets {
 		row, err := cache.Bucket(id)
-		if err == nil && row.Exists {
-			budget, _ := cache.Cached(id.Budget)
-			err = change(budget, &row.Value, cache.Migrate)
-		}
-		if unlessCorrupt(err) != nil {
+		if err != nil {
 			return err
 		}
+
+		budget, _ := cache.Cached(id.Budget)
+		change(budget, &row.Value, cache.Migrate)
 	}
 
 	cache.Flush(incarnation)
 	return nil
-}
-
-func unlessCorrupt(err error) error {
-	if schema.IsCorrupt(err) {
-		return nil
-	}
-	return err
 }

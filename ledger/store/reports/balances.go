@@ -21,6 +21,8 @@ type Balance struct {
 
 	// history has all of the wallet's entries up to the cutoff.
 	history views.Span
+	// hasBooks is set if the wallet had opened its books by then.
+	hasBooks bool
 }
 
 // Balances calls visit for each wallet that had credits, holds or a debt at the cutoff.
@@ -107,6 +109,7 @@ func (s *Reports) replayUnknownTotals(ctx context.Context, balances []Balance) e
 
 func (b *Balance) complete(totals ledger.WalletTotals, last time.Time) {
 	b.WalletTotals, b.LastEntry = totals, last
+	b.hasBooks = totals.PriceCurrency != ""
 
 	switch atFaceValue := b.PriceCurrency == "" && ledger.IsCurrency(b.Wallet.Currency); {
 	case !b.Known:

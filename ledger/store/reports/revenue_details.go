@@ -124,7 +124,7 @@ func (s *Reports) RevenueByWallet(ctx context.Context, q Query, visit func(ledge
 		starts := make([]sums.WalletStart, len(wallets))
 		for i := range openings {
 			b := &openings[i]
-			starts[i] = sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind, Balances: b.Balances, WalletTotals: b.WalletTotals}
+			starts[i] = sums.WalletStart{Wallet: b.Wallet, Kind: b.Kind, Balances: b.Balances, WalletTotals: b.WalletTotals, HasBooks: b.hasBooks}
 
 			// A block from before store format 5 does not say that 4.00 of a balance of 14.00 are free. Only the history does.
 			if !b.Known {

@@ -69,6 +69,7 @@ const (
 	reservationSales
 	reservationUsage
 	reservationSharedSales
+	reservationBeforeLots
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -69,6 +69,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.receiptSales(r)
 	e.usages(r)
 	e.sharedSales(r)
+	e.beforeLots(r)
 	return e
 }
 
@@ -190,6 +191,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.receiptSales(r)
 	d.usages(r)
 	d.sharedSales(r)
+	d.beforeLots(r)
 	return d.end()
 }
 

@@ -31,6 +31,9 @@ var ErrSealed = errors.New("the store is sealed: its ledger was moved to another
 // ErrUnmigrated means that a store has rows of an older release that must be migrated before this one serves it.
 var ErrUnmigrated = errors.New("the store must be migrated")
 
+// MigrationOfBooks names the step of the migration after which the books of old wallets agree with reports.
+const MigrationOfBooks = "books"
+
 // MigrationCursor returns the key of the row that holds the next key of a migration's step, without the store's prefix.
 // The row is absent before the step starts, and empty once it is done.
 func (s *Keys) MigrationCursor(step string) Key { return s.Meta(metaMigration).Str(step) }

@@ -11,15 +11,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Audit recomputes the sums from the stored blocks and receipts, and calls report for each difference. It calls progress
-// with the number of buckets in each page. It writes nothing, and runs beside the follower and the backfill.
+// Audit recomputes the sums from the stored blocks and receipts, and calls report for each difference. It calls
+// onMismatch for each wallet whose books differ from reports, and progress with the number of buckets in each page. It
+// writes nothing, and runs beside the follower and the backfill.
 //
 // It adds each bucket up to its cursor, and compares fingerprints for each span of time, so its memory does not grow with
 // the wallets. It reads the rows before and after, and leaves a span that has changed meanwhile to the next audit.
 //
 // It does not read archived blocks. What depends on them is checked against its copies: every span must be the sum of
 // its parts.
-func (s *Store) Audit(ctx context.Context, report func(format string, args ...any), progress func(buckets int)) error {
+func (s *Store) Audit(ctx context.Context, report func(format string, args ...any), onMismatch func(BooksMismatch), progress func(buckets int)) error {
 	if st, err := s.readState(ctx); err != nil || st.build == 0 {
 		return err
 	}
@@ -36,7 +37,7 @@ func (s *Store) Audit(ctx context.Context, report func(format string, args ...an
 	tenants := slices.Concat(withRows, withCursors)
 	slices.Sort(tenants)
 	for _, tenant := range slices.Compact(tenants) {
-		a := audit{s: s, tenant: tenant, report: report, progress: progress, seed: maphash.MakeSeed(), computed: prints{}}
+		a := audit{s: s, tenant: tenant, report: report, onMismatch: onMismatch, progress: progress, seed: maphash.MakeSeed(), computed: prints{}}
 		err := a.run(ctx)
 		if schema.IsCorrupt(err) {
 			report("the report sums of tenant %s cannot be checked: %v", tenant, err)
@@ -49,13 +50,14 @@ func (s *Store) Audit(ctx context.Context, report func(format string, args ...an
 
 // audit checks one tenant.
 type audit struct {
-	s        *Store
-	tenant   string
-	report   func(format string, args ...any)
-	progress func(buckets int)
-	seed     maphash.Seed
-	state    state
-	computed prints
+	s          *Store
+	tenant     string
+	report     func(format string, args ...any)
+	onMismatch func(BooksMismatch)
+	progress   func(buckets int)
+	seed       maphash.Seed
+	state      state
+	computed   prints
 	// archived is the time of the latest archived block, or 0.
 	archived int64
 }

@@ -16,6 +16,8 @@ type retraced struct {
 	stored, computed *cursor
 	// entries counts the entries that the store still has.
 	entries int64
+	// closing is what those entries leave as deferred revenue in reports.
+	closing int64
 }
 
 // recompute adds the blocks of a page of cursors to a.computed.
@@ -53,7 +55,10 @@ func (a *audit) recompute(ctx context.Context, page []kv.KeyValue) error {
 	}
 
 	a.progress(len(page))
-	return a.checkCursors(ctx, ids, buckets)
+	if err := a.checkCursors(ctx, ids, buckets); err != nil {
+		return err
+	}
+	return a.compareBooks(ctx, ids, buckets)
 }
 
 // awaitCardStarts begins the recomputation of a gift card as a wallet, if its row says so.
@@ -115,7 +120,10 @@ func (a *audit) addBlocks(ctx context.Context, pending *pipeline, buckets map[le
 			if notMovedYet := int64(b.First) > r.stored.seq; notMovedYet {
 				r.computed.class = wallets
 			}
-			r.computed.advance(b, known, a.emit)
+			r.computed.advance(b, known, func(c *change) {
+				a.emit(c)
+				r.closing += c.closing()
+			})
 		})
 		if err != nil {
 			return err

@@ -40,11 +40,11 @@ type bookedPeriod struct {
 }
 
 func (t *Totals) addToBooks(c *change, period int) {
-	key := book{c.class, cmp.Or(c.payer, c.currency)}
-	if !c.ofWallets() || !ledger.IsCurrency(key.currency) {
+	if !c.isInMoney() {
 		return
 	}
 
+	key := book{c.class, cmp.Or(c.payer, c.currency)}
 	if t.books[key] == nil {
 		t.books[key] = make([]bookedPeriod, len(t.ends)+1)
 	}
@@ -54,16 +54,33 @@ func (t *Totals) addToBooks(c *change, period int) {
 		return
 	}
 
-	// A card of 100.00 has spent 30.00 before store format 7. Its 70.00 are a liability even if it never writes another block.
-	if !c.hasBooks() {
-		bought := c.balance() + c.figures[debt] - c.figures[freeOutstanding] - c.figures[overdraftHeld]
-		sum.flows[lots.Imported] += bought
-		sum.unrecorded += bought
-	}
-
+	sum.flows[lots.Imported] += c.unrecorded()
+	sum.unrecorded += c.unrecorded()
 	for i, amount := range c.money() {
 		sum.flows[i] += amount
 	}
+}
+
+// unrecorded returns the change in the bought credits of a wallet without books. A card of 100.00 has spent 30.00 before
+// store format 7. Its 70.00 are a liability even if it never writes another block.
+func (c *change) unrecorded() int64 {
+	if c.hasBooks() {
+		return 0
+	}
+	return c.balance() + c.figures[debt] - c.figures[freeOutstanding] - c.figures[overdraftHeld]
+}
+
+// isInMoney reports whether the change is part of [Totals.Revenue].
+func (c *change) isInMoney() bool {
+	return c.ofWallets() && ledger.IsCurrency(cmp.Or(c.payer, c.currency))
+}
+
+// closing returns by how much the change moves the closing figure of [Totals.Revenue].
+func (c *change) closing() int64 {
+	if !c.isInMoney() || c.ofEnded() {
+		return 0
+	}
+	return c.unrecorded() + c.money().Net()
 }
 
 // Revenue returns the roll-forward of deferred revenue, ordered by period, currency and kind.

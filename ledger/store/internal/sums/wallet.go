@@ -2,6 +2,7 @@ package sums
 
 import (
 	"context"
+	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
@@ -14,6 +15,8 @@ type WalletStart struct {
 	Kind   report.Kind
 	ledger.Balances
 	ledger.WalletTotals
+	// HasBooks is set if Deferred is that of the wallet's books, and not just the face value of its bought credits.
+	HasBooks bool
 }
 
 // WalletRevenue returns one wallet's part of [Totals.Revenue], from the blocks that follow start. positions holds the
@@ -35,18 +38,61 @@ func (s *Store) WalletRevenue(
 		freeOutstanding: start.Free + start.Held.Free, overdraftHeld: start.Held.Overdraft,
 	}
 	c.totals[transferred] = start.Deferred
-	t.addToBooks(&change{group: c.group(wallet.ID), figures: c.totals}, 0)
+	opening := change{group: c.group(wallet.ID), figures: c.totals}
 
 	err := s.scanWithFreeUse(ctx, start.Known, scan, func(b *ledger.Block, known effects) {
+		if start.HasBooks {
+			opening.figures[transferred] += c.restatedBy(b)
+		}
 		t.place(b, positions)
 		c.advance(b, known, t.add)
 	})
 	if err != nil {
 		return nil, err
 	}
+	t.addToBooks(&opening, 0)
 
 	c.startCardAfter(int64(positions[len(months)].Seq), wallet.ID, t.add) // a first code needs no block
 	return t.Revenue(Expired{})
+}
+
+// restatedBy returns by how much the cursor's next block changes the opening of the books; see [ledger.RestateBooks].
+//
+// A wallet's last block of March defers 10.00, while reports have 7.00. April takes back 3.00 of revenue, and lowers the
+// opening by as much. So April begins with 7.00, as it does in the totals.
+func (c *cursor) restatedBy(b *ledger.Block) int64 {
+	if !b.Wallet.Known {
+		return 0
+	}
+	return b.Wallet.Deferred - c.deferred - b.Flows.Net()
+}
+
+// errBooksReached ends the scan of DeferredBeforeBooks.
+var errBooksReached = errors.New("the wallet's books begin")
+
+// DeferredBeforeBooks returns what reports defer for a wallet when its books begin, or after its last block if it has none.
+// scan must begin with its first block. visit sees each block until then.
+func (s *Store) DeferredBeforeBooks(ctx context.Context, wallet *ledger.Budget, scan views.BlockScanner, visit func(*ledger.Block)) (int64, error) {
+	untilBooks := func(next func(*ledger.Block) error) error {
+		err := scan(func(b *ledger.Block) error {
+			if b.Wallet.PriceCurrency != "" {
+				return errBooksReached
+			}
+			visit(b)
+			return next(b)
+		})
+		if errors.Is(err, errBooksReached) {
+			return nil
+		}
+		return err
+	}
+
+	var deferred int64
+	c := newCursor(wallet, false)
+	err := s.scanWithFreeUse(ctx, false, untilBooks, func(b *ledger.Block, known effects) {
+		c.advance(b, known, func(moved *change) { deferred += moved.closing() })
+	})
+	return deferred, err
 }
 
 // ReplayTotals returns the totals that reports use for a wallet whose blocks record none. scan must begin with its first
