@@ -68,7 +68,7 @@ var (
 	defund, merge      = event(model.Defund, 1), event(model.Merge, 0)
 	endPlan, nextDay   = event(model.EndPlan, 0), event(model.PassDay, 0)
 
-	// metering holds the events that require format 9.
+	// metering holds the events that state a usage, or charge for delivered work.
 	metering = events{
 		using(event(model.Deliver, 0), "free", 1), using(event(model.Deliver, 2), "large", 10), event(model.Deliver, 3),
 		using(charge1, "small", 100), using(settle1, "small", 1000), using(event(model.Settle, 4), "large", 10_000),

@@ -64,7 +64,7 @@ func copyWallets(rows []kv.KeyValue, tenant string) (copies []kv.KeyValue) {
 // upgradeWithProgress opens an old store, raises it and takes all steps.
 func upgradeWithProgress(t testing.TB, engine kv.Store, now time.Time, report func(migrate.Progress)) *storetest.Store {
 	st := storetest.Open(t, engine, store.Options{
-		Now: func() time.Time { return now }, Migration: store.MigrationOptions{Offline: true, Report: report},
+		Now: func() time.Time { return now }, Migration: migrate.Options{Offline: true, Report: report},
 	})
 	raiseOnly(st)
 	if err := st.Migration.Run(t.Context(), schema.MaxFormat, report); err != nil {

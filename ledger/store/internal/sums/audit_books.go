@@ -1,6 +1,7 @@
 package sums
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -27,16 +28,30 @@ func (a *audit) compareBooks(ctx context.Context, ids []ledger.BucketID, buckets
 		}
 	}
 
-	rows, err := db.ReadEach(ctx, a.s.db, suspects, stepBuckets, func(r kv.Reader, id ledger.BucketID) (ledger.Bucket, error) {
-		raw, _, err := r.Get(a.s.keys.Bucket(id)).Wait()
-		current, _ := schema.DecodeBucket(id, raw) // the audit of budgets has read it, so an error is a change
-		return current, err
-	})
-	for i := range rows {
-		wallet, r := &rows[i], buckets[suspects[i]]
-		if int64(wallet.Seq) == r.stored.end() {
+	rows, err := db.ReadEach(ctx, a.s.db, suspects, stepBuckets, a.s.readMigratedWallet)
+	for i, wallet := range rows {
+		r := buckets[suspects[i]]
+		if wallet != nil && int64(wallet.Seq) == r.stored.end() {
 			a.onMismatch(BooksMismatch{Wallet: wallet.ID.Budget, Reported: r.closing, Booked: wallet.Books().Deferred()})
 		}
 	}
 	return err
+}
+
+// readMigratedWallet returns a wallet's row, or nil if the store's migration may yet restate its books.
+func (s *Store) readMigratedWallet(r kv.Reader, id ledger.BucketID) (*ledger.Bucket, error) {
+	row := r.Get(s.keys.Bucket(id))
+	raisedRead, cursorRead := r.Get(s.keys.Meta(schema.MetaRaised)), r.Get(s.keys.MigrationCursor(schema.MigrationOfBooks))
+
+	wallet, rowErr := awaitBucket(row, id)
+	_, predatesLots, raisedErr := raisedRead.Wait()
+	next, started, cursorErr := cursorRead.Wait()
+	if err := cmp.Or(rowErr, raisedErr, cursorErr); err != nil {
+		return nil, err
+	}
+
+	if restated := started && len(next) == 0; predatesLots && !restated {
+		return nil, nil
+	}
+	return &wallet, nil
 }
