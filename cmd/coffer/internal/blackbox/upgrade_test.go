@@ -95,7 +95,7 @@ func startDrill(t *testing.T, from oldRelease) *drill {
 func runMigration(t *testing.T, from oldRelease, earlier ...oldRelease) {
 	t.Helper()
 	d := startDrill(t, from)
-	d.refused(d.current, "stop all nodes, and run coffer store migrate")
+	d.refused(d.current, "stop all nodes, and run "+filepath.Base(d.current)+" store migrate")
 	fails(t, exitFailed, "is running at", "store", "migrate", "--store", d.place, "--silence", "3s")
 	d.settle(d.old)
 
