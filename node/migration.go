@@ -20,6 +20,8 @@ import (
 // migrationLogRows is about the number of rows between two messages on a step's progress.
 const migrationLogRows = 100_000
 
+const migrationInterrupted = "the store's migration was interrupted; the leader will retry it"
+
 // snapshotBeforeUpgrade takes a snapshot of an embedded store that this start will migrate or raise, because the
 // previous release cannot open it afterwards.
 func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, options store.Options) error {
@@ -52,12 +54,16 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 	return nil
 }
 
-// finishMigration takes the steps that the store's raise has allowed, before the node serves.
-func (n *Node) finishMigration(ctx context.Context, p *components) error {
-	return p.ledger.Migration.Run(ctx, p.ledger.DB().KnownFormat(), logMigration(n.log))
+// finishMigration takes the steps that the store's raise has allowed, before the node serves. Commands do not depend on
+// them, so a failure, such as a missing archive file, leaves them to the leader.
+func (n *Node) finishMigration(ctx context.Context, p *components) {
+	err := p.ledger.Migration.Run(ctx, p.ledger.DB().KnownFormat(), logMigration(n.log))
+	if err != nil && ctx.Err() == nil {
+		n.log.Warn().Err(err).Msg(migrationInterrupted)
+	}
 }
 
-// migrateAfterRaise takes those steps if the format rises while the node leads.
+// migrateAfterRaise takes those steps on the leader, once the format has risen.
 func (p *components) migrateAfterRaise(ctx context.Context, log zerolog.Logger) {
 	for p.ledger.DB().KnownFormat() < schema.MaxFormat {
 		if !pause.For(ctx, time.Second) {
@@ -71,7 +77,7 @@ func (p *components) migrateAfterRaise(ctx context.Context, log zerolog.Logger) 
 			return
 		}
 
-		log.Warn().Err(err).Msg("the store's migration was interrupted; will retry")
+		log.Warn().Err(err).Msg(migrationInterrupted)
 		pause.For(ctx, time.Minute)
 	}
 }

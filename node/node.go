@@ -169,16 +169,14 @@ func (n *Node) run(ctx context.Context) (err error) {
 	return n.serve(ctx, ln, p)
 }
 
-// prepareStore sees to the store's format, encryption key and order index. A step that a shutdown interrupts has not failed.
+// prepareStore sees to the store's format, migration, encryption key and order index. A step that a shutdown interrupts has not failed.
 func (n *Node) prepareStore(ctx context.Context, p *components) error {
 	failed := func(err error) bool { return err != nil && ctx.Err() == nil }
 
 	if err := n.startFormat(ctx, p); failed(err) {
 		return err
 	}
-	if err := n.finishMigration(ctx, p); failed(err) {
-		return err
-	}
+	n.finishMigration(ctx, p)
 	if err := n.proposeKey(ctx, p.ledger); failed(err) {
 		return err
 	}
