@@ -14,7 +14,6 @@
 // A step writes nothing above its own format, and may run beside nodes that serve that format. Those of the oldest
 // format finish before a node of this release serves. The others wait for the raise, and run while nodes serve.
 //
-// History stays as it is: no step rewrites a block, an archive file, or the payers of a charge. A step that
-// changes a wallet's totals or books appends a note, whose block records them. Indexes that "coffer store reindex" can
-// drop are built in the background, and have no step.
+// History stays as it is: no step rewrites a block, an archive file, or the payers of a charge, and a correction is a new
+// block. Indexes that "coffer store reindex" can drop are built in the background, and have no step.
 package migrate
