@@ -44,8 +44,7 @@ type Limit struct {
 	ExceptionRows bool
 	// MoreExceptions is set in the result of a read if Exceptions is incomplete. It is not stored.
 	MoreExceptions bool
-	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order. It
-	// requires store format 6.
+	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order.
 	AlertPercents []int
 	// AlertOnSpend makes only a command that spends cause those events, and no hold.
 	AlertOnSpend bool

@@ -2,8 +2,7 @@ package ledger
 
 import "slices"
 
-// A Charge may say that its work is delivered. Like a late settlement, it can then be stopped only by the debt cap. It
-// requires store format 9.
+// A Charge may say that its work is delivered. Like a late settlement, it can then be stopped only by the debt cap.
 
 // DeliveredCause is the cause of the entry of such a charge, which may exceed its wallet's overdraft.
 const DeliveredCause = "delivered"

@@ -11,8 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// Price is what credits have sold for, in minor units of an ISO 4217 currency. The zero value states no price. Any other
-// requires store format 7.
+// Price is what credits have sold for, in minor units of an ISO 4217 currency. The zero value states no price.
 type Price struct {
 	Amount   int64
 	Currency string

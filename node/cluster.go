@@ -222,6 +222,14 @@ func (v clusterView) Cluster(ctx context.Context) (server.ClusterStatus, error) 
 		st.Warnings = append(st.Warnings, noBackupWarning)
 	}
 
+	step, err := v.p.ledger.Migration.NextStep(ctx)
+	if err != nil {
+		return st, err
+	}
+	if step != "" {
+		st.Warnings = append(st.Warnings, migrationWarning(step))
+	}
+
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
 	st.RefusesSpending = st.Quiet && v.n.cfg.Restore.Wait
 	return st, err

@@ -41,7 +41,7 @@ func (n *Node) startFormat(ctx context.Context, p *components) error {
 	case err != nil: // not fatal, because watchFormat tries again
 		n.log.Warn().Err(err).Msg("the store's format could not be checked")
 	case st.Steps != "":
-		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store's format was not upgraded; features that need a newer format are rejected")
+		n.log.Info().Uint64("format", st.Format).Str("next", st.Steps).Msg("the store's format is held back; features that need a newer format are rejected")
 	}
 	return nil
 }

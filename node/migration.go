@@ -22,6 +22,12 @@ const migrationLogRows = 100_000
 
 const migrationInterrupted = "the store's migration was interrupted; the leader will retry it"
 
+// migrationWarning is shown in the cluster's status while a step remains.
+func migrationWarning(step string) string {
+	return fmt.Sprintf("the store's migration has not finished its step %q, so the revenue of old wallets may not be corrected yet; "+
+		"if this lasts, see the leader's log", step)
+}
+
 // snapshotBeforeUpgrade takes a snapshot of an embedded store that this start will migrate or raise, because the
 // previous release cannot open it afterwards.
 func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, options store.Options) error {
@@ -30,11 +36,8 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 		return nil
 	}
 
-	options.ReadOnly = true
-	st, err := store.Open(ctx, engine, options)
-	willMigrate := errors.Is(err, schema.ErrUnmigrated)
-	willRaise := err == nil && st.DB().KnownFormat() < st.DB().AllowedFormat()
-	if !willMigrate && !willRaise { // opening the store for writing reports any other error
+	format, changes := formatToUpgrade(ctx, engine, options)
+	if !changes {
 		return nil
 	}
 
@@ -48,10 +51,27 @@ func (n *Node) snapshotBeforeUpgrade(ctx context.Context, engine kv.Store, optio
 	}
 
 	dir := strings.TrimPrefix(n.cfg.Store, embeddedKind+":")
-	undo := fmt.Sprintf("stop the node, move %s away, and run this with the previous release: coffer store restore %s %s", dir, path, dir)
-	n.log.Info().Str("path", path).Int64("size_bytes", size).Str("to_undo", undo).
+	undo := fmt.Sprintf("stop the node, move %s away, and run this with release 0.%d.0, not with this one: coffer store restore %s %s",
+		dir, format, path, dir)
+	n.log.Info().Str("path", path).Int64("size_bytes", size).Uint64("format", format).Str("to_undo", undo).
 		Msg("took a snapshot before upgrading the store; delete it once you no longer need it")
 	return nil
+}
+
+// formatToUpgrade returns the store's format, and whether this start will migrate or raise the store. It ignores other
+// problems, which opening the store for writing reports.
+func formatToUpgrade(ctx context.Context, engine kv.Store, options store.Options) (format uint64, changes bool) {
+	options.ReadOnly = true
+	st, err := store.Open(ctx, engine, options)
+	if old, isOld := errors.AsType[*migrate.RequiredError](err); isOld {
+		return old.Format, true
+	}
+	if err != nil {
+		return 0, false
+	}
+
+	format = st.DB().KnownFormat()
+	return format, format < st.DB().AllowedFormat()
 }
 
 // finishMigration takes the steps that the store's raise has allowed, before the node serves. Commands do not depend on

@@ -160,6 +160,7 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 		Work:           n.cfg.Queue.limits(),
 		Guesses:        n.cfg.Guesses,
 		KeyFile:        n.cfg.Privacy.KeyFile,
+		RequireKeys:    true,
 		KeepAttributes: n.cfg.Privacy.Kept(),
 	}
 
@@ -188,6 +189,9 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 	}
 	if p.ledger, err = store.Open(ctx, p.engine, options); err != nil {
 		return err
+	}
+	if from := p.ledger.Migration.RaisedFrom; from != 0 {
+		n.log.Info().Uint64("format_before", from).Msg("the store was migrated; its former release cannot open it")
 	}
 
 	n.warnAboutEngine(p.engine)

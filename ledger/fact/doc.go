@@ -62,9 +62,9 @@
 // because that requires the benefit's key. Lines are applied independently, and the fact is applied once all of them
 // are.
 //
-// From store format 4 on, a fact without lines about a payment of an order that has revisions is decided by package
+// A fact without lines about a payment of an order that has revisions is decided by package
 // revision: the payment buys one revision, and the fact reports the outcome. The rest of this comment concerns orders of
-// single benefits, and payments that began before the format was raised.
+// single benefits, and payments that began before store format 4.
 //
 // Attempts are numbered per benefit, but a fact without lines has one attempt number for the whole order, and clients
 // send 1 by default. [View.Select] therefore chooses the attempt of each benefit:

@@ -33,7 +33,7 @@ const (
 	ChargeFailed
 	OrderCompleted
 	PaymentDeclined // the payment may be tried again under the same ID
-	PaymentReversed // the payment has gone back; this and later kinds require store format 6
+	PaymentReversed // the payment has gone back
 	OrderUnbalanced // only the ledger reports it; see OfGap
 	OrderOwes       // likewise; see OfDebt
 	OrderToCollect  // likewise; see OfCollection
@@ -101,8 +101,6 @@ type Fact struct {
 	By string
 	// Resent is the [ledger.Caller.Resent] of that call.
 	Resent bool
-
-	// The remaining fields require store format 6.
 
 	// Amount is that of a successful payment, or what a refund or a reversal gives back of Payment. It may be nil.
 	Amount  *int64

@@ -26,7 +26,7 @@ type Payment struct {
 	// Settled is zero while the payment may succeed.
 	Started, Settled time.Time
 	// Cart is the order's cart when the payment started. HasCart is false if none was recorded,
-	// as in a store below format 3.
+	// as before store format 3.
 	Cart    Cart
 	HasCart bool
 	// Chargebacks lists the IDs of the refunds that the channel initiated.

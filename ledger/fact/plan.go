@@ -24,7 +24,7 @@ type View struct {
 	Archived []ledger.Reservation
 	// Payments are the order's registered payments.
 	Payments []Payment
-	// History holds the order's revisions and what its payments buy. It is nil below store format 4, and for an order
+	// History holds the order's revisions and what its payments buy. It is nil for an order
 	// with too many benefits to be used as a whole. Unsettled is set while the order has work left.
 	History   *revision.History
 	Unsettled bool

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// This file infers whether a payment includes the edit of a paid cart. Only store format 3, and facts with lines, need
+// This file infers whether a payment includes the edit of a paid cart. Only payments from before store format 4, and facts with lines, need
 // that: otherwise the order records what each payment buys.
 
 // ExcludesEdit reports whether the successful payment f paid only for the benefit's original amount, and not for an

@@ -34,8 +34,8 @@ type Share struct {
 	// Codes lists the budget's shared coupon codes. It is nil if the region's release does not report them, and in a
 	// stored copy.
 	Codes *Codes
-	// Demand lists the orders that the share could not pay for. It is nil if the region's release or store format records
-	// none, and in a stored copy. In a part of a limit, Rate is set only if Demand is.
+	// Demand lists the orders that the share could not pay for. It is nil in a stored copy.
+	// In a part of a limit, Rate is set only if Demand is.
 	Demand *Demand
 	// Definitions is nil if the region's release does not report them, and in a stored copy.
 	Definitions *Definitions

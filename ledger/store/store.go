@@ -62,6 +62,8 @@ type Options struct {
 	Migration migrate.Options
 	// KeyFile, if set, is the path of the file with the keys that encrypt codes and secrets; see [Store.ProposeKey].
 	KeyFile string
+	// RequireKeys makes Open fail, before it migrates anything, if KeyFile lacks a key that the store needs.
+	RequireKeys bool
 	// KeepAttributes names the attributes that are not personal data.
 	KeepAttributes []string
 }
@@ -182,6 +184,11 @@ func Open(ctx context.Context, engine kv.Store, opt Options) (*Store, error) {
 	}
 	database.ObserveFormat(in.Format)
 
+	if opt.RequireKeys {
+		if err := s.CheckKeys(ctx); err != nil {
+			return nil, fmt.Errorf("privacy.key_file is %q: %w", opt.KeyFile, err)
+		}
+	}
 	if err := s.Migration.Prepare(ctx, opt.Migration); err != nil {
 		return nil, fmt.Errorf("open ledger store: %w", err)
 	}

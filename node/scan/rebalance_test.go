@@ -263,7 +263,7 @@ func (p *fakeLoad) DoAll(_ context.Context, cmds []ledger.Command) []ledger.Repl
 		if p.code != "" {
 			out[i].Err = &ledger.Rejection{Code: p.code, Message: "said the test"}
 		} else if c.Op == ledger.OpReshard {
-			p.view.Epoch = ledger.Epoch{Number: p.view.Epoch.Number + 1, Buckets: uint16(c.Buckets)}
+			p.view.Epoch = ledger.Epoch{Number: p.view.Epoch.Number + 1, Buckets: uint16(c.Buckets), ByOrder: true}
 		}
 	}
 	return out

@@ -26,7 +26,7 @@ func TestBusyCampaignsFollowTheOrderAfterTheMigration(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			const windows, ordersPerWindow, price = 5, 4, 7
 			b := newTestLedger(t, storetest.OpenSaved(t, fmt.Sprintf("testdata/format5-%d-buckets.gz", buckets)))
-			id := storetest.Budget("sale")
+			id := bookID("sale")
 			r := b.rebalance(quick(), shard.Adapting{Enabled: true, PerNode: 4, BusyRate: 2, Window: time.Second})
 			r.nodes = func() int { return 3 }
 

@@ -122,14 +122,19 @@ func (s *Cluster) EvictOutdated(ctx context.Context) (evicted []string, err erro
 		evicted = nil
 		st, err := s.formatStatus(tx)
 		for _, n := range st.Outdated() {
-			placeholder := schema.Member{Node: n.Node, Run: n.Run + 1, Address: evictedAddress}
-			tx.Set(s.keys.Member(schema.MemberRows, n.Node), schema.EncodeMember(&placeholder))
-			s.advertiseFormats(tx, &placeholder)
+			s.Evict(tx, n.Node, n.Run)
 			evicted = append(evicted, n.Node)
 		}
 		return err
 	})
 	return evicted, err
+}
+
+// Evict replaces the heartbeat of a node's run with one that holds back no raise.
+func (s *Cluster) Evict(tx kv.Tx, node string, run uint64) {
+	placeholder := schema.Member{Node: node, Run: run + 1, Address: evictedAddress}
+	tx.Set(s.keys.Member(schema.MemberRows, node), schema.EncodeMember(&placeholder))
+	s.advertiseFormats(tx, &placeholder)
 }
 
 // evictedAddress is stored as the heartbeat's address, so that it appears in the evicted node's exit error.

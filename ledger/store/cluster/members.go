@@ -115,18 +115,13 @@ func (s *Cluster) Forget(ctx context.Context, m schema.Member) error {
 			return err
 		}
 		if cur.Run == m.Run && cur.Beat == m.Beat {
-			s.DeleteMember(tx, m.Node)
+			tx.Clear(s.keys.Member(schema.MemberRows, m.Node))
+			tx.Clear(s.keys.Member(schema.MemberDrain, m.Node))
+			tx.Clear(s.keys.Member(schema.MemberFormat, m.Node))
+			tx.Clear(s.keys.Member(schema.MemberHealth, m.Node))
 		}
 		return nil
 	})
-}
-
-// DeleteMember deletes a node's heartbeat and the rows beside it.
-func (s *Cluster) DeleteMember(tx kv.Tx, node string) {
-	tx.Clear(s.keys.Member(schema.MemberRows, node))
-	tx.Clear(s.keys.Member(schema.MemberDrain, node))
-	tx.Clear(s.keys.Member(schema.MemberFormat, node))
-	tx.Clear(s.keys.Member(schema.MemberHealth, node))
 }
 
 // Heartbeats reads the heartbeats of all nodes.

@@ -20,6 +20,9 @@ const (
 
 // Migration migrates one store. Several processes may run it at once.
 type Migration struct {
+	// RaisedFrom is the format from which [Migration.Prepare] has raised the store, or 0.
+	RaisedFrom uint64
+
 	db    *db.DB
 	keys  *schema.Keys
 	views *views.Views
@@ -39,6 +42,15 @@ type Progress struct {
 	Rows uint64
 	// Done is set after the last page.
 	Done bool
+}
+
+// NextStep returns the name of the first step that remains in the store's known format, or "".
+func (m *Migration) NextStep(ctx context.Context) (string, error) {
+	pending, err := m.pending(ctx, m.db.KnownFormat())
+	if len(pending) == 0 {
+		return "", err
+	}
+	return pending[0].name, err
 }
 
 // Run takes the remaining steps up to a format, which the store must have. If report is not nil, Run calls it after

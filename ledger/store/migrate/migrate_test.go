@@ -254,12 +254,14 @@ func TestRunningNodeStopsTheMigration(t *testing.T) {
 		}
 		s.wantRows("after the refusal", before)
 
-		// The node is killed, and its heartbeat must not hold back the next raise.
+		// The node is killed or paused. It loses its ID, and does not hold back the next raise.
 		if err := migrate(); err != nil {
 			t.Fatal(err)
 		}
-		if left := s.rows(keys.MembersOf(schema.MemberRows).All()); len(left) != 0 {
-			t.Errorf("%d heartbeats remain", len(left))
+		st := storetest.Open(t, s.engine, store.Options{})
+		st.RaiseFormat()
+		if members, _, err := st.Cluster.Members(t.Context()); err != nil || len(members) != 1 || members[0].Run == heartbeat.Run {
+			t.Errorf("the heartbeats are %+v, %v; want one of another run", members, err)
 		}
 	})
 }

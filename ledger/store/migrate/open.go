@@ -18,13 +18,26 @@ type Options struct {
 	Report func(Progress)
 }
 
-// Prepare leaves a store with the rows that a node needs before it serves. It returns [schema.ErrUnmigrated] if that takes
+// RequiredError is [schema.ErrUnmigrated] with the store's format.
+type RequiredError struct{ Format uint64 }
+
+func (e *RequiredError) Error() string {
+	if e.Format >= schema.OldestFormat {
+		return fmt.Sprintf("%v: it still has rows of an older release; run coffer store migrate, or start a node", schema.ErrUnmigrated)
+	}
+	return fmt.Sprintf("%v: it has format %d, and this version serves formats %d and %d; stop all nodes, and run coffer store migrate",
+		schema.ErrUnmigrated, e.Format, schema.OldestFormat, schema.MaxFormat)
+}
+
+// Unwrap returns [schema.ErrUnmigrated].
+func (*RequiredError) Unwrap() error { return schema.ErrUnmigrated }
+
+// Prepare leaves a store with the rows that a node needs before it serves. It returns a [RequiredError] if that takes
 // a migration which the options do not allow, or any write to a read-only store.
 func (m *Migration) Prepare(ctx context.Context, opt Options) error {
 	if format := m.db.KnownFormat(); format < schema.OldestFormat {
 		if !opt.Offline || m.db.ReadOnly {
-			return fmt.Errorf("%w: it has format %d, and this version serves formats %d and %d; stop all nodes, and run coffer store migrate",
-				schema.ErrUnmigrated, format, schema.OldestFormat, schema.MaxFormat)
+			return &RequiredError{Format: format}
 		}
 		if err := m.raiseOldStore(ctx, opt.Silence); err != nil {
 			return err
@@ -37,7 +50,7 @@ func (m *Migration) Prepare(ctx context.Context, opt Options) error {
 
 	pending, err := m.pending(ctx, schema.OldestFormat)
 	if len(pending) > 0 {
-		return fmt.Errorf("%w: it still has rows of an older release; run coffer store migrate, or start a node", schema.ErrUnmigrated)
+		return &RequiredError{Format: m.db.KnownFormat()}
 	}
 	return err
 }

@@ -19,8 +19,8 @@ const (
 // raiseOldStore raises an older store to [schema.OldestFormat]. It fails, and changes nothing, if a node writes a
 // heartbeat within the time silence.
 //
-// It deletes the heartbeats that killed nodes have left, which would hold back the next raise. A node that was only
-// paused cannot execute commands afterwards, because it cannot decode the incarnation row.
+// It evicts the silent nodes, whose heartbeats would hold back the next raise. One that was only paused cannot execute
+// commands afterwards, because it cannot decode the incarnation row, and exits at its next heartbeat.
 func (m *Migration) raiseOldStore(ctx context.Context, silence time.Duration) error {
 	nodes := cluster.New(m.db)
 	silent, _, err := nodes.Members(ctx)
@@ -45,7 +45,7 @@ func (m *Migration) raiseOldStore(ctx context.Context, silence time.Duration) er
 			return err
 		}
 		for _, stopped := range heartbeats {
-			nodes.DeleteMember(tx, stopped.Node)
+			nodes.Evict(tx, stopped.Node, stopped.Run)
 		}
 
 		m.recordOrigin(tx, info.Format)
@@ -53,6 +53,7 @@ func (m *Migration) raiseOldStore(ctx context.Context, silence time.Duration) er
 		return nil
 	})
 	if err == nil {
+		m.RaisedFrom = m.db.KnownFormat()
 		m.db.ObserveFormat(schema.OldestFormat)
 	}
 	return err

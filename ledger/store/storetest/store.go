@@ -39,15 +39,14 @@ func New(t testengine.TB) *Store {
 	return NewAtFormat(t, schema.MaxFormat)
 }
 
-// RaiseFormat raises the store to the current format and finishes its migration, as another node would.
+// RaiseFormat raises the store to the current format, as another node would, and finishes its migration.
 func (s *Store) RaiseFormat() {
 	s.Helper()
-	peer := s.OpenPeer(s.Engine, store.Options{})
-	st, err := peer.Cluster.RaiseFormat(context.Background())
+	st, err := s.OpenPeer(s.Engine, store.Options{}).Cluster.RaiseFormat(context.Background())
 	if err != nil || st.Format != schema.MaxFormat {
 		s.Fatalf("raise the format: %+v, %v", st, err)
 	}
-	if err := peer.Migration.Run(context.Background(), st.Format, nil); err != nil {
+	if err := s.Migration.Run(context.Background(), st.Format, nil); err != nil {
 		s.Fatal(Causes(err))
 	}
 }

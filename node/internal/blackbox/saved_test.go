@@ -16,6 +16,12 @@ func openSaved(t *testing.T, name string) *storetest.Store {
 	return storetest.OpenSaved(t, filepath.Join(savedStores, name+".gz"))
 }
 
+// loadSaved is like openSaved, and leaves the raise to the test.
+func loadSaved(t *testing.T, name string) *storetest.Store {
+	t.Helper()
+	return storetest.LoadSaved(t, storetest.ReadSaved(t, filepath.Join(savedStores, name+".gz")))
+}
+
 // copySavedArchive copies the archive files of a saved store into dir.
 func copySavedArchive(t *testing.T, name, dir string) {
 	t.Helper()

@@ -104,8 +104,9 @@ func TestSettingKeepsSmallWallets(t *testing.T) {
 // A wallet's chain runs from its own file of format 4 through shared files.
 func TestWalletChainsCrossFiles(t *testing.T) {
 	t.Parallel()
-	m := openMall(t, openSaved(t, "format4-archived-wallets"), 2)
+	m := openMall(t, loadSaved(t, "format4-archived-wallets"), 2)
 	copySavedArchive(t, "format4-archived-wallets", m.dir)
+	m.RaiseFormat()
 	m.expect("the files of format 4", m.contents(), "spring 0 orders, w-0000000 0 orders, w-0000001 0 orders")
 	m.expect("the queue of format 4", len(m.Rows(m.Keys.ArchiveQueue().All())), 0)
 

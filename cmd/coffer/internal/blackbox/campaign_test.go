@@ -71,15 +71,16 @@ func TestCampaignIsLaunchedOnce(t *testing.T) {
 
 func TestCampaignCompletesInterruptedLaunch(t *testing.T) {
 	t.Parallel()
-	steps := []string{
-		"limit create SPRING-total --uses 5",
-		"campaign create SPRING --currency BRL --late-commit reclaim --limit SPRING-total",
-		`code create SPRING SPRING10 --payload '{"percent":10}'`,
-	}
+	const limit, campaign = "limit create SPRING-total --uses 5", "campaign create SPRING --currency BRL --late-commit reclaim --limit SPRING-total"
 
-	for last := range steps {
+	for _, steps := range [][]string{
+		{limit},
+		{limit, campaign + " --percent 10"},
+		{limit, campaign + " --percent 10", "code create SPRING SPRING10"},
+		{limit, campaign, `code create SPRING SPRING10 --payload '{"percent":10}'`}, // as a launch did before format 9
+	} {
 		s := serve(t, t.TempDir())
-		for _, step := range steps[:last+1] {
+		for _, step := range steps {
 			s.cli(t, words(step)...)
 		}
 

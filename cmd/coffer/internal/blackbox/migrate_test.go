@@ -12,8 +12,13 @@ import (
 // newOldLedger returns an embedded store of format 4, with 30 wallets and the campaign spring.
 func newOldLedger(t *testing.T) (dir string) {
 	t.Helper()
+	return savedLedger(t, "format4-small-wallets")
+}
+
+func savedLedger(t *testing.T, name string) (dir string) {
+	t.Helper()
 	rows := map[string]string{}
-	for _, row := range storetest.ReadSaved(t, "../../../../node/internal/blackbox/testdata/saved/format4-small-wallets.gz").Rows {
+	for _, row := range storetest.ReadSaved(t, "../../../../node/internal/blackbox/testdata/saved/"+name+".gz").Rows {
 		rows[schema.DefaultPrefix+string(row.Key)] = string(row.Value)
 	}
 
@@ -42,11 +47,13 @@ func TestNodeTakesASnapshotBeforeItMigrates(t *testing.T) {
 	s.end(t)
 
 	snapshot := snapshotsOf(t, dir, 1)[0]
-	contains(t, s.log.String(), "with the previous release: coffer store restore "+snapshot+" "+dir)
+	contains(t, s.log.String(), "with release 0.4.0, not with this one: coffer store restore "+snapshot+" "+dir, "the store was migrated")
 	fails(t, exitFailed, "it has format 4", "audit", "--store", snapshot)
 
 	serve(t, dir).end(t)
 	snapshotsOf(t, dir, 1)
+
+	contains(t, must(t, "store", "restore", snapshot, filepath.Join(t.TempDir(), "restored"), "--audit"), "migrated from format 4 to 9;")
 }
 
 func TestNodeTakesASnapshotBeforeItRaisesTheFormat(t *testing.T) {
@@ -72,6 +79,25 @@ func TestStoreStaysAsItWasWithoutASnapshot(t *testing.T) {
 
 	fails(t, exitFailed, "the store is unchanged", "serve", "--listen", "127.0.0.1:0", "--store", dir)
 	fails(t, exitFailed, "it has format 4", "audit", "--store", dir)
+}
+
+func TestStoreStaysAsItWasWithoutItsKey(t *testing.T) {
+	t.Parallel()
+	dir := newOldLedger(t)
+	keys := schema.Keys{Prefix: []byte(schema.DefaultPrefix)}
+	put(t, dir, map[string]string{string(keys.Meta(schema.MetaEncryption)): string(schema.EncodeEncryption(schema.Encryption{Keys: []string{"k1"}}))})
+
+	fails(t, exitFailed, "no key file is set", "serve", "--listen", "127.0.0.1:0", "--store", dir)
+	fails(t, exitFailed, "it has format 4", "audit", "--store", dir)
+	snapshotsOf(t, dir, 0)
+}
+
+func TestNodeServesAndWarnsWhileTheMigrationLacksTheArchive(t *testing.T) {
+	t.Parallel()
+	s := serve(t, savedLedger(t, "format4-archived-wallets"))
+
+	contains(t, s.cli(t, "cluster", "status"), `has not finished its step "books"`)
+	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
 }
 
 func TestToolsNameTheMigration(t *testing.T) {

@@ -64,6 +64,8 @@ type Restored struct {
 	Snapshot
 	// Was is the store's incarnation number before the restore, and Now is the number after it.
 	Was, Now uint64
+	// MigratedFrom is the format from which the store was raised to the oldest that nodes serve, or 0.
+	MigratedFrom uint64
 }
 
 // RestoreSteps are the parts of a restore that its caller supplies.
@@ -94,7 +96,7 @@ func (l Location) Restore(ctx context.Context, snapshot string, steps RestoreSte
 		return r, err
 	}
 
-	r.Was, r.Now, err = l.settleCopy(ctx, steps.Migration)
+	err = l.settleCopy(ctx, &r, steps.Migration)
 	if err == nil {
 		err = steps.Check()
 	}
@@ -105,18 +107,19 @@ func (l Location) Restore(ctx context.Context, snapshot string, steps RestoreSte
 }
 
 // settleCopy migrates a restored store and raises its incarnation, as a node would when starting on a copy.
-func (l Location) settleCopy(ctx context.Context, report func(migrate.Progress)) (was, now uint64, err error) {
+func (l Location) settleCopy(ctx context.Context, r *Restored, report func(migrate.Progress)) (err error) {
 	ledger, engine, err := l.MigrateLedger(ctx, 0, report)
 	if err != nil {
-		return 0, 0, err
+		return err
 	}
 	defer func() { err = errors.Join(err, engine.Close()) }()
 
+	r.MigratedFrom = ledger.Migration.RaisedFrom
 	if e, ok := engine.(*embedded.Store); ok {
 		err = e.Settle(func() error {
-			was, now, err = ledger.Cluster.NextIncarnation(ctx)
+			r.Was, r.Now, err = ledger.Cluster.NextIncarnation(ctx)
 			return err
 		})
 	}
-	return was, now, err
+	return err
 }

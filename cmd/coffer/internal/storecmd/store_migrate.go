@@ -47,8 +47,12 @@ func (s *storeMigrate) Run(c *cli.Context) error {
 
 	result := migrationResult{Store: loc.String()}
 	err = loc.CheckLedger(c.Ctx)
-	if result.Migrated = errors.Is(err, schema.ErrUnmigrated); result.Migrated {
-		result.Snapshot, err = s.migrate(c, loc)
+	if old, isOld := errors.AsType[*migrate.RequiredError](err); isOld {
+		result.Migrated = true
+		result.Snapshot, err = s.migrate(c, loc, old.Format)
+	}
+	if err != nil && c.Ctx.Err() != nil {
+		return errors.New("the migration was interrupted, and has lost nothing; run the command again to continue")
 	}
 	if err != nil {
 		return loc.Explain(err)
@@ -64,7 +68,7 @@ func (s *storeMigrate) Run(c *cli.Context) error {
 }
 
 // migrate returns the path of the snapshot that it has taken, if the store is embedded.
-func (s *storeMigrate) migrate(c *cli.Context, loc storage.Location) (snapshot string, err error) {
+func (s *storeMigrate) migrate(c *cli.Context, loc storage.Location, format uint64) (snapshot string, err error) {
 	silence := s.Silence
 	if loc.Kind == "embedded" {
 		progress, clearProgress := checksumProgress(c)
@@ -74,8 +78,10 @@ func (s *storeMigrate) migrate(c *cli.Context, loc storage.Location) (snapshot s
 			return "", err
 		}
 
-		c.Notef("took the snapshot %s; to undo the migration, restore it with the previous release\n", snapshot)
+		c.Notef("took the snapshot %s; to undo the migration, restore it with release 0.%d.0\n", snapshot, format)
 		silence = 0 // the directory's lock shows that no node is running
+	} else if format < schema.OldestFormat {
+		c.Notef("the store has format %d; checking for up to %s that no node is running\n", format, silence)
 	}
 
 	_, engine, err := loc.MigrateLedger(c.Ctx, silence, migrationProgress(c))

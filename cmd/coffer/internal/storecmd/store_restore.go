@@ -18,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded/folder"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // maxIdle exceeds the time between two commits of a running node.
@@ -130,6 +131,9 @@ func (s *storeRestore) Run(c *cli.Context) error {
 		c.Printf("incarnation raised from %d to %d\n", r.Was, r.Now)
 		c.Printf("snapshot: %s\n", s.Snapshot)
 		c.Printf("commits replayed after the snapshot: %d\n", r.replayed)
+		if r.MigratedFrom != 0 {
+			c.Printf("migrated from format %d to %d; its former release cannot open the restored store\n", r.MigratedFrom, schema.OldestFormat)
+		}
 		if old != "" {
 			c.Printf("the old store is now %s\n", old)
 		}
