@@ -60,7 +60,7 @@ func (w holdCart) task(i uint64) task {
 
 	hold.cart = &cartCall{payment: payment, request: &cofferv1.HoldCartRequest{
 		OrderId: o.key.Order, Currency: currency, Customer: o.wallet.String(), UseWallet: true, Codes: []string{o.code},
-		Lines: []*cofferv1.CartLine{{LineId: "jacket", PriceMinor: 8 * discount}, {LineId: "scarf", PriceMinor: 2 * discount}},
+		Lines: []*cofferv1.CartLine{{LineId: "jacket", PriceMinor: new(8 * discount)}, {LineId: "scarf", PriceMinor: new(2 * discount)}},
 	}}
 	return task{hold, commit}
 }

@@ -198,9 +198,9 @@ type shownCart struct {
 // show returns a HoldCart of the cart as it is now.
 func (c *shownCart) show(op string) step {
 	lines := []*cofferv1.CartLine{
-		{LineId: "shoes", Quantity: 1, PriceMinor: c.shoes},
-		{LineId: "hat", Quantity: 1, PriceMinor: 4000},
-		{LineId: "socks", Quantity: c.socks, PriceMinor: 2000 * c.socks},
+		{LineId: "shoes", Quantity: 1, PriceMinor: new(c.shoes)},
+		{LineId: "hat", Quantity: 1, PriceMinor: new(int64(4000))},
+		{LineId: "socks", Quantity: c.socks, PriceMinor: new(2000 * c.socks)},
 	}
 	total := totalOf(lines)
 	discount := total / 10

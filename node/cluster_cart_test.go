@@ -57,7 +57,7 @@ func (w *trio) buyWithCodeAndCredit(shopper int) error {
 	for call, price := range []int64{1000, 2000} {
 		cart, err = w.nodes[(shopper+call)%3].client.HoldCart(ctx, &cofferv1.HoldCartRequest{
 			OrderId: name, Currency: "BRL", Customer: name, UseWallet: true, Codes: []string{"SAVE"},
-			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: price}},
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(price)}},
 		})
 		if err != nil {
 			return err

@@ -75,7 +75,7 @@ func TestChangedDiscountAppliesOnEveryNode(t *testing.T) {
 		for _, n := range w.nodes {
 			for _, order := range []string{"held on " + n.id, fmt.Sprint("new on ", n.id, round)} {
 				cart, err := n.client.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
-					OrderId: order, Currency: "BRL", Codes: []string{"SAVE"}, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 100}},
+					OrderId: order, Currency: "BRL", Codes: []string{"SAVE"}, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(100))}},
 				})
 				if got := cart.GetDiscountMinor(); got != percent {
 					t.Errorf("order %q has a discount of %d, %v; want %d", order, got, err, percent)

@@ -118,7 +118,7 @@ type orderCalls interface {
 func checkOut(c orderCalls, budget, order string, onHeld func()) error {
 	ctx := context.Background()
 	cart, err := c.HoldCart(ctx, &cofferv1.HoldCartRequest{
-		OrderId: order, Currency: currency, Codes: []string{budget}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 100}},
+		OrderId: order, Currency: currency, Codes: []string{budget}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(100))}},
 	})
 	if err != nil {
 		return err

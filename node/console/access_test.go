@@ -300,7 +300,7 @@ func TestActivityLog(t *testing.T) {
 	b.open("download?list=wallets")
 	w.export(ops, cofferv1.ExportDataset_EXPORT_DATASET_CODES)
 	w.must(ops.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{
-		Limit: "once", Paused: new(false), Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"customer": "c-17"}, Max: 4}},
+		Limit: "once", Paused: new(false), Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"customer": "c-17"}, Max: new(int64(4))}},
 	}))
 	log := w.wantActivity(ops,
 		` Login {"count":"3"} UNAUTHENTICATED`,

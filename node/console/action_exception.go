@@ -48,7 +48,7 @@ func (v *visit) exceptionArg(l *cofferv1.Limit) (*cofferv1.LimitException, error
 	if end != nil && !end.AsTime().After(v.now) {
 		return nil, formError("The end is in the past. Enter a later one, or leave it empty.")
 	}
-	return &cofferv1.LimitException{Attributes: subject, Max: maximum, EndTime: end}, nil
+	return &cofferv1.LimitException{Attributes: subject, Max: new(maximum), EndTime: end}, nil
 }
 
 // describeException adds to form how a subject's maximum changes to the given one.
@@ -143,6 +143,6 @@ func (v *visit) removeException() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	removal := &cofferv1.LimitException{Attributes: subject, Max: -1}
+	removal := &cofferv1.LimitException{Attributes: subject, Max: new(int64(-1))}
 	return v.updateLimit(&cofferv1.UpdateLimitRequest{Exceptions: []*cofferv1.LimitException{removal}}, "limit", l.GetLimit())
 }

@@ -78,7 +78,7 @@ func (v *visit) parseLimit() (*cofferv1.Limit, error) {
 	slices.Sort(by)
 	per := cofferv1.LimitPeriod(max(0, slices.Index(resetLabels, v.arg("per"))))
 
-	l := &cofferv1.Limit{Limit: v.arg("id"), Currency: currency, By: by, Per: per, Max: maximum, AlertPercents: percents}
+	l := &cofferv1.Limit{Limit: v.arg("id"), Currency: currency, By: by, Per: per, Max: new(maximum), AlertPercents: percents}
 	return l, v.parsePeriod(l)
 }
 
@@ -300,7 +300,7 @@ func (v *visit) extraUse() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	exception := &cofferv1.LimitException{Attributes: map[string]string{customerAttribute: v.arg("customer")}, Max: n}
+	exception := &cofferv1.LimitException{Attributes: map[string]string{customerAttribute: v.arg("customer")}, Max: new(n)}
 	if coupon.IsID(v.arg("id")) {
 		return v.updateCode(&cofferv1.UpdateCodeRequest{Exceptions: []*cofferv1.LimitException{exception}}, "customer", v.arg("customer"))
 	}

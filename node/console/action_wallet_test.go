@@ -108,7 +108,7 @@ func TestTakeBackSpentCreditsAndUndo(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
 	d.grantTwice()
-	d.must(d.api.Charge(context.Background(), &cofferv1.ChargeRequest{JobId: "j", Wallet: "w", AmountMinor: 1800, Currency: "BRL"}))
+	d.must(d.api.Charge(context.Background(), &cofferv1.ChargeRequest{JobId: "j", Wallet: "w", AmountMinor: new(int64(1800)), Currency: "BRL"}))
 
 	form := d.b.open("take-back?id=w&grant=welcome")
 	preview := d.b.preview(form, "amount", "5", "spent", "may become a debt", "reason", "a dispute")

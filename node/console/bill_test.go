@@ -21,7 +21,7 @@ const sofaPage = "order?id=sofa"
 func (s *till) holdSofa(order string) {
 	s.must(s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{
 		OrderId: order, Revision: 1, Currency: "BRL", Attributes: anasAttributes(), Ttl: durationpb.New(time.Hour),
-		Lines: []*cofferv1.PricedLine{{LineId: "sofa", PriceMinor: 100_000}},
+		Lines: []*cofferv1.PricedLine{{LineId: "sofa", PriceMinor: new(int64(100_000))}},
 	}))
 }
 
@@ -41,7 +41,7 @@ func (s *till) sellWithCodes() (card string) {
 	card = sold.GetCode()
 	s.must(s.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
 		OrderId: "coded", Customer: "c-55", Currency: "BRL", Codes: []string{"TEN", card},
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 6000}, {LineId: "socks", Quantity: 2, PriceMinor: 4000}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(6000))}, {LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))}},
 	}))
 	s.must(s.api.CommitOrder(ctx, &cofferv1.CommitOrderRequest{
 		OrderId: "coded", Revision: 1, PaymentId: "pi_coded", Paid: true, AmountMinor: new(int64(4000)),
@@ -213,7 +213,7 @@ func TestReceiptShowsTax(t *testing.T) {
 
 	s.must(s.api.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
 		OrderId: "taxed", Currency: "BRL", Codes: []string{"TEN", card},
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", Quantity: 2, PriceMinor: 8000, TaxPercent: 10}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", Quantity: 2, PriceMinor: new(int64(8000)), TaxPercent: 10}},
 	}))
 	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{
 		OrderId: "taxed", Revision: 1, PaymentId: "pi_taxed", Paid: true, AmountMinor: new(int64(5920)),
@@ -269,7 +269,7 @@ func TestListsOfOrdersNameGuests(t *testing.T) {
 	for _, id := range []string{"owes", "unpaid"} {
 		s.must(s.api.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
 			OrderId: id, Revision: 1, Currency: "BRL", Attributes: map[string]string{"email": guest},
-			Lines: []*cofferv1.PricedLine{{LineId: "<i>sofa</i>", PriceMinor: 1000}},
+			Lines: []*cofferv1.PricedLine{{LineId: "<i>sofa</i>", PriceMinor: new(int64(1000))}},
 		}))
 	}
 	s.pay("owes", "pi_1")

@@ -37,7 +37,7 @@ func TestCardsPageAddsUp(t *testing.T) {
 		Wallet: "card", IdempotencyKey: "order-77", AmountMinor: 10000, Currency: "BRL", PriceMinor: new(int64(8000)),
 	})
 	d.must(card, err)
-	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "card", AmountMinor: 6000, Currency: "BRL"}))
+	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "card", AmountMinor: new(int64(6000)), Currency: "BRL"}))
 	d.must(d.api.Refund(ctx, &cofferv1.RefundRequest{JobId: "j", RefundId: "r", AmountMinor: 3000}))
 	d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "card", Grant: "order-77", IdempotencyKey: "v", AmountMinor: 500}))
 
@@ -72,7 +72,7 @@ func TestGiftCardHasOneName(t *testing.T) {
 	wallet, codeID := d.sellCard(&cofferv1.SellGiftCardRequest{Code: printedCard, Customer: "c-1"})
 	d.must(d.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
 		OrderId: "o", Customer: "c-1", Currency: "BRL", Codes: []string{printedCard},
-		Lines: []*cofferv1.CartLine{{LineId: "socks", Quantity: 2, PriceMinor: 4000}},
+		Lines: []*cofferv1.CartLine{{LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))}},
 	}))
 	d.must(d.api.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o", Revision: 1, AmountMinor: new(int64)}))
 	d.catchUp()
@@ -110,7 +110,7 @@ func TestListOfGiftCards(t *testing.T) {
 	end := timestamppb.New(time.Date(2026, 12, 31, 12, 0, 0, 0, time.UTC))
 	d.sellCard(&cofferv1.SellGiftCardRequest{Code: "GIFT-3C5V-8W2Z-AAAA", ExpireTime: end, Customer: "<i>ana</i>"})
 	spent, _ := d.sellCard(&cofferv1.SellGiftCardRequest{Code: "GIFT-3C5V-8W2Z-BBBB"})
-	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: spent, AmountMinor: 5000, Currency: "BRL"}))
+	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: spent, AmountMinor: new(int64(5000)), Currency: "BRL"}))
 	lost, _ := d.sellCard(&cofferv1.SellGiftCardRequest{Code: "GIFT-3C5V-8W2Z-CCCC"})
 	d.must(d.api.ReplaceGiftCard(ctx, &cofferv1.ReplaceGiftCardRequest{Wallet: lost, IdempotencyKey: "r", Code: "GIFT-3C5V-8W2Z-DDDD", Reason: "lost"}))
 	d.b.fill(d.b.open("freeze-wallet?id="+lost), "reason", "stolen")
@@ -148,7 +148,7 @@ func TestCreditNeverLandsOnAnotherPersonsCard(t *testing.T) {
 	d.b.fill(preview).has(t, "The goodwill credit was given.")
 
 	cart, err := d.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
-		OrderId: "o", Customer: "17", Currency: "BRL", UseWallet: true, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 3000}},
+		OrderId: "o", Customer: "17", Currency: "BRL", UseWallet: true, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(3000))}},
 	})
 	d.must(nil, err)
 	if got := cart.GetDueMinor(); got != 2000 {

@@ -60,7 +60,7 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 // customerLimit returns a code's maximum per customer as a limit, so that both are described in the same words.
 func customerLimit(c *cofferv1.Coupon) *cofferv1.Limit {
 	t := c.GetTerms()
-	return &cofferv1.Limit{Limit: c.GetCodeId(), By: []string{customerAttribute}, Max: t.GetUsesPerCustomer(), Fold: t.GetFold()}
+	return &cofferv1.Limit{Limit: c.GetCodeId(), By: []string{customerAttribute}, Max: new(t.GetUsesPerCustomer()), Fold: t.GetFold()}
 }
 
 // maskedCode names a code in titles, which browsers keep in their history.

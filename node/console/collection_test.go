@@ -24,9 +24,9 @@ const (
 
 // holdInvoice holds a of 60.00 and b of 40.00 with a coupon of 10.00. A later revision adds c of 20.00.
 func (s *till) holdInvoice(revision uint64) {
-	lines := []*cofferv1.PricedLine{{LineId: "a", PriceMinor: 6000}, {LineId: "b", PriceMinor: 4000}}
+	lines := []*cofferv1.PricedLine{{LineId: "a", PriceMinor: new(int64(6000))}, {LineId: "b", PriceMinor: new(int64(4000))}}
 	if revision > 1 {
-		lines = append(lines, &cofferv1.PricedLine{LineId: "c", PriceMinor: 2000})
+		lines = append(lines, &cofferv1.PricedLine{LineId: "c", PriceMinor: new(int64(2000))})
 	}
 
 	s.must(s.api.HoldOrder(context.Background(), &cofferv1.HoldOrderRequest{

@@ -21,7 +21,7 @@ func (d desk) chargeTeam(t *testing.T, attributes ...map[string]string) {
 	d.grantTwice()
 	for i, a := range attributes {
 		d.must(d.api.Charge(t.Context(), &cofferv1.ChargeRequest{
-			JobId: string(rune('a' + i)), Wallet: "w", AmountMinor: 10, Currency: "BRL", Attributes: a,
+			JobId: string(rune('a' + i)), Wallet: "w", AmountMinor: new(int64(10)), Currency: "BRL", Attributes: a,
 		}))
 	}
 	d.catchUp()
@@ -57,7 +57,7 @@ func TestEraseGuestByAddress(t *testing.T) {
 	for order, address := range addresses {
 		d.must(d.api.HoldCart(ctx, &cofferv1.HoldCartRequest{
 			OrderId: order, Currency: "BRL", Attributes: map[string]string{"email": address},
-			Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 4000}},
+			Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(4000))}},
 		}))
 		d.must(d.api.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: "p-" + order, AmountMinor: new(int64(4000)), Paid: true}))
 	}

@@ -155,7 +155,7 @@ func (w *world) populate(at string) {
 	w.Must(storetest.On(ledger.OpCommit, "o-1", "", 0), storetest.On(ledger.OpReverse, "o-1", "r-1", 250), storetest.On(ledger.OpRelease, "o-2", "", 0))
 	ok(c.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "acme", Currency: "CREDIT"}))
 	ok(c.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", AmountMinor: 500, Currency: "CREDIT", IdempotencyKey: "allowance"}))
-	ok(c.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j-1", Wallet: "acme", AmountMinor: 20, Currency: "CREDIT"}))
+	ok(c.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j-1", Wallet: "acme", AmountMinor: new(int64(20)), Currency: "CREDIT"}))
 	ok(c.Hold(ctx, &cofferv1.HoldRequest{JobId: "j-2", Wallet: "acme", AmountMinor: 30, Currency: "CREDIT", Ttl: durationpb.New(time.Hour)}))
 	ok(c.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: "bus", Config: &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Kafka{
 		Kafka: &cofferv1.KafkaSink{Brokers: []string{"127.0.0.1:9092"}, Topic: "coffer", Plaintext: true},
@@ -166,7 +166,7 @@ func (w *world) populate(at string) {
 	}
 	ok(c.ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "p-2", Result: cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED, AmountMinor: 5}))
 	ok(c.StartSaga(ctx, &cofferv1.StartSagaRequest{SagaId: "o-1", Definition: `{"name":"checkout","steps":[{"name":"shipment","queue":"shipments"}]}`}))
-	ok(c.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}))
+	ok(c.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}))
 	ok(c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "WELCOME", Currency: "BRL", Limits: []string{"once"}, Alerts: &cofferv1.BudgetAlerts{SpentPercent: 80}}))
 	ok(c.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "WELCOME", AmountMinor: 50_000, Currency: "BRL", IdempotencyKey: "gifts"}))
 	ok(c.Reserve(ctx, &cofferv1.ReserveRequest{

@@ -150,7 +150,7 @@ func TestReasonsAreShownUntilErased(t *testing.T) {
 
 	wallet := d.giveGoodwill(ana, anasStreet).GetWallet()
 	d.giveGoodwill("bob", "late again")
-	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: wallet, AmountMinor: 1, Currency: "BRL"}))
+	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: wallet, AmountMinor: new(int64(1)), Currency: "BRL"}))
 	voidByShownName := func(key string) {
 		grant := d.wallet(wallet).GetGrants()[0].GetGrant()
 		d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: wallet, Grant: grant, AmountMinor: 1, IdempotencyKey: key}))

@@ -109,7 +109,7 @@ func TestOrderPageSaysWhyACodeWasRefused(t *testing.T) {
 	}
 
 	cart := &cofferv1.HoldCartRequest{
-		OrderId: "o", Customer: "c-1", Currency: "BRL", Codes: []string{"save10"}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 2000}},
+		OrderId: "o", Customer: "c-1", Currency: "BRL", Codes: []string{"save10"}, Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(2000))}},
 	}
 	for range 3 {
 		if _, err := c.HoldCart(t.Context(), cart); err != nil {

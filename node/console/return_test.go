@@ -24,7 +24,7 @@ func (s *till) sellLined() {
 	s.must(s.api.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 		OrderId: "lined", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 		Attributes: map[string]string{"customer": "c-55", "email": "c-55@example.com"},
-		Lines:      []*cofferv1.PricedLine{{LineId: "shoes", PriceMinor: 6000}, {LineId: "socks", Quantity: 2, PriceMinor: 4000}},
+		Lines:      []*cofferv1.PricedLine{{LineId: "shoes", PriceMinor: new(int64(6000))}, {LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))}},
 		Benefits:   []*cofferv1.CartBenefit{discount("coupon", 1000), {BenefitKey: "card", Wallet: "card-1", AmountMinor: 5000}},
 	}))
 	s.pay("lined", "pi_9")

@@ -44,7 +44,7 @@ func ExampleClient_CreateLimit() {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 
-	if _, err := coffer.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}); err != nil {
+	if _, err := coffer.CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}); err != nil {
 		panic(err)
 	}
 	if _, err := coffer.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "WELCOME", Currency: "BRL", Limits: []string{"once"}}); err != nil {
@@ -111,7 +111,7 @@ func ExampleClient_Charge() {
 	if _, err := coffer.Grant(ctx, &cofferv1.GrantRequest{Wallet: "c-17", Currency: "CREDIT", AmountMinor: 500, IdempotencyKey: "purchase-1"}); err != nil {
 		panic(err)
 	}
-	outcome, err := coffer.Charge(ctx, &cofferv1.ChargeRequest{JobId: "render-1", Wallet: "c-17", Currency: "CREDIT", AmountMinor: 40})
+	outcome, err := coffer.Charge(ctx, &cofferv1.ChargeRequest{JobId: "render-1", Wallet: "c-17", Currency: "CREDIT", AmountMinor: new(int64(40))})
 	fmt.Println(outcome.GetCommittedMinor(), err)
 }
 
@@ -124,7 +124,7 @@ func ExampleClient_Hold() {
 	if err != nil {
 		panic(err)
 	}
-	outcome, err := coffer.Settle(ctx, &cofferv1.SettleRequest{JobId: "render-2", AmountMinor: 63})
+	outcome, err := coffer.Settle(ctx, &cofferv1.SettleRequest{JobId: "render-2", AmountMinor: new(int64(63))})
 	fmt.Println(outcome.GetCommittedMinor(), err)
 }
 

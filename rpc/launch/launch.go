@@ -52,8 +52,8 @@ type Launch struct {
 func (l *Launch) LimitUses(total, perCustomer int64) {
 	id := l.Budget.GetBudget()
 	for _, limit := range []*cofferv1.Limit{
-		{Limit: id + TotalSuffix, Max: total},
-		{Limit: id + "-per-customer", Max: perCustomer, By: []string{ledger.CustomerAttribute}},
+		{Limit: id + TotalSuffix, Max: new(total)},
+		{Limit: id + "-per-customer", Max: new(perCustomer), By: []string{ledger.CustomerAttribute}},
 	} {
 		if limit.GetMax() > 0 {
 			l.Limits = append(l.Limits, limit)

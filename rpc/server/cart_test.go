@@ -18,7 +18,7 @@ func (s *sale) holdOfCart(t *testing.T) *cofferv1.HoldOrderRequest {
 	t.Helper()
 	cart, err := s.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
 		OrderId: "o", Currency: saleCart(0).GetCurrency(),
-		Lines:     []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 100}},
+		Lines:     []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(100))}},
 		Discounts: []*cofferv1.CartDiscount{{Campaign: "sale", AmountMinor: 10}},
 	})
 	if err != nil {
@@ -88,7 +88,7 @@ func TestResentCartKeepsItsMark(t *testing.T) {
 func shoesOnSale() *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
 		OrderId: "o", Currency: "BRL", Codes: []string{"SALE"},
-		Lines:     []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 100}},
+		Lines:     []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(100))}},
 		Discounts: []*cofferv1.CartDiscount{{Campaign: "sale", AmountMinor: 10}, {Campaign: "sale", AmountMinor: 50}},
 	}
 }

@@ -22,11 +22,11 @@ import (
 func TestJobCommandsKeepEveryField(t *testing.T) {
 	key := ledger.ChargeKey("shop", "j")
 	acme := ledger.BudgetID{Tenant: "shop", Key: "acme"}
-	charge := &cofferv1.ChargeRequest{JobId: "j", Attempt: 2, Wallet: "acme", AmountMinor: 5, Currency: "CREDIT", CorrelationId: "t"}
+	charge := &cofferv1.ChargeRequest{JobId: "j", Attempt: 2, Wallet: "acme", AmountMinor: new(int64(5)), Currency: "CREDIT", CorrelationId: "t"}
 	refund := &cofferv1.RefundRequest{JobId: "j", Wallet: "acme", CorrelationId: "t"}
 	reclaim := &cofferv1.CreditServiceReclaimRequest{JobId: "j"}
 	hold := &cofferv1.HoldRequest{JobId: "j", Wallet: "acme", AmountMinor: 5, Currency: "CREDIT", Ttl: durationpb.New(time.Minute)}
-	settle := &cofferv1.SettleRequest{JobId: "j", AmountMinor: 4, Partial: true, OperationId: "s"}
+	settle := &cofferv1.SettleRequest{JobId: "j", AmountMinor: new(int64(4)), Partial: true, OperationId: "s"}
 	release := &cofferv1.ReleaseHoldRequest{JobId: "j", OperationId: "r"}
 	want := []ledger.Command{
 		{Op: ledger.OpCharge, Key: key, Attempt: 2, Budget: acme, Amount: 5, Currency: "CREDIT", Correlation: "t"},

@@ -28,7 +28,7 @@ const taskCapacity = 250
 type floodedTask func(ctx context.Context, c *client.Client, id string) (opened, paid error)
 
 func cartTask(ctx context.Context, c *client.Client, id string) (opened, paid error) {
-	cart, err := c.HoldCart(ctx, &cofferv1.HoldCartRequest{OrderId: id, Currency: "BRL", Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 100}}})
+	cart, err := c.HoldCart(ctx, &cofferv1.HoldCartRequest{OrderId: id, Currency: "BRL", Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(100))}}})
 	if err != nil {
 		return err, nil
 	}
@@ -48,7 +48,7 @@ func meteredTask(ctx context.Context, c *client.Client, id string) (opened, paid
 	if err := failureOf(c.Hold(ctx, &cofferv1.HoldRequest{Wallet: "credits", JobId: id, AmountMinor: 2, Currency: "BRL", Ttl: durationpb.New(time.Hour)})); err != nil {
 		return err, nil
 	}
-	return nil, failureOf(c.Settle(context.WithoutCancel(ctx), &cofferv1.SettleRequest{JobId: id, AmountMinor: 1}))
+	return nil, failureOf(c.Settle(context.WithoutCancel(ctx), &cofferv1.SettleRequest{JobId: id, AmountMinor: new(int64(1))}))
 }
 
 func saleReserve(budget, id string) *cofferv1.ReserveRequest {
@@ -172,8 +172,8 @@ func TestWhatPassesAFullGate(t *testing.T) {
 		}{
 			"Reserve":          {failureOf(s.Reserve(ctx, saleReserve("sale", "new"))), ledger.Overloaded},
 			"Hold":             {failureOf(s.Hold(ctx, hold)), ledger.Overloaded},
-			"Charge":           {failureOf(s.Charge(ctx, &cofferv1.ChargeRequest{Wallet: "credits", JobId: "new", AmountMinor: 1, Currency: "BRL"})), ledger.Overloaded},
-			"Settle":           {failureOf(s.Settle(ctx, &cofferv1.SettleRequest{JobId: "held", AmountMinor: 1})), ""},
+			"Charge":           {failureOf(s.Charge(ctx, &cofferv1.ChargeRequest{Wallet: "credits", JobId: "new", AmountMinor: new(int64(1)), Currency: "BRL"})), ledger.Overloaded},
+			"Settle":           {failureOf(s.Settle(ctx, &cofferv1.SettleRequest{JobId: "held", AmountMinor: new(int64(1))})), ""},
 			"Refund":           {failureOf(s.Refund(ctx, &cofferv1.RefundRequest{JobId: "held", RefundId: "r", AmountMinor: 1})), ""},
 			"a resent Reserve": {failureOf(resender.Reserve(ctx, saleReserve("sale", "resent"))), ""},
 		} {

@@ -34,7 +34,7 @@ func TestCampaignKnowsWhatItHasSold(t *testing.T) {
 	d := newOrderDesk(t, openSaved(t, "format7-sale"))
 	edit := func(id string, campaigns ...string) {
 		cart := shoeCart(id, nil, campaigns...)
-		cart.Lines = append(cart.Lines, &cofferv1.PricedLine{LineId: "hat", Quantity: 1, PriceMinor: 50})
+		cart.Lines = append(cart.Lines, &cofferv1.PricedLine{LineId: "hat", Quantity: 1, PriceMinor: new(int64(50))})
 		o, err := d.api.HoldOrder(t.Context(), cart)
 		d.check(err)
 		d.pay(o)

@@ -17,7 +17,7 @@ func (s *farShop) launch(name string, funds int64, d *cofferv1.Discount) {
 
 func shoes(order string, automatic bool) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
-		OrderId: order, Customer: order, Currency: "BRL", Automatic: automatic, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
+		OrderId: order, Customer: order, Currency: "BRL", Automatic: automatic, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 	}
 }
 

@@ -99,7 +99,7 @@ func (s *farShop) show(customer string, price, due int64) cartCost {
 	s.Helper()
 	return s.hold(due, &cofferv1.HoldCartRequest{
 		OrderId: customer, Customer: customer, UseWallet: true, Currency: "BRL", Codes: []string{"SAVE10"},
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: price}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(price)}},
 	})
 }
 
@@ -168,7 +168,7 @@ func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 
 		withoutWallet := &cofferv1.HoldCartRequest{
 			OrderId: "ben", Customer: "ben", Currency: "BRL", Codes: []string{"SAVE10"},
-			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 		}
 		s.wantCost("a call that uses no wallet", s.hold(900, withoutWallet), cartCost{trips: 2, reads: 12, writes: 8, commits: 1})
 
@@ -212,7 +212,7 @@ func TestCostOfCartWithUniqueCode(t *testing.T) {
 
 		cart := &cofferv1.HoldCartRequest{
 			OrderId: "ann", Customer: "ann", UseWallet: true, Currency: "BRL", Codes: []string{secretCode},
-			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 		}
 		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 28, writes: 12, commits: 2})
 		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 21})

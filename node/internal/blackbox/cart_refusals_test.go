@@ -63,7 +63,7 @@ func shoesAndSocks(order, customer string, codes ...string) *cofferv1.HoldCartRe
 	return &cofferv1.HoldCartRequest{
 		OrderId: order, Customer: customer, Currency: "BRL", Codes: codes, Automatic: true,
 		Lines: []*cofferv1.CartLine{
-			{LineId: "shoes", PriceMinor: 8000}, {LineId: "socks", PriceMinor: 2000}, {LineId: "post", PriceMinor: 500, Shipping: true},
+			{LineId: "shoes", PriceMinor: new(int64(8000))}, {LineId: "socks", PriceMinor: new(int64(2000))}, {LineId: "post", PriceMinor: new(int64(500)), Shipping: true},
 		},
 	}
 }
@@ -133,7 +133,7 @@ const (
 )
 
 func oncePer(attribute string) *cofferv1.Limit {
-	return &cofferv1.Limit{Limit: "once", By: []string{attribute}, Max: 1}
+	return &cofferv1.Limit{Limit: "once", By: []string{attribute}, Max: new(int64(1))}
 }
 
 func TestEachOrderSaysWhyItsCodeWasRefused(t *testing.T) {

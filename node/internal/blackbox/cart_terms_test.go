@@ -140,7 +140,7 @@ func randomShopEvent(random *rand.Rand) shopEvent {
 func randomCart(random *rand.Rand, order, shopper string) *cofferv1.HoldCartRequest {
 	m := &cofferv1.HoldCartRequest{
 		OrderId: order, Customer: shopper, Address: shopper, Currency: "BRL", Codes: []string{"SAVE"}, Ttl: durationpb.New(15 * time.Minute),
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000 * (1 + random.Int64N(3))}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(1000 * (1 + random.Int64N(3)))}},
 	}
 
 	switch random.IntN(12) {

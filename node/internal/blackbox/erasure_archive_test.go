@@ -44,7 +44,7 @@ func TestErasureReachesTheGuestOfACart(t *testing.T) {
 		t.Run(fmt.Sprint(archived), func(t *testing.T) {
 			t.Parallel()
 			w, ctx := newShopOfAna(t), t.Context()
-			w.limited("GUEST", 1, &cofferv1.Limit{Limit: "guests", By: []string{"email"}, Max: 1})
+			w.limited("GUEST", 1, &cofferv1.Limit{Limit: "guests", By: []string{"email"}, Max: new(int64(1))})
 			guest := cartWithCodes(1, &cofferv1.CartBenefit{BenefitKey: "coupon:A", Budget: "GUEST", AmountMinor: 1})
 			guest.Attributes = map[string]string{"email": "guest." + marker + "@example.com"}
 			w.must(w.client.HoldOrder(ctx, guest))
@@ -217,7 +217,7 @@ func TestErasureDeletesTheHintOfAWholeFile(t *testing.T) {
 func TestErasureListsSupersededFiles(t *testing.T) {
 	t.Parallel()
 	w, ctx := newShopOfAna(t), t.Context()
-	w.limited("OTHER", 1, &cofferv1.Limit{Limit: "others", Max: 100})
+	w.limited("OTHER", 1, &cofferv1.Limit{Limit: "others", Max: new(int64(100))})
 	w.spend(reserveFor("OTHER", "carls", 100, "customer", "carl"))
 	w.followIndex()
 	w.store.Clock.Advance(72 * time.Hour)

@@ -64,14 +64,14 @@ func newShopOfAna(t *testing.T) shopOfAna {
 	w.world = newWorld(t, st, func(d *server.Deps) { d.Executor = chain.Clients })
 	w.client = w.client.ForTenant("t1")
 	exception := func(name, value string, most int64) []*cofferv1.LimitException {
-		return []*cofferv1.LimitException{{Attributes: map[string]string{name: value}, Max: most}}
+		return []*cofferv1.LimitException{{Attributes: map[string]string{name: value}, Max: new(most)}}
 	}
 	w.limited("SPRING", 2,
-		&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 10, Exceptions: exception("customer", ana, 20)},
-		&cofferv1.Limit{Limit: "device", By: []string{"device"}, Max: 10, Exceptions: exception("device", "d-1", 30)},
-		&cofferv1.Limit{Limit: "all", Max: 100},
+		&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(10)), Exceptions: exception("customer", ana, 20)},
+		&cofferv1.Limit{Limit: "device", By: []string{"device"}, Max: new(int64(10)), Exceptions: exception("device", "d-1", 30)},
+		&cofferv1.Limit{Limit: "all", Max: new(int64(100))},
 		&cofferv1.Limit{
-			Limit: "mail", By: []string{"email", "store"}, Currency: "BRL", Max: 5000, Fold: true, SkipMissing: true,
+			Limit: "mail", By: []string{"email", "store"}, Currency: "BRL", Max: new(int64(5000)), Fold: true, SkipMissing: true,
 			Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY,
 		})
 	w.followIndex()
@@ -149,7 +149,7 @@ func (w shopOfAna) plantTheRest() {
 		Eligibility: &cofferv1.Eligibility{Inputs: "born in " + marker},
 	}))
 	w.must(w.client.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: "TYPO", Attributes: anasAttributes()}))
-	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "gone", By: []string{"email"}, Max: 1}))
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "gone", By: []string{"email"}, Max: new(int64(1))}))
 	w.must(w.client.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{{
 		Record: &cofferv1.ImportRecord_Usage{Usage: &cofferv1.UsageRecord{
 			UsageId: "before", Code: "SAVE20", Limits: []string{"each", "gone"}, Attributes: anasAttributes(),
@@ -175,12 +175,12 @@ func (w shopOfAna) plantTheRest() {
 		Tenant: "t1", Time: w.store.Now(), ID: "a", Actor: "ops", Action: "CouponService/RevokeCode",
 		Subject: `{"reason":"asked by ` + anasMail + `."}`, Outcome: report.Succeeded,
 	}))
-	oneMore := &cofferv1.LimitException{Attributes: map[string]string{"customer": ana}, Max: 6}
+	oneMore := &cofferv1.LimitException{Attributes: map[string]string{"customer": ana}, Max: new(int64(6))}
 	update := &cofferv1.UpdateCodeRequest{Code: "SAVE20", Exceptions: []*cofferv1.LimitException{oneMore}}
 	w.must(w.client.UpdateCode(ctx, update))
 	rules := approval.Policy{Tenant: "t1", Rules: []approval.Rule{{Op: ledger.OpLimit, Valid: time.Hour}}}
 	w.must(w.store.Approvals.SetPolicy(ctx, rules, ledger.Caller{Person: "ops"}))
-	oneMore.Max++
+	*oneMore.Max++
 	w.refused(lastError(w.client.UpdateCode(ctx, update)), ledger.ApprovalRequired)
 	raise := &cofferv1.UpdateLimitRequest{Limit: "each", Max: new(int64(11))}
 	w.refused(lastError(w.client.UpdateLimit(ctx, raise)), ledger.ApprovalRequired)
@@ -193,8 +193,8 @@ func (w shopOfAna) plantTheRest() {
 // plantIndirectLinks leaves data that has none of the attributes of Ana's orders.
 func (w shopOfAna) plantIndirectLinks() {
 	ctx := w.Context()
-	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "contact", By: []string{"contact"}, Max: 5}))
-	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "till", By: []string{"till"}, Max: 5}))
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "contact", By: []string{"contact"}, Max: new(int64(5))}))
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "till", By: []string{"till"}, Max: new(int64(5))}))
 	for customer, contact := range map[string]string{ana: "former." + marker + "@example.com", "bob": "bob@example.com"} {
 		w.must(w.client.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{{
 			Record: &cofferv1.ImportRecord_Usage{Usage: &cofferv1.UsageRecord{
@@ -209,11 +209,11 @@ func (w shopOfAna) plantIndirectLinks() {
 		Wallet: "w-9", Code: "SAVE20", AmountMinor: 7, Currency: "BRL", IdempotencyKey: "redeemed",
 		Attributes: map[string]string{"customer": ana, "device": "d-1"},
 	}))
-	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-w-9", Wallet: "w-9", AmountMinor: 7, Currency: "BRL"}))
+	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-w-9", Wallet: "w-9", AmountMinor: new(int64(7)), Currency: "BRL"}))
 	w.must(nil, w.store.Privacy.KeepReason(ctx, &schema.Reason{Tenant: "t1", ID: "redeemed", Text: "lives in " + marker + " road", Budgets: []string{"w-9"}}))
 
 	w.must(w.client.SellGiftCard(ctx, &cofferv1.SellGiftCardRequest{Wallet: "sold", IdempotencyKey: "sold", AmountMinor: 3, Currency: "BRL", Customer: ana}))
-	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-sold", Wallet: "sold", AmountMinor: 3, Currency: "BRL"}))
+	w.must(w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "all-of-sold", Wallet: "sold", AmountMinor: new(int64(3)), Currency: "BRL"}))
 }
 
 // placesWith returns the tables, exports and archive files that contain a text, whatever its case.

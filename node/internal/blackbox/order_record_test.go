@@ -28,7 +28,7 @@ func newOrderDesk(t *testing.T, base *storetest.Store) orderDesk {
 func shoeCart(id string, attributes map[string]string, campaigns ...string) *cofferv1.HoldOrderRequest {
 	cart := &cofferv1.HoldOrderRequest{
 		OrderId: id, Currency: "BRL", Attributes: attributes, Ttl: durationpb.New(time.Hour),
-		Lines: []*cofferv1.PricedLine{{LineId: "shoes", Quantity: 1, PriceMinor: 60}, {LineId: "socks", Quantity: 1, PriceMinor: 40}},
+		Lines: []*cofferv1.PricedLine{{LineId: "shoes", Quantity: 1, PriceMinor: new(int64(60))}, {LineId: "socks", Quantity: 1, PriceMinor: new(int64(40))}},
 	}
 	for i, campaign := range campaigns {
 		cart.Benefits = append(cart.Benefits, &cofferv1.CartBenefit{BenefitKey: fmt.Sprint("b-", i), Budget: campaign, AmountMinor: 10})

@@ -143,7 +143,7 @@ func (w release) followLedger() {
 func (o checkoutOrder) cart(codes ...string) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
 		OrderId: o.id, Customer: o.id, Currency: "BRL", Codes: codes, Ttl: durationpb.New(time.Hour),
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 60}, {LineId: "socks", PriceMinor: 40}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(60))}, {LineId: "socks", PriceMinor: new(int64(40))}},
 	}
 }
 

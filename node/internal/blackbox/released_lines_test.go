@@ -124,7 +124,7 @@ func (o itemizedOrder) buy() {
 	o.Helper()
 	o.must(o.client.HoldOrder(o.Context(), &cofferv1.HoldOrderRequest{
 		OrderId: o.id, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
-		Lines:    []*cofferv1.PricedLine{{LineId: "shoes", Quantity: 1, PriceMinor: 60}, {LineId: "socks", Quantity: 1, PriceMinor: 40}},
+		Lines:    []*cofferv1.PricedLine{{LineId: "shoes", Quantity: 1, PriceMinor: new(int64(60))}, {LineId: "socks", Quantity: 1, PriceMinor: new(int64(40))}},
 		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: "LINES", AmountMinor: 10}},
 	}))
 	o.must(o.client.CommitOrder(o.Context(), &cofferv1.CommitOrderRequest{

@@ -23,8 +23,8 @@ func promotionCart(id string, codes ...string) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
 		OrderId: id, Customer: id, Currency: "BRL", Codes: codes, Automatic: true, Ttl: durationpb.New(time.Hour),
 		Lines: []*cofferv1.CartLine{
-			{LineId: "novel", PriceMinor: 100, Tags: []string{"books"}},
-			{LineId: "lamp", PriceMinor: 200, TaxPercent: 10, Tags: []string{"home"}},
+			{LineId: "novel", PriceMinor: new(int64(100)), Tags: []string{"books"}},
+			{LineId: "lamp", PriceMinor: new(int64(200)), TaxPercent: 10, Tags: []string{"home"}},
 		},
 	}
 }
@@ -50,7 +50,7 @@ func (w release) storyOfPromotions() {
 
 	present := w.checkoutOf("promotion-present")
 	cart := present.cart()
-	cart.Lines = []*cofferv1.CartLine{{LineId: "card", PriceMinor: 500, GiftCard: true}}
+	cart.Lines = []*cofferv1.CartLine{{LineId: "card", PriceMinor: new(int64(500)), GiftCard: true}}
 	present.wantRevision(1, cart)
 	present.payRevision(1, 500)
 }
@@ -113,11 +113,11 @@ func (w release) storyOfModelCalls() {
 	for _, id := range []string{"call-settled", "call-held"} {
 		w.ok(w.client.Hold(ctx, &cofferv1.HoldRequest{JobId: id, Wallet: "metered", AmountMinor: 200, Currency: "CREDIT", Ttl: durationpb.New(time.Hour)}))
 	}
-	w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "call-settled", AmountMinor: 120, Usage: storyUsage}))
+	w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "call-settled", AmountMinor: new(int64(120)), Usage: storyUsage}))
 }
 
 func (w release) finishModelCalls() {
-	w.ok(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: "call-held", AmountMinor: 80, Usage: storyUsage}))
+	w.ok(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: "call-held", AmountMinor: new(int64(80)), Usage: storyUsage}))
 	w.wantAvailable("metered", 1000-120-80)
 
 	w.store.Clock.Advance(2 * time.Second)

@@ -226,9 +226,9 @@ func (w release) storyOfOrders() {
 
 func (w release) storyOfCampaigns() {
 	ctx := w.Context()
-	w.limited("LIMITED", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}, &cofferv1.Limit{Limit: "first", Max: 1000})
+	w.limited("LIMITED", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}, &cofferv1.Limit{Limit: "first", Max: new(int64(1000))})
 	w.spend(reserveFor("LIMITED", "first", 10, "customer", "c-1"))
-	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "gone", Max: 1}))
+	w.must(w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "gone", Max: new(int64(1))}))
 	w.must(nil, w.client.DeleteLimit(ctx, "gone"))
 
 	w.budget("SHARED", 1, 1000, &cofferv1.BudgetPolicy{Region: "eu"})

@@ -162,7 +162,7 @@ func (w storyWallet) charge(job string, amount int64) {
 func (w storyWallet) chargeFor(kind, job string, amount int64) {
 	w.Helper()
 	w.accepted(w.client.Charge(w.Context(), &cofferv1.ChargeRequest{
-		JobId: w.id(job), Wallet: w.name, AmountMinor: amount, Currency: "BRL", Attributes: map[string]string{"kind": kind},
+		JobId: w.id(job), Wallet: w.name, AmountMinor: new(amount), Currency: "BRL", Attributes: map[string]string{"kind": kind},
 	}))
 }
 
@@ -190,12 +190,12 @@ func (w storyWallet) hold(job string, amount int64) {
 
 func (w storyWallet) settle(job string, amount int64) {
 	w.Helper()
-	w.accepted(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: w.id(job), AmountMinor: amount}))
+	w.accepted(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: w.id(job), AmountMinor: new(amount)}))
 }
 
 func (w storyWallet) settlePart(job string, amount int64) {
 	w.Helper()
-	w.accepted(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: w.id(job), AmountMinor: amount, Partial: true, OperationId: "part"}))
+	w.accepted(w.client.Settle(w.Context(), &cofferv1.SettleRequest{JobId: w.id(job), AmountMinor: new(amount), Partial: true, OperationId: "part"}))
 }
 
 func (w storyWallet) releaseHold(job string) {

@@ -105,7 +105,7 @@ func (r *midnightRun) subscribe() {
 func (r *midnightRun) charge() time.Duration {
 	r.jobs++
 	start := time.Now()
-	_, err := r.client.Charge(r.Context(), &cofferv1.ChargeRequest{JobId: fmt.Sprint("j", r.jobs), Wallet: fmt.Sprint("w", rand.IntN(r.wallets)), AmountMinor: 1, Currency: "CREDIT"})
+	_, err := r.client.Charge(r.Context(), &cofferv1.ChargeRequest{JobId: fmt.Sprint("j", r.jobs), Wallet: fmt.Sprint("w", rand.IntN(r.wallets)), AmountMinor: new(int64(1)), Currency: "CREDIT"})
 	if err != nil {
 		r.Error(err)
 	}

@@ -123,7 +123,7 @@ func TestAdministrativeCallsAreRecorded(t *testing.T) {
 	o, ctx := openOffice(t), t.Context()
 	next := func() { o.store.Clock.Advance(time.Second) }
 	o.budget("spring", 1, 1000, nil) // commands are in the ledger instead
-	o.check(o.as("ana").CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}))
+	o.check(o.as("ana").CreateLimit(ctx, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}))
 	next()
 	o.webhook("hook", newEndpoint(t))
 	next()

@@ -31,7 +31,7 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 		}
 		done("ben", waits(ana.SetApprovalPolicy(ctx, &cofferv1.ApprovalPolicy{Rules: rulesFor("LIMIT", "CHANNEL")})))
 
-		once := &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}
+		once := &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}
 		r := waits(ana.CreateLimit(ctx, once))
 		if _, err := ana.GetLimit(ctx, "once"); client.ReasonOf(err) != ledger.LimitNotFound || !strings.Contains(r.String(), `field:"max"`) {
 			t.Errorf("%v before %v", err, r)
@@ -97,7 +97,7 @@ func TestScenarioAssistantMendsNothingAlone(t *testing.T) {
 		if _, err := o.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "g", AmountMinor: 100, Currency: "BRL"}); err != nil {
 			t.Fatal(err)
 		}
-		o.ok(o.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j-1", Wallet: "acme", AmountMinor: 60, Currency: "BRL"}))
+		o.ok(o.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j-1", Wallet: "acme", AmountMinor: new(int64(60)), Currency: "BRL"}))
 		o.ok(o.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "j-1"}))
 		release := func(order string) error {
 			_, err := assistant.Release(ctx, &cofferv1.ReleaseRequest{OrderId: order, BenefitKey: "coupon:A"})

@@ -20,7 +20,7 @@ import (
 var firstCustomer = map[string]string{"customer": "c1"}
 
 func oncePerCustomer() *cofferv1.Limit {
-	return &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}
+	return &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}
 }
 
 func upTo(r *cofferv1.ReserveRequest) *cofferv1.ReserveRequest {
@@ -116,8 +116,8 @@ func TestUpToStopsAtLimits(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.limited("spring", 4,
-			&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 10_00, Currency: "BRL"},
-			&cofferv1.Limit{Limit: "total", Max: 95_50, Currency: "BRL"})
+			&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(10_00)), Currency: "BRL"},
+			&cofferv1.Limit{Limit: "total", Max: new(int64(95_50)), Currency: "BRL"})
 		outs, errs := together(20, func(i int) (*cofferv1.Outcome, error) {
 			return w.client.Reserve(ctx, upTo(reserveFor(b, fmt.Sprint("o", i), 12_00, "customer", fmt.Sprint("c", i))))
 		})
@@ -214,7 +214,7 @@ func TestPaidOrderGrows(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		b := w.limited("spring", 4, oncePerCustomer(), &cofferv1.Limit{Limit: "cap", By: []string{"customer"}, Max: 15_00, Currency: "BRL"})
+		b := w.limited("spring", 4, oncePerCustomer(), &cofferv1.Limit{Limit: "cap", By: []string{"customer"}, Max: new(int64(15_00)), Currency: "BRL"})
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o", 10_00, "customer", "c1")))
 		w.refused(lastError(w.client.Commit(ctx, increaseBy("o", "edit", 2_00))), ledger.IllegalState)
 		w.checkout(b, "start p part=first; start q part=second; succeed p; succeed q")
@@ -328,9 +328,9 @@ func TestFoldingLimit(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		vip := []*cofferv1.LimitException{{Attributes: map[string]string{"id": "VIP "}, Max: 2}}
-		folding := w.limited("folding", 2, &cofferv1.Limit{Limit: "folded", By: []string{"id"}, Max: 1, Fold: true, Exceptions: vip})
-		exact := w.limited("exact", 2, &cofferv1.Limit{Limit: "exact", By: []string{"id"}, Max: 1})
+		vip := []*cofferv1.LimitException{{Attributes: map[string]string{"id": "VIP "}, Max: new(int64(2))}}
+		folding := w.limited("folding", 2, &cofferv1.Limit{Limit: "folded", By: []string{"id"}, Max: new(int64(1)), Fold: true, Exceptions: vip})
+		exact := w.limited("exact", 2, &cofferv1.Limit{Limit: "exact", By: []string{"id"}, Max: new(int64(1))})
 		accepted := func(budget string, values []string) (n int) {
 			for i, v := range values {
 				if _, err := w.client.Reserve(ctx, reserveFor(budget, fmt.Sprintf("%s%.9s%d", budget, values[0], i), 1, "id", v)); err == nil {
@@ -357,7 +357,7 @@ func TestFoldingLimit(t *testing.T) {
 			}
 		}
 		w.ok(w.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "foldingfreeSTUFF0", BenefitKey: "coupon:A"}))
-		if _, err := w.client.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "folded", Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"id": "vIP"}, Max: 5}}}); err != nil {
+		if _, err := w.client.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "folded", Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"id": "vIP"}, Max: new(int64(5))}}}); err != nil {
 			t.Fatal(err)
 		}
 		if code, vip := w.left("folded", map[string]string{"id": "FreeStuff"}), w.left("folded", map[string]string{"id": "VIP"}); code != 1 || vip != 3 {
@@ -371,7 +371,7 @@ func TestLimitSkipsGuests(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx, once := context.Background(), oncePerCustomer()
 		once.SkipMissing = true
-		b := w.limited("spring", 2, once, &cofferv1.Limit{Limit: "total", Max: 3})
+		b := w.limited("spring", 2, once, &cofferv1.Limit{Limit: "total", Max: new(int64(3))})
 		w.ok(w.client.Reserve(ctx, reserve(b, "guest-1", 5)))
 		w.ok(w.client.Reserve(ctx, reserve(b, "guest-2", 5)))
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o1", 5, "customer", "c1")))

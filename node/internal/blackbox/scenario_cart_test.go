@@ -43,7 +43,7 @@ func TestDecreaseWithNewAttributesKeepsACode(t *testing.T) {
 	t.Parallel()
 	onCarts(t, func(w *world) {
 		ctx := w.Context()
-		capped := w.limited("SPRING", 1, &cofferv1.Limit{Limit: "cap", By: []string{"customer"}, Max: 100, Currency: "BRL"})
+		capped := w.limited("SPRING", 1, &cofferv1.Limit{Limit: "cap", By: []string{"customer"}, Max: new(int64(100)), Currency: "BRL"})
 		id := w.offerCode(&cofferv1.CreateCodeRequest{Budget: capped, Code: "SAVE20", Terms: &cofferv1.CodeTerms{Uses: new(int64(1)), UsesPerCustomer: 1}})
 		w.holdCart("", 1, codeBenefit("a", "SAVE20", 100))
 		w.succeeds(w.client.RevokeCode(ctx, &cofferv1.RevokeCodeRequest{CodeId: id}))

@@ -54,7 +54,7 @@ func TestCodeChangesAndKeepsItsCounts(t *testing.T) {
 		w.expectCheck("HI", "max", ledger.CodeUsedUp)
 		w.updateCode(&cofferv1.UpdateCodeRequest{Code: "HI", Uses: new(int64(10))})
 		w.expectCheck("HI", "IDA", ledger.CodeCustomerLimit)
-		extra := &cofferv1.LimitException{Attributes: map[string]string{"customer": "Ida"}, Max: 2}
+		extra := &cofferv1.LimitException{Attributes: map[string]string{"customer": "Ida"}, Max: new(int64(2))}
 		w.updateCode(&cofferv1.UpdateCodeRequest{Code: "HI", Paused: new(true), Exceptions: []*cofferv1.LimitException{extra}})
 		w.expectCheck("HI", "IDA", ledger.CodePaused)
 		w.ok(w.client.Commit(w.Context(), commit("o")))

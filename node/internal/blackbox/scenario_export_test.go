@@ -246,7 +246,7 @@ func TestGiftCardsInReportsAndExports(t *testing.T) {
 		o.check(o.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: wallet, AmountMinor: amount, Currency: "BRL", IdempotencyKey: wallet}))
 	}
 	o.check(o.client.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: "card", Code: "GIFT-7K2M-9QXD-4TWA", Kind: cofferv1.CodeKind_CODE_KIND_GIFT_CARD}))
-	o.check(o.as("shop").Charge(ctx, &cofferv1.ChargeRequest{Wallet: "customer", JobId: "=1+1", AmountMinor: 30, Currency: "BRL"}))
+	o.check(o.as("shop").Charge(ctx, &cofferv1.ChargeRequest{Wallet: "customer", JobId: "=1+1", AmountMinor: new(int64(30)), Currency: "BRL"}))
 	res, err := o.as("carla").GetReport(ctx, &cofferv1.GetReportRequest{})
 	o.check(res, err)
 	var liabilities []string

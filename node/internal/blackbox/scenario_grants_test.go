@@ -34,7 +34,7 @@ func (w *world) give(key string, amount int64, life time.Duration, priority uint
 }
 
 func charge(job string, amount int64) *cofferv1.ChargeRequest {
-	return &cofferv1.ChargeRequest{JobId: job, Wallet: "acme", AmountMinor: amount, Currency: "CREDIT"}
+	return &cofferv1.ChargeRequest{JobId: job, Wallet: "acme", AmountMinor: new(amount), Currency: "CREDIT"}
 }
 
 // has checks wallet acme's balance and the remainders of its grants.

@@ -23,7 +23,7 @@ func (w *world) typeCodes(order, customer string, codes ...string) *cofferv1.Hol
 	w.Helper()
 	cart, err := w.client.HoldCart(w.Context(), &cofferv1.HoldCartRequest{
 		OrderId: order, Customer: customer, Address: "203.0.113.7", Currency: "BRL", Codes: codes,
-		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 1000}},
+		Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 	})
 	if err != nil {
 		w.Fatal(err)

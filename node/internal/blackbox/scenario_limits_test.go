@@ -56,8 +56,8 @@ func TestRefusedOrderCountsForNoLimit(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.limited("spring", 4,
-			&cofferv1.Limit{Limit: "customer-daily", By: []string{"customer"}, Max: 3, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
-			&cofferv1.Limit{Limit: "code-once", By: []string{"code"}, Max: 1})
+			&cofferv1.Limit{Limit: "customer-daily", By: []string{"customer"}, Max: new(int64(3)), Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
+			&cofferv1.Limit{Limit: "code-once", By: []string{"code"}, Max: new(int64(1))})
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o0", 5, "customer", "c1", "code", "HELLO")))
 		for i := range 3 {
 			d := w.refused(lastError(w.client.Reserve(ctx, reserveFor(b, fmt.Sprint("o", i+1), 5, "customer", "c1", "code", "HELLO"))), ledger.LimitReachedCode)
@@ -77,7 +77,7 @@ func TestDaysBeginInTheirTimeZone(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		b := w.limited("spring", 2,
-			&cofferv1.Limit{Limit: "daily", By: []string{"customer"}, Max: 1, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, TimeZone: "Asia/Tokyo"})
+			&cofferv1.Limit{Limit: "daily", By: []string{"customer"}, Max: new(int64(1)), Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, TimeZone: "Asia/Tokyo"})
 		midnight := time.Date(2026, 3, 1, 15, 0, 0, 0, time.UTC)
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o1", 5, "customer", "c1")))
 		w.store.Clock.Advance(midnight.Add(-time.Second).Sub(w.store.Clock.Now()))
@@ -99,7 +99,7 @@ func TestNewLimitCountsFromNowOn(t *testing.T) {
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o1", 500_00, "customer", "c1")))
 		w.ok(w.client.Commit(ctx, commit("o1")))
 		w.store.Clock.Advance(24 * time.Hour)
-		if _, err := w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "daily", By: []string{"customer"}, Max: 10_00, Currency: "BRL", Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY}); err != nil {
+		if _, err := w.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "daily", By: []string{"customer"}, Max: new(int64(10_00)), Currency: "BRL", Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := w.client.UpdateBudget(ctx, &cofferv1.UpdateBudgetRequest{Budget: b, IdempotencyKey: "k1", Limits: &cofferv1.BudgetLimits{Names: []string{"daily"}}}); err != nil {
@@ -124,7 +124,7 @@ func TestRaisedLimitCountsOnEveryNode(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		other := newWorld(t, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))
-		b := w.limited("spring", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1})
+		b := w.limited("spring", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))})
 		w.ok(w.client.Reserve(ctx, reserveFor(b, "o1", 5, "customer", "c1")))
 		d := w.refused(lastError(other.client.Reserve(ctx, reserveFor(b, "o2", 5, "customer", "c1"))), ledger.LimitReachedCode)
 		if l := d.GetLimits()[0]; l.GetLimit() != "once" || l.GetAttributes()["customer"] != "c1" || l.GetLeft() != 0 || l.GetMax() != 1 {
@@ -144,7 +144,7 @@ func TestOneUseIsUsedOnce(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		other := newWorld(t, w.store.OpenPeer(w.store.Engine, store.Options{Writer: "n2"}))
-		once := &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1}
+		once := &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}
 		budgets := []string{w.limited("spring", 4, once), w.limited("summer", 2, once)}
 		nodes := []*world{w, other}
 		const callers = 1000
@@ -172,7 +172,7 @@ func TestFirstOrdersOfEverybody(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
 		const places, callers, each = 10_000, 20, 150
-		first := &cofferv1.Limit{Limit: "first", Max: places}
+		first := &cofferv1.Limit{Limit: "first", Max: new(int64(places))}
 		budgets := []string{w.limited("spring", 16, first), w.limited("summer", 1, first)}
 		accepted := 0
 		for round := range 4 {
@@ -210,7 +210,7 @@ func TestBadLimitsAreNamed(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		b := w.limited("spring", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1})
+		b := w.limited("spring", 1, &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1))})
 		create := func(l *cofferv1.Limit) error {
 			_, err := w.client.CreateLimit(ctx, l)
 			return err
@@ -231,12 +231,12 @@ func TestBadLimitsAreNamed(t *testing.T) {
 			"too long":           {lastError(w.client.Reserve(ctx, reserveFor(b, "o", 1, "customer", fmt.Sprintf("%0129d", 1)))), ledger.InvalidArgument, "attributes.customer"},
 			"control characters": {lastError(w.client.Reserve(ctx, reserveFor(b, "o", 1, "customer", "a\nb"))), ledger.InvalidArgument, "attributes.customer"},
 			"nine attributes":    {lastError(w.client.Reserve(ctx, many)), ledger.InvalidArgument, "attributes"},
-			"unknown time zone":  {create(&cofferv1.Limit{Limit: "l", Max: 1, TimeZone: "Mars/Base"}), ledger.InvalidArgument, "time_zone"},
+			"unknown time zone":  {create(&cofferv1.Limit{Limit: "l", Max: new(int64(1)), TimeZone: "Mars/Base"}), ledger.InvalidArgument, "time_zone"},
 			"in use":             {w.client.DeleteLimit(ctx, "once"), ledger.LimitInUse, "limit"},
 			"not there":          {w.client.DeleteLimit(ctx, "never"), ledger.LimitNotFound, "limit"},
-			"other values":       {create(&cofferv1.Limit{Limit: "once", Max: 7}), ledger.IdempotencyConflict, "limit"},
+			"other values":       {create(&cofferv1.Limit{Limit: "once", Max: new(int64(7))}), ledger.IdempotencyConflict, "limit"},
 			"wrong currency": {func() error {
-				if err := create(&cofferv1.Limit{Limit: "usd", Max: 1, Currency: "USD"}); err != nil {
+				if err := create(&cofferv1.Limit{Limit: "usd", Max: new(int64(1)), Currency: "USD"}); err != nil {
 					return err
 				}
 				return lastError(w.client.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "x", Currency: "BRL", Limits: []string{"usd"}}))

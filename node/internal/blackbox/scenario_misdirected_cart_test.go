@@ -22,7 +22,7 @@ func TestOnlyANewCartFollowsItsCode(t *testing.T) {
 	hold := func(order string, attributes map[string]string, codes ...string) (*cofferv1.HoldCartResponse, error) {
 		return eu.client.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
 			OrderId: order, Currency: "BRL", Codes: codes, Attributes: attributes,
-			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 10000}},
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(10000))}},
 		})
 	}
 	wantOneRefused := func(cart *cofferv1.HoldCartResponse, err error) {
@@ -51,7 +51,7 @@ func TestCartFollowsItsStoreCreditHome(t *testing.T) {
 	hold := func(home string) (*cofferv1.HoldCartResponse, error) {
 		cart := &cofferv1.HoldCartRequest{
 			OrderId: "from-" + home, Currency: "BRL", Customer: "ann", UseWallet: true,
-			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: 10000}},
+			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(10000))}},
 		}
 		if home != "" {
 			cart.Attributes = map[string]string{ledger.HomeAttribute: home}

@@ -314,7 +314,7 @@ func TestWalletOfAnotherRegion(t *testing.T) {
 	us.wantRejection(err, ledger.WrongRegion, "eu")
 
 	eu.succeeds(eu.client.Hold(ctx, hold))
-	_, err = us.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j-1", AmountMinor: 5})
+	_, err = us.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j-1", AmountMinor: new(int64(5))})
 	us.wantRejection(err, ledger.WrongRegion, "eu")
 
 	check, err := us.client.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: foreignCard, Attributes: map[string]string{"customer": "bob"}})

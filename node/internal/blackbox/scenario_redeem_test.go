@@ -175,7 +175,7 @@ func TestLatePaymentCannotUseACodeTwice(t *testing.T) {
 func TestCodeLimitsAndMoneyAreTakenTogether(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
-		if _, err := w.client.CreateLimit(w.Context(), &cofferv1.Limit{Limit: "per-address", By: []string{"address"}, Max: 1}); err != nil {
+		if _, err := w.client.CreateLimit(w.Context(), &cofferv1.Limit{Limit: "per-address", By: []string{"address"}, Max: new(int64(1))}); err != nil {
 			w.Fatal(err)
 		}
 		if _, err := w.client.CreateBudget(w.Context(), &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL", Buckets: 8, Limits: []string{"per-address"}}); err != nil {

@@ -277,7 +277,7 @@ func TestSaleWithUnevenDemandSellsOut(t *testing.T) {
 			all := openRegions(t, c.funds, "ap", "eu", "us") // ap starts with everything, and has no shoppers
 			for i, l := range all {
 				first := int64(1 - min(i, 1))
-				l.limit(&cofferv1.Limit{Limit: "first", Max: c.limit * first})
+				l.limit(&cofferv1.Limit{Limit: "first", Max: new(c.limit * first)})
 				l.offer("SALE", &cofferv1.CodeTerms{Uses: new(c.uses * first)})
 			}
 

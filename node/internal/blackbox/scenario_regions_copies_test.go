@@ -169,10 +169,10 @@ func TestCodeCreatedInTwoRegionsOpensACase(t *testing.T) {
 func TestLimitIsCreatedOnce(t *testing.T) {
 	t.Parallel()
 	eu, us := divided(t)
-	vip := []*cofferv1.LimitException{{Attributes: map[string]string{"customer": "vip"}, Max: 2}}
-	first := &cofferv1.Limit{Limit: "first", Max: 10, AllRegions: true}
+	vip := []*cofferv1.LimitException{{Attributes: map[string]string{"customer": "vip"}, Max: new(int64(2))}}
+	first := &cofferv1.Limit{Limit: "first", Max: new(int64(10)), AllRegions: true}
 	answered(eu.client.CreateLimit(t.Context(), first))(eu.world)
-	answered(eu.client.CreateLimit(t.Context(), &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1, Exceptions: vip, AllRegions: true}))(eu.world)
+	answered(eu.client.CreateLimit(t.Context(), &cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1)), Exceptions: vip, AllRegions: true}))(eu.world)
 	list := &cofferv1.UpdateBudgetRequest{Budget: "SPRING", IdempotencyKey: "k", Limits: &cofferv1.BudgetLimits{Names: []string{"first", "once"}}}
 	answered(eu.client.UpdateBudget(t.Context(), list))(eu.world)
 
@@ -211,7 +211,7 @@ func TestCopyOfALimitWaitsForApproval(t *testing.T) {
 	t.Parallel()
 	eu, us := divided(t)
 	us.requireApproval(ledger.OpLimit, ledger.OpUpdate)
-	eu.limit(&cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: 1, AllRegions: true})
+	eu.limit(&cofferv1.Limit{Limit: "once", By: []string{"customer"}, Max: new(int64(1)), AllRegions: true})
 
 	passes(eu, us)
 	us.refused(lastError(us.client.GetLimit(t.Context(), "once")), ledger.LimitNotFound)
@@ -234,7 +234,7 @@ func TestCopyOfALimitWaitsForApproval(t *testing.T) {
 func TestCopyOpensNoWayAroundARule(t *testing.T) {
 	t.Parallel()
 	eu, us := divided(t)
-	eu.limit(&cofferv1.Limit{Limit: "first", Max: 10, AllRegions: true})
+	eu.limit(&cofferv1.Limit{Limit: "first", Max: new(int64(10)), AllRegions: true})
 	eu.requireApproval(ledger.OpLimit)
 	eu.offerEverywhere("SAVE20", &cofferv1.CodeTerms{Uses: new(int64(20))})
 	passes(eu, us)

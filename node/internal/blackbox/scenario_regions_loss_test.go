@@ -290,8 +290,8 @@ func TestRestoredRegionGivesUpWhatItGaveOfALimit(t *testing.T) {
 	t.Parallel()
 	testRegions := openRegions(t, 1000, "eu", "us")
 	us, backup := testRegions[1], openRegions(t, 1, "eu")[0]
-	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: 50})
-	backup.limit(&cofferv1.Limit{Limit: "first-50", Max: 50})
+	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
+	backup.limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
 	us.limit(&cofferv1.Limit{Limit: "first-50"})
 	for range 2 {
 		testRegions[0].poll()

@@ -326,7 +326,7 @@ func TestCustomerCountsInOneRegion(t *testing.T) {
 	ctx := context.Background()
 	testRegions := openRegions(t, 1000, "eu", "us")
 	for _, l := range testRegions {
-		l.limit(&cofferv1.Limit{Limit: "four", By: []string{"customer"}, Max: 4})
+		l.limit(&cofferv1.Limit{Limit: "four", By: []string{"customer"}, Max: new(int64(4))})
 	}
 	byURL := map[string]*testRegion{testRegions[0].url: testRegions[0], testRegions[1].url: testRegions[1]}
 	_, errs := together(20, func(i int) (*cofferv1.Outcome, error) {
@@ -369,7 +369,7 @@ func (l *testRegion) limit(limit *cofferv1.Limit) {
 // A global limit is divided like funds: all regions together admit exactly the limit.
 func TestEverybodysLimitIsShared(t *testing.T) {
 	testRegions := openRegions(t, 1000, "eu", "us")
-	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: 50})
+	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
 	testRegions[1].limit(&cofferv1.Limit{Limit: "first-50"})
 	accepted := map[string]int{}
 	for round := range 8 {

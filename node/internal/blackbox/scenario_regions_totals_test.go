@@ -162,7 +162,7 @@ func TestAlertSaysWhatItCovers(t *testing.T) {
 func lostWithRemainders(t *testing.T) (eu, us *testRegion) {
 	t.Helper()
 	eu, us = divided(t)
-	eu.limit(&cofferv1.Limit{Limit: "first", Max: 10, AllRegions: true})
+	eu.limit(&cofferv1.Limit{Limit: "first", Max: new(int64(10)), AllRegions: true})
 	eu.offerEverywhere("SAVE20", &cofferv1.CodeTerms{Uses: new(int64(10))})
 	passes(eu, us)
 

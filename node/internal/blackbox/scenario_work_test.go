@@ -288,7 +288,7 @@ func TestJobResultsByFacts(t *testing.T) {
 		if _, err := w.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: "acme", IdempotencyKey: "g", AmountMinor: 100, Currency: "BRL"}); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "acme", AmountMinor: 70, Currency: "BRL"}); err != nil {
+		if _, err := w.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "acme", AmountMinor: new(int64(70)), Currency: "BRL"}); err != nil {
 			t.Fatal(err)
 		}
 		w.store.Clock.Advance(time.Hour)

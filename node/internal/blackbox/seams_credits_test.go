@@ -29,9 +29,9 @@ func (w *world) playCredits(steps ...string) {
 		case "hold":
 			w.ok(w.client.Hold(ctx, &cofferv1.HoldRequest{JobId: "j", Wallet: "acme", AmountMinor: 400, Currency: "CREDIT", Ttl: durationpb.New(90 * time.Minute)}))
 		case "settle 100":
-			w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j", AmountMinor: 100, Partial: true, OperationId: "a"}))
+			w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j", AmountMinor: new(int64(100)), Partial: true, OperationId: "a"}))
 		case "settle 200":
-			w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j", AmountMinor: 200, OperationId: "b"}))
+			w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "j", AmountMinor: new(int64(200)), OperationId: "b"}))
 		case "time":
 			w.store.Clock.Advance(2 * time.Hour)
 		case "scan":

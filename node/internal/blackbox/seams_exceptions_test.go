@@ -16,7 +16,7 @@ import (
 func capsOf(first, end int) *cofferv1.UpdateLimitRequest {
 	req := &cofferv1.UpdateLimitRequest{Limit: "each"}
 	for n := first; n < end; n++ {
-		req.Exceptions = append(req.Exceptions, &cofferv1.LimitException{Attributes: cappedCustomer(n), Max: int64(1000 + n)})
+		req.Exceptions = append(req.Exceptions, &cofferv1.LimitException{Attributes: cappedCustomer(n), Max: new(int64(1000 + n))})
 	}
 	return req
 }
@@ -28,7 +28,7 @@ func cappedCustomer(n int) map[string]string {
 func regionsWithCaps(t *testing.T) (eu, us *testRegion) {
 	regions := openRegions(t, 1000, "eu", "us")
 	for _, l := range regions {
-		l.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 1})
+		l.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(1))})
 	}
 	passes(regions...)
 	return regions[0], regions[1]
@@ -99,7 +99,7 @@ func TestRegionAdoptsTheChangesOfAllLimitsTogether(t *testing.T) {
 	t.Parallel()
 	regions := openRegions(t, 1000, "eu", "us")
 	eu, us := regions[0], regions[1]
-	ending := &cofferv1.LimitException{Attributes: cappedCustomer(0), Max: 5, EndTime: timestamppb.New(eu.clock.Now().Add(time.Hour))}
+	ending := &cofferv1.LimitException{Attributes: cappedCustomer(0), Max: new(int64(5)), EndTime: timestamppb.New(eu.clock.Now().Add(time.Hour))}
 
 	var names []string
 	for n := range ledger.MaxLimits {

@@ -93,7 +93,7 @@ func limitOfTen(t *testing.T, names ...string) []*testRegion {
 	t.Helper()
 	testRegions := openRegions(t, 1000, names...)
 	for i, l := range testRegions {
-		l.limit(&cofferv1.Limit{Limit: "first", Max: []int64{10, 0, 0}[i]})
+		l.limit(&cofferv1.Limit{Limit: "first", Max: new([]int64{10, 0, 0}[i])})
 	}
 	passes(testRegions...)
 	return testRegions
@@ -250,10 +250,10 @@ func TestLimitSettingsReachEveryRegion(t *testing.T) {
 	t.Parallel()
 	eu, us := divided(t)
 	vip := func(name string, most int64) []*cofferv1.LimitException {
-		return []*cofferv1.LimitException{{Attributes: map[string]string{"customer": name}, Max: most}}
+		return []*cofferv1.LimitException{{Attributes: map[string]string{"customer": name}, Max: new(most)}}
 	}
-	eu.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 1})
-	us.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: 1, Exceptions: vip("local", 9)})
+	eu.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(1))})
+	us.limit(&cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(1)), Exceptions: vip("local", 9)})
 	cutOff(true, eu, us)
 	eu.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "each", Max: proto.Int64(2), Exceptions: vip("c1", 5)})
 	us.changeLimit(&cofferv1.UpdateLimitRequest{Limit: "each", Paused: proto.Bool(true)})

@@ -112,7 +112,7 @@ func TestLimitNeedsAPortableTimeZone(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		for zone, ok := range map[string]bool{"Local": false, "localtime": false, "right/UTC": false, "America/Sao_Paulo": true} {
-			_, err := w.client.CreateLimit(w.Context(), &cofferv1.Limit{Limit: strings.ToLower(zone[:5]), Max: 1, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, TimeZone: zone})
+			_, err := w.client.CreateLimit(w.Context(), &cofferv1.Limit{Limit: strings.ToLower(zone[:5]), Max: new(int64(1)), Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, TimeZone: zone})
 			if (err == nil) != ok || !ok && w.refused(err, ledger.InvalidArgument).GetField() != "time_zone" {
 				w.Errorf("%s: %v", zone, err)
 			}

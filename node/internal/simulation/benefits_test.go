@@ -45,7 +45,7 @@ func startOptionShoppers(a *agent) {
 		return
 	}
 	must(a, (*api).CreateLimit, &cofferv1.Limit{
-		Limit: perkLimit, By: []string{"email"}, Max: 1, Fold: true, SkipMissing: true,
+		Limit: perkLimit, By: []string{"email"}, Max: new(int64(1)), Fold: true, SkipMissing: true,
 		Per: cofferv1.LimitPeriod_LIMIT_PERIOD_YEAR, TimeZone: "Asia/Seoul", AnchorTime: timestamppb.New(a.now().Add(-time.Hour)),
 	})
 	a.createBudget(perkBudget, 1, perkLimit)

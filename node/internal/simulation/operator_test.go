@@ -45,7 +45,7 @@ func latePolicy(a *agent) cofferv1.LateCommit {
 
 func startOperator(a *agent) {
 	op := &operator{mostUses: 1}
-	must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: customerLimit, By: []string{"customer"}, Max: op.mostUses})
+	must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: customerLimit, By: []string{"customer"}, Max: new(op.mostUses)})
 	a.createBudget(shippingBudget, plenty)
 	a.createBudget(couponBudget, plenty)
 	a.createBudget(scarceBudget, 3000, customerLimit)

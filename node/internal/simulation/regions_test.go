@@ -30,7 +30,7 @@ func startRegions(a *agent) {
 		a, other := a.at(s), a.sites[1-i]
 		var limits []string
 		if i == 0 || !copied {
-			must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: sharedLimit, Max: int64(sharedUses * (1 - i)), AllRegions: copied})
+			must(a, (*api).CreateLimit, &cofferv1.Limit{Limit: sharedLimit, Max: new(int64(sharedUses * (1 - i))), AllRegions: copied})
 			limits = []string{sharedLimit}
 		}
 		must(a, (*api).CreateBudget, &cofferv1.CreateBudgetRequest{

@@ -116,15 +116,15 @@ var routes = map[string]func(*solo, source) []keptCall{
 		}
 		return []keptCall{
 			keep((*api).Hold, &cofferv1.HoldRequest{JobId: s.id, Wallet: f.wallet, AmountMinor: 500, Currency: currency, Ttl: durationpb.New(longHold)}),
-			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, OperationId: "part", AmountMinor: 100, Partial: true}),
-			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, AmountMinor: 500}),
+			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, OperationId: "part", AmountMinor: new(int64(100)), Partial: true}),
+			keep((*api).Settle, &cofferv1.SettleRequest{JobId: s.id, AmountMinor: new(int64(500))}),
 		}
 	},
 }
 
 func (s *solo) keptHold(f source, revision uint64, amount int64) keptCall {
 	cart := s.cartRequest(revision, longHold, f.benefit(amount))
-	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: 1500}, {LineId: "hat", PriceMinor: 500}}
+	cart.Lines = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(1500))}, {LineId: "hat", PriceMinor: new(int64(500))}}
 	return keep((*api).HoldOrder, cart)
 }
 
@@ -149,7 +149,7 @@ func (s *solo) keptCart(f source) []keptCall {
 			}
 
 			request := proto.CloneOf(cart)
-			request.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: price}, {LineId: "present", PriceMinor: 1400, GiftCard: true}}
+			request.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(price)}, {LineId: "present", PriceMinor: new(int64(1400)), GiftCard: true}}
 			pages[price] = must(a, (*api).HoldCart, request)
 		}
 	}

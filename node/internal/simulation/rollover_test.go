@@ -24,7 +24,7 @@ func holdOverRenewal(w *wallet) {
 	})
 	w.own += allowance - j.price
 	steps := []func(){func() {
-		must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: j.id, AmountMinor: j.price})
+		must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: j.id, AmountMinor: new(j.price)})
 		j.received[w.name] = j.price
 	}}
 	wait := plan.GetNextGrantTime().AsTime().Sub(w.now())

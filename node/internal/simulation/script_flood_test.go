@@ -24,7 +24,7 @@ func TestFloodOfAWholeNode(t *testing.T) {
 		ended := map[string]int64{}
 		shop := func(a *agent, id string) string {
 			cart := &cofferv1.HoldCartRequest{
-				OrderId: id, Currency: currency, Codes: []string{"FLASH"}, Lines: []*cofferv1.CartLine{{LineId: "coat", PriceMinor: 10 * discount}},
+				OrderId: id, Currency: currency, Codes: []string{"FLASH"}, Lines: []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(int64(10 * discount))}},
 			}
 			page, err := attempt(a, (*api).HoldCart, cart)
 

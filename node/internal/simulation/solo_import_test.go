@@ -22,7 +22,7 @@ func moveIn(s *solo) {
 	wallet, card := s.ownWallet(nil), s.topic+"-card"
 	balance := func(amount int64) *cofferv1.ImportRecord {
 		return &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Balance{Balance: &cofferv1.BalanceRecord{
-			Wallet: wallet, BalanceMinor: amount, Currency: currency, Code: &cofferv1.CodeRecord{Code: card},
+			Wallet: wallet, BalanceMinor: new(amount), Currency: currency, Code: &cofferv1.CodeRecord{Code: card},
 		}}}
 	}
 	s.bringIn(balance(500), false)

@@ -18,10 +18,10 @@ const (
 // the solo.
 func (s *solo) budgetsWithinLimit() (first, second string) {
 	invited := s.topic + "-invited"
-	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{Limit: s.topic, Currency: currency, Max: soloAllowance})
+	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{Limit: s.topic, Currency: currency, Max: new(int64(soloAllowance))})
 	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{
 		Limit: invited, Currency: currency, By: []string{"customer"},
-		Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"customer": s.id}, Max: 2 * soloAllowance}},
+		Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"customer": s.id}, Max: new(int64(2 * soloAllowance))}},
 	})
 	first = s.ownBudget("first", plenty, &cofferv1.CreateBudgetRequest{Limits: []string{s.topic, invited}})
 	second = s.ownBudget("second", plenty, &cofferv1.CreateBudgetRequest{Limits: []string{s.topic}, Buckets: 2})

@@ -75,9 +75,9 @@ func (sale *promotionSale) browse(s *solo) (page *cofferv1.HoldCartResponse) {
 		OrderId: s.id, Customer: s.id, Currency: currency, Automatic: true, Tags: []string{sale.tag}, Ttl: durationpb.New(longHold),
 		Codes: []string{"TEN-" + sale.tag},
 		Lines: []*cofferv1.CartLine{
-			{LineId: "shoes", PriceMinor: 800},
-			{LineId: "socks", PriceMinor: 200, Tags: []string{"sale"}},
-			{LineId: "post", PriceMinor: 50, Shipping: true},
+			{LineId: "shoes", PriceMinor: new(int64(800))},
+			{LineId: "socks", PriceMinor: new(int64(200)), Tags: []string{"sale"}},
+			{LineId: "post", PriceMinor: new(int64(50)), Shipping: true},
 		},
 	}
 

@@ -12,7 +12,7 @@ func keepPlainOrder(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
 	hold := func(id string, revision uint64, benefits ...*cofferv1.CartBenefit) {
 		cart := s.cartRequest(revision, longHold, benefits...)
-		cart.OrderId, cart.Lines = id, []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: 600}}
+		cart.OrderId, cart.Lines = id, []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(600))}}
 		cart.Attributes = map[string]string{"customer": id}
 		must(s.agent, (*api).HoldOrder, cart)
 	}

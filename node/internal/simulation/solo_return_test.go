@@ -8,9 +8,9 @@ func payOutReturn(s *solo) {
 	budget, wallet := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.ownWallet(nil)
 	s.give(wallet, "value", &cofferv1.GrantRequest{AmountMinor: 500, PriceMinor: new(int64(401))})
 
-	coat := &cofferv1.PricedLine{LineId: "coat", PriceMinor: 600}
+	coat := &cofferv1.PricedLine{LineId: "coat", PriceMinor: new(int64(600))}
 	cart := s.cartRequest(1, longHold, benefit(s.benefit, budget, 100), &cofferv1.CartBenefit{BenefitKey: "card", Wallet: wallet, AmountMinor: 500})
-	cart.Lines = []*cofferv1.PricedLine{coat, {LineId: "hat", PriceMinor: 400}}
+	cart.Lines = []*cofferv1.PricedLine{coat, {LineId: "hat", PriceMinor: new(int64(400))}}
 	must(s.agent, (*api).HoldOrder, cart)
 	s.received[budget], s.received[wallet] = 60, 300
 
@@ -34,7 +34,7 @@ func payOutReturn(s *solo) {
 	s.expectFunds(wallet, 270, 0)
 
 	exchange := s.cartRequest(2, longHold)
-	exchange.Lines = []*cofferv1.PricedLine{coat, {LineId: "cap", PriceMinor: 50}}
+	exchange.Lines = []*cofferv1.PricedLine{coat, {LineId: "cap", PriceMinor: new(int64(50))}}
 	must(s.agent, (*api).HoldOrder, exchange)
 	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2})
 	s.expectOwed(30)

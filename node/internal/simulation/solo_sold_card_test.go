@@ -17,8 +17,8 @@ func unpaySoldCards(s *solo) {
 	page := must(s.agent, (*api).HoldCart, &cofferv1.HoldCartRequest{
 		OrderId: s.id, Currency: currency, Customer: s.id,
 		Lines: []*cofferv1.CartLine{
-			{LineId: "shoes", PriceMinor: shoes},
-			{LineId: "gift", PriceMinor: 2 * card, Quantity: 2, GiftCard: true},
+			{LineId: "shoes", PriceMinor: new(int64(shoes))},
+			{LineId: "gift", PriceMinor: new(int64(2 * card)), Quantity: 2, GiftCard: true},
 		},
 		Discounts: []*cofferv1.CartDiscount{{Campaign: sale, AmountMinor: discount}},
 	})

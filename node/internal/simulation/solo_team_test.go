@@ -17,7 +17,7 @@ func capMembers(s *solo) {
 	const day = 24 * time.Hour
 	limit, wallet := s.topic, s.ownWallet(nil)
 	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{
-		Limit: limit, Currency: currency, By: []string{"member"}, Max: 10, AlertPercents: []uint32{80},
+		Limit: limit, Currency: currency, By: []string{"member"}, Max: new(int64(10)), AlertPercents: []uint32{80},
 		Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, PerCount: 300, AnchorTime: timestamppb.New(s.now().Add(-day)),
 	})
 	must(s.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{
@@ -29,7 +29,7 @@ func capMembers(s *solo) {
 	caps := &cofferv1.UpdateLimitRequest{Limit: limit}
 	for n := range ledger.MaxExceptions + 1 {
 		caps.Exceptions = append(caps.Exceptions, &cofferv1.LimitException{
-			Attributes: member(n), Max: 100, EndTime: timestamppb.New(s.now().Add(200 * day)),
+			Attributes: member(n), Max: new(int64(100)), EndTime: timestamppb.New(s.now().Add(200 * day)),
 		})
 	}
 	must(s.operator, (*api).UpdateLimit, caps)
@@ -43,13 +43,13 @@ func capMembers(s *solo) {
 	must(s.agent, (*api).Hold, hold(late, 0, 80))
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: late.id})
 	must(s.agent, (*api).Hold, hold(full, 0, 100))
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: full.id, AmountMinor: 100})
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: late.id, AmountMinor: 5})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: full.id, AmountMinor: new(int64(100))})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: late.id, AmountMinor: new(int64(5))})
 	mustFail(s.agent, (*api).Hold, hold(s, 0, 1), ledger.LimitReachedCode)
 
 	must(s.operator, (*api).UpdateLimit, &cofferv1.UpdateLimitRequest{Limit: limit, AlertOnSpend: new(true)})
 	must(s.agent, (*api).Hold, hold(dear, ledger.MaxExceptions, 50))
-	mustFail(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: dear.id, AmountMinor: 70}, ledger.OverCommitRefused)
+	mustFail(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: dear.id, AmountMinor: new(int64(70))}, ledger.OverCommitRefused)
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: dear.id})
 	approved(s.agent, (*api).ReclaimCharge, &cofferv1.CreditServiceReclaimRequest{JobId: dear.id})
 

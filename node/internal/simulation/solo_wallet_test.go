@@ -13,7 +13,7 @@ import (
 )
 
 func (s *solo) chargeRequest(wallet, kind string, price int64) *cofferv1.ChargeRequest {
-	return &cofferv1.ChargeRequest{JobId: s.id, Wallet: wallet, AmountMinor: price, Currency: currency, Attributes: map[string]string{"kind": kind}}
+	return &cofferv1.ChargeRequest{JobId: s.id, Wallet: wallet, AmountMinor: new(price), Currency: currency, Attributes: map[string]string{"kind": kind}}
 }
 
 // spendByKind follows credits through charges, refunds, a withdrawal and a debt, in a wallet where one grant pays only
@@ -104,7 +104,7 @@ func holdForWork(s *solo) {
 		return j
 	}
 	stopped := hold("stopped", 400)
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: stopped.id, AmountMinor: 120, Partial: true})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: stopped.id, AmountMinor: new(int64(120)), Partial: true})
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: stopped.id})
 	stopped.received[wallet] = 120
 	expectSpent(120)
@@ -190,8 +190,8 @@ func settleBeyondBalance(s *solo) {
 		must(s.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: j.id, Wallet: wallet, AmountMinor: 50, Currency: currency, Ttl: durationpb.New(longHold)})
 	}
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: slow.id})
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: slow.id, AmountMinor: 30})
-	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: large.id, AmountMinor: 370})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: slow.id, AmountMinor: new(int64(30))})
+	must(s.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: large.id, AmountMinor: new(int64(370))})
 	slow.received[wallet], large.received[wallet] = 30, 370
 
 	s.expectCredits(wallet, -300, nil)
@@ -211,7 +211,7 @@ func settleUnpaidWork(s *solo) {
 	must(s.agent, (*api).ReleaseHold, &cofferv1.ReleaseHoldRequest{JobId: s.id})
 	must(s.agent, (*api).Charge, other.chargeRequest(wallet, "cpu", 100))
 
-	settlement := &cofferv1.SettleRequest{JobId: s.id, AmountMinor: 5}
+	settlement := &cofferv1.SettleRequest{JobId: s.id, AmountMinor: new(int64(5))}
 	mustFail(s.agent, (*api).Settle, settlement, ledger.DebtCapReached)
 
 	s.give(wallet, "more", &cofferv1.GrantRequest{AmountMinor: 100})

@@ -21,14 +21,14 @@ func TestKeysOfHoldCart(t *testing.T) {
 		byCart := func(buyer *solo, wallet string) {
 			must(a, (*api).HoldCart, &cofferv1.HoldCartRequest{
 				OrderId: buyer.id, Currency: currency, Customer: wallet, UseWallet: true, Codes: []string{"TENTH"},
-				Lines: []*cofferv1.CartLine{{LineId: "coat", PriceMinor: 1000}},
+				Lines: []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(int64(1000))}},
 			})
 		}
 		byShop := func(buyer *solo, wallet string) {
 			hold := buyer.cartRequest(1, longHold,
 				&cofferv1.CartBenefit{BenefitKey: "coupon", Code: "TENTH", AmountMinor: 100},
 				&cofferv1.CartBenefit{BenefitKey: "wallet", Wallet: wallet, AmountMinor: 900, UpTo: true})
-			hold.Lines, hold.Attributes = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: 1000}}, map[string]string{"customer": wallet}
+			hold.Lines, hold.Attributes = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(1000))}}, map[string]string{"customer": wallet}
 
 			must(a, (*api).CheckCode, &cofferv1.CheckCodeRequest{Code: "TENTH", OrderId: buyer.id, Attributes: hold.GetAttributes()})
 			must(a, (*api).HoldOrder, hold)

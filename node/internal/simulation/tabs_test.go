@@ -113,7 +113,7 @@ func (s *tabShopper) setPayload(payload string) {
 
 func (s *tabShopper) cartOf(price int64) *cofferv1.HoldCartRequest {
 	cart := proto.CloneOf(s.cart)
-	cart.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: price}}
+	cart.Lines = []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(price)}}
 	return cart
 }
 

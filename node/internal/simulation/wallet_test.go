@@ -144,7 +144,7 @@ func (w *wallet) newJob(price int64) *job {
 
 func (w *wallet) charge(price int64) (*job, time.Time) {
 	j := w.newJob(price)
-	outcome, refused := send(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: price, Currency: w.unit}, ledger.Gone)
+	outcome, refused := send(w.agent, (*api).Charge, &cofferv1.ChargeRequest{JobId: j.id, Wallet: w.name, AmountMinor: new(price), Currency: w.unit}, ledger.Gone)
 
 	// The response was lost, and the retry came after the retention period. The charge must have been made, but the
 	// customer cannot tell when, and so which grant has paid. The story ends there.
@@ -161,7 +161,7 @@ func (w *wallet) holdAndSettle(estimate int64) *job {
 	j := w.newJob(estimate - w.between(0, 50))
 	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: j.id, Wallet: w.name, AmountMinor: estimate, Currency: w.unit, Ttl: durationpb.New(longHold)})
 	w.pause(0, 3*time.Second)
-	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: j.id, AmountMinor: j.price})
+	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: j.id, AmountMinor: new(j.price)})
 	j.received[w.name] = j.price
 	return j
 }

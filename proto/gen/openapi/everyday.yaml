@@ -293,7 +293,7 @@ components:
           description: If true, the line gets no discount, and does not count towards a minimum.
           type: boolean
         price_minor:
-          description: The price of all units together, before any discount.
+          description: The price of all units together, before any discount. Required. A price of 0 makes the line free.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1341,7 +1341,7 @@ components:
           format: date-time
           type: string
         max:
-          description: 'The subject''s maximum. Always state it: if it is omitted, it is 0, which blocks the subject.'
+          description: The subject's maximum. Required. A maximum of 0 blocks the subject.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1683,7 +1683,7 @@ components:
           maxLength: 128
           type: string
         price_minor:
-          description: The price of all units together, with tax and before the listed benefits.
+          description: The price of all units together, with tax and before the listed benefits. Required. A price of 0 makes the line free.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2257,7 +2257,7 @@ components:
     SettleRequest:
       properties:
         amount_minor:
-          description: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+          description: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -489,6 +489,7 @@ components:
       description: BalanceRecord is the opening balance of a gift card or of store credit. Wallet and grant identify it. It creates the wallet if necessary, and a grant to which the approval rules on funding apply.
       properties:
         balance_minor:
+          description: What is left to spend. Required, even if it is 0.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1092,7 +1093,7 @@ components:
           description: If true, the line gets no discount, and does not count towards a minimum.
           type: boolean
         price_minor:
-          description: The price of all units together, before any discount.
+          description: The price of all units together, before any discount. Required. A price of 0 makes the line free.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1261,7 +1262,7 @@ components:
     ChargeRequest:
       properties:
         amount_minor:
-          description: The cost. It can be 0 only with delivered.
+          description: The cost. Required. It can be 0 only with delivered.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5187,7 +5188,7 @@ components:
           type: string
         max:
           description: |-
-            The maximum per subject and period, in uses or minor units.
+            The maximum per subject and period, in uses or minor units. Required.
 
             A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so usage can exceed the maximum.
           example: "1250"
@@ -5286,7 +5287,7 @@ components:
           format: date-time
           type: string
         max:
-          description: 'The subject''s maximum. Always state it: if it is omitted, it is 0, which blocks the subject.'
+          description: The subject's maximum. Required. A maximum of 0 blocks the subject.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7280,7 +7281,7 @@ components:
           maxLength: 128
           type: string
         price_minor:
-          description: The price of all units together, with tax and before the listed benefits.
+          description: The price of all units together, with tax and before the listed benefits. Required. A price of 0 makes the line free.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9584,7 +9585,7 @@ components:
     SettleRequest:
       properties:
         amount_minor:
-          description: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+          description: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

@@ -67,7 +67,7 @@ func main() {
 func sell(ctx context.Context, orders client.Orders, n int, order string, acct *account) {
 	cart := holdCart(ctx, orders, &cofferv1.HoldCartRequest{
 		OrderId: order, Currency: currency, Customer: fmt.Sprint("c-", n), Address: "203.0.113.7", Codes: []string{acct.budget}, Automatic: true,
-		Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: 2000}, {LineId: "shoes", PriceMinor: 3000 + 250*int64(n%10)}},
+		Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(2000))}, {LineId: "shoes", PriceMinor: new(3000 + 250*int64(n%10))}},
 	})
 
 	switch {

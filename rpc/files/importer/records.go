@@ -206,8 +206,8 @@ func (r *row) parseBalance() {
 		Wallet: cmp.Or(r.id("wallet"), r.id("customer")), Grant: r.raw("grant"), Currency: r.currency(),
 		ExpireTime: r.time("ends", dayEnd), Kinds: splitList(r.text("kinds")),
 	}
-	b.BalanceMinor = r.amount("balance", b.Currency)
-	if b.BalanceMinor < 0 {
+	b.BalanceMinor = new(r.amount("balance", b.Currency))
+	if b.GetBalanceMinor() < 0 {
 		r.failf("%s %q is negative; a debt cannot be imported", r.heading("balance"), r.text("balance"))
 	}
 	if r.hasNumber("reserved") && r.amount("reserved", b.Currency) != 0 {
@@ -235,7 +235,7 @@ func (r *row) parseBalance() {
 		r.failf("wallet must not be empty")
 	}
 	it := r.add(identity, label, &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Balance{Balance: b}})
-	if state == used && b.BalanceMinor > 0 {
+	if state == used && b.GetBalanceMinor() > 0 {
 		r.failf("%s is %s but has a balance; correct one of the two", label, r.text("state"))
 	}
 
@@ -255,7 +255,7 @@ func (r *row) parseBalance() {
 	}
 
 	if b.Disabled || b.Expired { // a void balance is reported, but not imported
-		it.ended, b.BalanceMinor = b.BalanceMinor, 0
+		it.ended, b.BalanceMinor = b.GetBalanceMinor(), new(int64(0))
 	}
 }
 

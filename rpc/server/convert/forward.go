@@ -141,7 +141,7 @@ func chargeMessage(c *ledger.Command) *cofferv1.Command {
 	switch c.Op {
 	case ledger.OpCharge:
 		return &cofferv1.Command{Command: &cofferv1.Command_Charge{Charge: &cofferv1.ChargeRequest{
-			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: c.Amount, Currency: c.Currency,
+			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: new(c.Amount), Currency: c.Currency,
 			Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation, Delivered: c.Delivered, Usage: UsageMessage(c.Usage),
 		}}}
 	case ledger.OpRefund:
@@ -159,7 +159,7 @@ func chargeMessage(c *ledger.Command) *cofferv1.Command {
 		}}}
 	case ledger.OpSettle:
 		return &cofferv1.Command{Command: &cofferv1.Command_Settle{Settle: &cofferv1.SettleRequest{
-			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: c.Amount, Partial: c.Partial, OperationId: c.ID, CorrelationId: c.Correlation,
+			JobId: job, Attempt: c.Attempt, Wallet: wallet, AmountMinor: new(c.Amount), Partial: c.Partial, OperationId: c.ID, CorrelationId: c.Correlation,
 			Usage: UsageMessage(c.Usage),
 		}}}
 	default:

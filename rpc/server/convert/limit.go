@@ -99,7 +99,7 @@ func AlertPercentsOf(percents []uint32) (out []int) {
 // LimitMessage converts a limit to a message.
 func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 	m := &cofferv1.Limit{
-		Limit: l.Name, Currency: l.Currency, By: l.By, Max: l.Max, Per: periods.To(l.Per), TimeZone: l.Zone,
+		Limit: l.Name, Currency: l.Currency, By: l.By, Max: new(l.Max), Per: periods.To(l.Per), TimeZone: l.Zone,
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
 		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor), PerCount: uint32(l.PerCount),
 		Exceptions: ExceptionMessages(l.Exceptions), ExceptionsTruncated: l.MoreExceptions, AllRegions: l.AllRegions, Copied: l.Copied,
@@ -114,7 +114,7 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 // ExceptionMessages converts exceptions to messages.
 func ExceptionMessages(all []ledger.Exception) (m []*cofferv1.LimitException) {
 	for _, e := range all {
-		m = append(m, &cofferv1.LimitException{Attributes: attributesMessage(e.Subject), Max: e.Max, EndTime: Timestamp(e.Ends)})
+		m = append(m, &cofferv1.LimitException{Attributes: attributesMessage(e.Subject), Max: new(e.Max), EndTime: Timestamp(e.Ends)})
 	}
 	return m
 }

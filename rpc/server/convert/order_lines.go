@@ -25,7 +25,7 @@ func addLines(c *ledger.OrderCommand, m *cofferv1.HoldOrderRequest) {
 }
 
 func pricedLineMessage(l ledger.PricedLine) *cofferv1.PricedLine {
-	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: l.Price, Shipping: l.Shipping, GiftCard: l.GiftCard, TaxMinor: l.Tax}
+	return &cofferv1.PricedLine{LineId: l.ID, Quantity: l.Quantity, PriceMinor: new(l.Price), Shipping: l.Shipping, GiftCard: l.GiftCard, TaxMinor: l.Tax}
 }
 
 // returnMessage converts a return, which may be nil.

@@ -86,7 +86,7 @@ func startKillDrill(t *testing.T, place string, machines ...machine) *killDrill 
 		k.stop.Store(true)
 		k.wg.Wait()
 	})
-	for _, limit := range []*cofferv1.Limit{{Limit: "uses", By: []string{"customer"}, Max: usesPerCustomer}, {Limit: "total", Max: 1e9}} {
+	for _, limit := range []*cofferv1.Limit{{Limit: "uses", By: []string{"customer"}, Max: new(int64(usesPerCustomer))}, {Limit: "total", Max: new(int64(1e9))}} {
 		k.call(0, drillRequest((*client.Client).CreateLimit, limit))
 	}
 	for budget, limits := range map[string][]string{"B": nil, "P": nil, "L": {"total", "uses"}, "S": nil, "EMPTY": nil} {

@@ -76,7 +76,7 @@ func (w *drillWallet) merge(into *drillWallet) drillCall {
 }
 
 func (w *drillWallet) charge(amount int64) drillCall {
-	return drillRequest((*client.Client).Charge, &cofferv1.ChargeRequest{JobId: w.id, Wallet: w.id, AmountMinor: amount, Currency: "BRL"})
+	return drillRequest((*client.Client).Charge, &cofferv1.ChargeRequest{JobId: w.id, Wallet: w.id, AmountMinor: new(amount), Currency: "BRL"})
 }
 
 func (w *drillWallet) refund() drillCall {
@@ -94,7 +94,7 @@ func (w *drillWallet) hold(amount int64) drillCall {
 }
 
 func (w *drillWallet) settle(amount int64) drillCall {
-	return drillRequest((*client.Client).Settle, &cofferv1.SettleRequest{JobId: w.id + "-hold", AmountMinor: amount})
+	return drillRequest((*client.Client).Settle, &cofferv1.SettleRequest{JobId: w.id + "-hold", AmountMinor: new(amount)})
 }
 
 // callWallet makes each of the calls on another node.

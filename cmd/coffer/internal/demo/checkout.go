@@ -27,7 +27,7 @@ func (d *runner) createSharedCodes(ctx context.Context) error {
 func (o *order) cart(units int64) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
 		OrderId: o.id, Currency: currency, Customer: "c-" + o.id, Codes: []string{sharedCodes[o.budget]},
-		Lines: []*cofferv1.CartLine{{LineId: "shirt", Quantity: units, PriceMinor: units * o.unitPrice()}},
+		Lines: []*cofferv1.CartLine{{LineId: "shirt", Quantity: units, PriceMinor: new(units * o.unitPrice())}},
 	}
 }
 

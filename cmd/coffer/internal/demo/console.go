@@ -115,7 +115,7 @@ func (d *runner) createWebhookSink(ctx context.Context) error {
 
 // updateBudget changes the settings of a live budget.
 func (d *runner) updateBudget(ctx context.Context) error {
-	if _, err := d.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "first-5000", Max: 5000}); err != nil {
+	if _, err := d.client.CreateLimit(ctx, &cofferv1.Limit{Limit: "first-5000", Max: new(int64(5000))}); err != nil {
 		return err
 	}
 	name := "A gift for the first order"
@@ -131,7 +131,7 @@ func (d *runner) sellAndTakeBack(ctx context.Context) error {
 	o := &order{id: "basket-1", budget: flashBudget, amount: 2490}
 	req := o.cart(2)
 	req.Customer = "c-17"
-	req.Lines = append(req.Lines, &cofferv1.CartLine{LineId: "umbrella", PriceMinor: 7500})
+	req.Lines = append(req.Lines, &cofferv1.CartLine{LineId: "umbrella", PriceMinor: new(int64(7500))})
 	if err := d.holdCart(ctx, o, req); err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (d *runner) sellCredits(ctx context.Context) error {
 
 	for i := range 12 {
 		job := fmt.Sprintf("render-%03d", i+1)
-		if _, err := d.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: job, Wallet: wallet, AmountMinor: int64(120 + 85*i), Currency: unit}); err != nil {
+		if _, err := d.client.Charge(ctx, &cofferv1.ChargeRequest{JobId: job, Wallet: wallet, AmountMinor: new(int64(120 + 85*i)), Currency: unit}); err != nil {
 			return err
 		}
 		if i%4 == 3 {

@@ -20,11 +20,11 @@ const (
 
 // limits holds the limits of each budget or wallet.
 var limits = map[string][]*cofferv1.Limit{
-	onceBudget: {{Limit: "once", By: []string{"customer"}, Max: 1}},
+	onceBudget: {{Limit: "once", By: []string{"customer"}, Max: new(int64(1))}},
 	aiWallet: {
-		{Limit: "ai-key", By: []string{"key"}, Max: 1_000_000_000_00, Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
-		{Limit: "ai-team", By: []string{"team"}, Max: 1_000_000_000_00, Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_MONTH},
-		{Limit: "ai-user", By: []string{"user"}, Max: 1_000_000_000_00, Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
+		{Limit: "ai-key", By: []string{"key"}, Max: new(int64(1_000_000_000_00)), Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
+		{Limit: "ai-team", By: []string{"team"}, Max: new(int64(1_000_000_000_00)), Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_MONTH},
+		{Limit: "ai-user", By: []string{"user"}, Max: new(int64(1_000_000_000_00)), Currency: currency, Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY},
 	},
 }
 
@@ -104,7 +104,7 @@ func (d *runner) metered(ctx context.Context, o *order) error {
 	}
 	d.tally.move(aiWallet, o.amount, 0, 0)
 	cost := 1 + o.rnd.Int64N(o.amount)
-	if _, err := d.client.Settle(ctx, &cofferv1.SettleRequest{JobId: o.id, Wallet: aiWallet, AmountMinor: cost}); err != nil {
+	if _, err := d.client.Settle(ctx, &cofferv1.SettleRequest{JobId: o.id, Wallet: aiWallet, AmountMinor: new(cost)}); err != nil {
 		return err
 	}
 	d.tally.move(aiWallet, -o.amount, cost, 0)

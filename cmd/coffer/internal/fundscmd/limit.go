@@ -119,7 +119,7 @@ func (l *limitCreate) Run(c *cli.Context) error {
 	per := cofferv1.LimitPeriod(cofferv1.LimitPeriod_value["LIMIT_PERIOD_"+cli.EnumName(l.Per)])
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateLimitResponse, error) {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
-			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: *maxValue, Per: per, TimeZone: l.TimeZone,
+			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: new(*maxValue), Per: per, TimeZone: l.TimeZone,
 			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
 			AlertOnSpend: l.AlertOnSpend, AllRegions: l.AllRegions,
 		})

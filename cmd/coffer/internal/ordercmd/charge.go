@@ -104,7 +104,7 @@ func (j *chargeCreate) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.ChargeRequest{
-			JobId: j.Job, Attempt: j.Attempt, Wallet: j.Wallet, AmountMinor: amount, Currency: j.Currency, Attributes: j.Attribute, CorrelationId: j.Correlation,
+			JobId: j.Job, Attempt: j.Attempt, Wallet: j.Wallet, AmountMinor: new(amount), Currency: j.Currency, Attributes: j.Attribute, CorrelationId: j.Correlation,
 			Delivered: j.Delivered, Usage: j.usage(),
 		}
 		if j.DryRun {
@@ -253,7 +253,7 @@ func (j *chargeSettle) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.SettleRequest{
-			JobId: j.Job, Attempt: j.Attempt, AmountMinor: amount, Partial: j.Partial, OperationId: j.Operation, CorrelationId: j.Correlation,
+			JobId: j.Job, Attempt: j.Attempt, AmountMinor: new(amount), Partial: j.Partial, OperationId: j.Operation, CorrelationId: j.Correlation,
 			Usage: j.usage(),
 		}
 		if j.DryRun {

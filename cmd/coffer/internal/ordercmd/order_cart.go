@@ -112,7 +112,7 @@ func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
 		}
 
 		lines = append(lines, &cofferv1.CartLine{
-			LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping",
+			LineId: l.id, Quantity: l.units, PriceMinor: new(price), Shipping: l.flag == "--shipping",
 			TaxPercent: o.Tax[l.id], GiftCard: slices.Contains(o.GiftCardLine, l.id), Tags: tags[l.id],
 		})
 	}

@@ -92,7 +92,7 @@ func (o *orderHold) addPrices(ctx context.Context, s *cli.Server, benefits []ben
 			return cli.Usage(err)
 		}
 		req.Lines = append(req.Lines, &cofferv1.PricedLine{
-			LineId: l.id, Quantity: l.units, PriceMinor: price, Shipping: l.flag == "--shipping", GiftCard: slices.Contains(o.GiftCardLine, l.id),
+			LineId: l.id, Quantity: l.units, PriceMinor: new(price), Shipping: l.flag == "--shipping", GiftCard: slices.Contains(o.GiftCardLine, l.id),
 		})
 	}
 

@@ -90,7 +90,7 @@ func (w wares) lines() (lines []*cofferv1.CartLine, flags string) {
 		}
 
 		lines = append(lines, &cofferv1.CartLine{
-			LineId: a.id, Quantity: int64(a.units), PriceMinor: int64(a.price), TaxPercent: float64(a.taxPercent),
+			LineId: a.id, Quantity: int64(a.units), PriceMinor: new(int64(a.price)), TaxPercent: float64(a.taxPercent),
 			Shipping: a.shipping, NoDiscount: a.noDiscount, GiftCard: a.isCard,
 		})
 

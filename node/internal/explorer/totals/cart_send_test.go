@@ -57,7 +57,7 @@ func (p *product) editCart(w wares) {
 	request := &cofferv1.HoldOrderRequest{OrderId: orderID, Revision: order.GetLastRevision() + 1, Currency: currency, Ttl: durationpb.New(ttl)}
 	lines, flags := w.lines()
 	for _, l := range lines {
-		request.Lines = append(request.Lines, &cofferv1.PricedLine{LineId: l.GetLineId(), PriceMinor: l.GetPriceMinor()})
+		request.Lines = append(request.Lines, &cofferv1.PricedLine{LineId: l.GetLineId(), PriceMinor: new(l.GetPriceMinor())})
 	}
 
 	p.keep(func() {

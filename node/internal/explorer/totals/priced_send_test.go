@@ -57,7 +57,7 @@ func pricedLines(cart table) (lines []*cofferv1.PricedLine, flags string) {
 		if r.units == 0 {
 			continue
 		}
-		lines = append(lines, &cofferv1.PricedLine{LineId: lineIDs[l], Quantity: int64(r.units), PriceMinor: int64(r.price()), Shipping: l == post})
+		lines = append(lines, &cofferv1.PricedLine{LineId: lineIDs[l], Quantity: int64(r.units), PriceMinor: new(int64(r.price())), Shipping: l == post})
 
 		if l == post {
 			flags += fmt.Sprintf(" --shipping %s=%d", lineIDs[l], r.price())

@@ -330,8 +330,8 @@ type CartLine struct {
 	LineId string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
 	// The number of units. Defaults to 1.
 	Quantity int64 `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
-	// The price of all units together, before any discount.
-	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	// The price of all units together, before any discount. Required. A price of 0 makes the line free.
+	PriceMinor *int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	// Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
 	// A tax on top of the discounted price, with up to four decimals, such as 8.875. The tax is rounded half up. Leave it 0
@@ -393,8 +393,8 @@ func (x *CartLine) GetQuantity() int64 {
 }
 
 func (x *CartLine) GetPriceMinor() int64 {
-	if x != nil {
-		return x.PriceMinor
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
 	}
 	return 0
 }
@@ -747,20 +747,21 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x97\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xac\x02\n" +
 	"\bCartLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
-	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12(\n" +
-	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
-	"priceMinor\x12\x1a\n" +
+	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12-\n" +
+	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"priceMinor\x88\x01\x01\x12\x1a\n" +
 	"\bshipping\x18\x04 \x01(\bR\bshipping\x12\x1f\n" +
 	"\vtax_percent\x18\x05 \x01(\x01R\n" +
 	"taxPercent\x12\x1f\n" +
 	"\vno_discount\x18\x06 \x01(\bR\n" +
 	"noDiscount\x12\x1b\n" +
 	"\tgift_card\x18\a \x01(\bR\bgiftCard\x12\x1c\n" +
-	"\x04tags\x18\b \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\"\x88\x01\n" +
+	"\x04tags\x18\b \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tagsB\x0e\n" +
+	"\f_price_minor\"\x88\x01\n" +
 	"\fCartDiscount\x12&\n" +
 	"\bcampaign\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\bcampaign\x12*\n" +
@@ -849,6 +850,7 @@ func file_coffer_v1_cart_proto_init() {
 	if File_coffer_v1_cart_proto != nil {
 		return
 	}
+	file_coffer_v1_cart_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[4].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}

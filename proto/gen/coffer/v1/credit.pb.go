@@ -4326,8 +4326,8 @@ type ChargeRequest struct {
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// The wallet that pays.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The cost. It can be 0 only with delivered.
-	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The cost. Required. It can be 0 only with delivered.
+	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Must match the wallet's currency.
 	Currency string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The attributes by which limits are counted, such as customer: c-17. The "kind" attribute, such as kind: gpu,
@@ -4398,8 +4398,8 @@ func (x *ChargeRequest) GetWallet() string {
 }
 
 func (x *ChargeRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -4897,8 +4897,8 @@ type SettleRequest struct {
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the job's wallet.
 	Wallet string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The actual cost. 0 releases the hold and records that the job was delivered at no cost.
-	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
+	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// If true, the remainder stays held for further settlements.
 	Partial bool `protobuf:"varint,5,opt,name=partial,proto3" json:"partial,omitempty"`
 	// Distinguishes multiple settlements of one job. Settlements without an id share one idempotency key: the same values
@@ -4965,8 +4965,8 @@ func (x *SettleRequest) GetWallet() string {
 }
 
 func (x *SettleRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -5850,14 +5850,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05usage\x18\x0e \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd2\x03\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xe8\x03\n" +
 	"\rChargeRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\"\n" +
 	"\x06wallet\x18\x03 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12%\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12/\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12%\n" +
 	"\bcurrency\x18\x05 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12R\n" +
 	"\n" +
 	"attributes\x18\x06 \x03(\v2(.coffer.v1.ChargeRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
@@ -5867,7 +5867,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\">\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0f\n" +
+	"\r_amount_minor\">\n" +
 	"\x0eChargeResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xf2\x01\n" +
 	"\rRefundRequest\x12!\n" +
@@ -5905,17 +5906,18 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
 	"\fHoldResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xbf\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xd5\x02\n" +
 	"\rSettleRequest\x12!\n" +
 	"\x06job_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05jobId\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12 \n" +
-	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x18\n" +
+	"\x06wallet\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12/\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12+\n" +
 	"\foperation_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12+\n" +
 	"\x05usage\x18\a \x01(\v2\x15.coffer.v1.ModelUsageR\x05usage\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\r_amount_minor\">\n" +
 	"\x0eSettleResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xd1\x01\n" +
 	"\x12ReleaseHoldRequest\x12!\n" +
@@ -6267,6 +6269,8 @@ func file_coffer_v1_credit_proto_init() {
 	file_coffer_v1_credit_proto_msgTypes[16].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[20].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[28].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[44].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -256,8 +256,9 @@ type BalanceRecord struct {
 	// Defaults to a name derived from the code's ID.
 	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// Distinguishes several balances of one wallet.
-	Grant        string `protobuf:"bytes,2,opt,name=grant,proto3" json:"grant,omitempty"`
-	BalanceMinor int64  `protobuf:"varint,3,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
+	Grant string `protobuf:"bytes,2,opt,name=grant,proto3" json:"grant,omitempty"`
+	// What is left to spend. Required, even if it is 0.
+	BalanceMinor *int64 `protobuf:"varint,3,opt,name=balance_minor,json=balanceMinor,proto3,oneof" json:"balance_minor,omitempty"`
 	Currency     string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	// The terms of the grant. Priority defaults to 0 for a balance that expires, and otherwise to 1000.
 	StartTime  *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
@@ -325,8 +326,8 @@ func (x *BalanceRecord) GetGrant() string {
 }
 
 func (x *BalanceRecord) GetBalanceMinor() int64 {
-	if x != nil {
-		return x.BalanceMinor
+	if x != nil && x.BalanceMinor != nil {
+		return *x.BalanceMinor
 	}
 	return 0
 }
@@ -1153,17 +1154,17 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04used\x18\x06 \x01(\x03R\x04used\x12\x1a\n" +
 	"\bcustomer\x18\a \x01(\tR\bcustomer\x12\x1b\n" +
 	"\tclaim_key\x18\b \x01(\tR\bclaimKey\x12\x19\n" +
-	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xa4\x04\n" +
+	"\bbatch_id\x18\t \x01(\tR\abatchId\"\xbb\x04\n" +
 	"\rBalanceRecord\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x14\n" +
-	"\x05grant\x18\x02 \x01(\tR\x05grant\x12#\n" +
-	"\rbalance_minor\x18\x03 \x01(\x03R\fbalanceMinor\x12\x1a\n" +
+	"\x05grant\x18\x02 \x01(\tR\x05grant\x12(\n" +
+	"\rbalance_minor\x18\x03 \x01(\x03H\x00R\fbalanceMinor\x88\x01\x01\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x129\n" +
 	"\n" +
 	"start_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12;\n" +
 	"\vexpire_time\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x1f\n" +
-	"\bpriority\x18\a \x01(\rH\x00R\bpriority\x88\x01\x01\x12\x14\n" +
+	"\bpriority\x18\a \x01(\rH\x01R\bpriority\x88\x01\x01\x12\x14\n" +
 	"\x05kinds\x18\b \x03(\tR\x05kinds\x12\x16\n" +
 	"\x06frozen\x18\t \x01(\bR\x06frozen\x12)\n" +
 	"\x04code\x18\n" +
@@ -1171,9 +1172,10 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04free\x18\v \x01(\bR\x04free\x12\x1a\n" +
 	"\bdisabled\x18\f \x01(\bR\bdisabled\x12\x18\n" +
 	"\aexpired\x18\r \x01(\bR\aexpired\x12$\n" +
-	"\vprice_minor\x18\x0e \x01(\x03H\x01R\n" +
+	"\vprice_minor\x18\x0e \x01(\x03H\x02R\n" +
 	"priceMinor\x88\x01\x01\x12%\n" +
-	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrencyB\v\n" +
+	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrencyB\x10\n" +
+	"\x0e_balance_minorB\v\n" +
 	"\t_priorityB\x0e\n" +
 	"\f_price_minor\"\xf3\x02\n" +
 	"\vUsageRecord\x12\x19\n" +

@@ -92,11 +92,11 @@ type Limit struct {
 	// The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty, the
 	// limit is global.
 	By []string `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`
-	// The maximum per subject and period, in uses or minor units.
+	// The maximum per subject and period, in uses or minor units. Required.
 	//
 	// A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so usage
 	// can exceed the maximum.
-	Max int64 `protobuf:"varint,4,opt,name=max,proto3" json:"max,omitempty"`
+	Max *int64 `protobuf:"varint,4,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	// The subjects with a maximum of their own. CreateLimit takes up to 1000, and UpdateLimit adds any number. A response
 	// has at most 256; see exceptions_truncated.
 	Exceptions []*LimitException `protobuf:"bytes,5,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
@@ -196,8 +196,8 @@ func (x *Limit) GetBy() []string {
 }
 
 func (x *Limit) GetMax() int64 {
-	if x != nil {
-		return x.Max
+	if x != nil && x.Max != nil {
+		return *x.Max
 	}
 	return 0
 }
@@ -326,8 +326,8 @@ type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The subject: a value for each attribute in the limit's "by" list.
 	Attributes map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The subject's maximum. Always state it: if it is omitted, it is 0, which blocks the subject.
-	Max int64 `protobuf:"varint,2,opt,name=max,proto3" json:"max,omitempty"`
+	// The subject's maximum. Required. A maximum of 0 blocks the subject.
+	Max *int64 `protobuf:"varint,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	// When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
 	//
 	// An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a
@@ -375,8 +375,8 @@ func (x *LimitException) GetAttributes() map[string]string {
 }
 
 func (x *LimitException) GetMax() int64 {
-	if x != nil {
-		return x.Max
+	if x != nil && x.Max != nil {
+		return *x.Max
 	}
 	return 0
 }
@@ -1185,12 +1185,12 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x88\x06\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x95\x06\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
-	"\x02by\x18\x03 \x03(\tR\x02by\x12\x10\n" +
-	"\x03max\x18\x04 \x01(\x03R\x03max\x129\n" +
+	"\x02by\x18\x03 \x03(\tR\x02by\x12\x15\n" +
+	"\x03max\x18\x04 \x01(\x03H\x00R\x03max\x88\x01\x01\x129\n" +
 	"\n" +
 	"exceptions\x18\x05 \x03(\v2\x19.coffer.v1.LimitExceptionR\n" +
 	"exceptions\x12(\n" +
@@ -1214,16 +1214,18 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\vall_regions\x18\x13 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
 	"\x06copied\x18\x14 \x01(\bR\x06copied\x12$\n" +
-	"\x0ealert_on_spend\x18\x15 \x01(\bR\falertOnSpend\"\xe3\x01\n" +
+	"\x0ealert_on_spend\x18\x15 \x01(\bR\falertOnSpendB\x06\n" +
+	"\x04_max\"\xf0\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +
-	"attributes\x12\x10\n" +
-	"\x03max\x18\x02 \x01(\x03R\x03max\x125\n" +
+	"attributes\x12\x15\n" +
+	"\x03max\x18\x02 \x01(\x03H\x00R\x03max\x88\x01\x01\x125\n" +
 	"\bend_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"3\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x06\n" +
+	"\x04_max\"3\n" +
 	"\vLimitAlerts\x12$\n" +
 	"\bpercents\x18\x01 \x03(\rB\b\xbaH\x05\x92\x01\x02\x10\bR\bpercents\"D\n" +
 	"\x12CreateLimitRequest\x12.\n" +
@@ -1395,6 +1397,8 @@ func file_coffer_v1_limit_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_limit_proto_msgTypes[0].OneofWrappers = []any{}
+	file_coffer_v1_limit_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_limit_proto_msgTypes[5].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -668,8 +668,8 @@ type PricedLine struct {
 	LineId string                 `protobuf:"bytes,1,opt,name=line_id,json=lineId,proto3" json:"line_id,omitempty"`
 	// The number of units, up to 1000000000. Defaults to 1.
 	Quantity int64 `protobuf:"varint,2,opt,name=quantity,proto3" json:"quantity,omitempty"`
-	// The price of all units together, with tax and before the listed benefits.
-	PriceMinor int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
+	// The price of all units together, with tax and before the listed benefits. Required. A price of 0 makes the line free.
+	PriceMinor *int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	// Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
 	// Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
@@ -725,8 +725,8 @@ func (x *PricedLine) GetQuantity() int64 {
 }
 
 func (x *PricedLine) GetPriceMinor() int64 {
-	if x != nil {
-		return x.PriceMinor
+	if x != nil && x.PriceMinor != nil {
+		return *x.PriceMinor
 	}
 	return 0
 }
@@ -6836,17 +6836,18 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
-	"\f_total_minor\"\xdf\x01\n" +
+	"\f_total_minor\"\xf4\x01\n" +
 	"\n" +
 	"PricedLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
-	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12(\n" +
-	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\n" +
-	"priceMinor\x12\x1a\n" +
+	"\bquantity\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\bquantity\x12-\n" +
+	"\vprice_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"priceMinor\x88\x01\x01\x12\x1a\n" +
 	"\bshipping\x18\x04 \x01(\bR\bshipping\x12\x1b\n" +
 	"\tgift_card\x18\x05 \x01(\bR\bgiftCard\x12$\n" +
-	"\ttax_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinor\"\xa9\x03\n" +
+	"\ttax_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\btaxMinorB\x0e\n" +
+	"\f_price_minor\"\xa9\x03\n" +
 	"\vCartBenefit\x12+\n" +
 	"\vbenefit_key\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
@@ -7817,6 +7818,7 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_event_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_reservation_proto_msgTypes[1].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[2].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[5].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[9].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[11].OneofWrappers = []any{}

@@ -1215,7 +1215,7 @@ class CreditService(AsyncService):
 
         wallet: The wallet that pays.
 
-        amount_minor: The cost. It can be 0 only with delivered.
+        amount_minor: The cost. Required. It can be 0 only with delivered.
 
         currency: Must match the wallet's currency.
 
@@ -1388,7 +1388,8 @@ class CreditService(AsyncService):
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
-        amount_minor: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+        amount_minor: The actual cost. Required. 0 releases the hold and records that the job was delivered at no
+        cost.
 
         partial: If true, the remainder stays held for further settlements.
 

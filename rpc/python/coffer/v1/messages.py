@@ -15,7 +15,7 @@ class LimitException(TypedDict, total=False):
     """
     #: The subject: a value for each attribute in the limit's "by" list.
     attributes: Dict[str, str]
-    #: The subject's maximum. Always state it: if it is omitted, it is 0, which blocks the subject.
+    #: The subject's maximum. Required. A maximum of 0 blocks the subject.
     max: int
     #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
     #: end.
@@ -45,7 +45,7 @@ class Limit(TypedDict, total=False):
     #: The attributes whose values identify a subject, such as "customer". Usage is counted per subject. If empty,
     #: the limit is global.
     by: List[str]
-    #: The maximum per subject and period, in uses or minor units.
+    #: The maximum per subject and period, in uses or minor units. Required.
     #:
     #: A settlement within its hold passes the limit even if it is late, and counts in the period of its hold, so
     #: usage can exceed the maximum.
@@ -1727,7 +1727,7 @@ class CartLine(TypedDict, total=False):
     line_id: str
     #: The number of units. Defaults to 1.
     quantity: int
-    #: The price of all units together, before any discount.
+    #: The price of all units together, before any discount. Required. A price of 0 makes the line free.
     price_minor: int
     #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: bool
@@ -1915,7 +1915,8 @@ class PricedLine(TypedDict, total=False):
     line_id: str
     #: The number of units, up to 1000000000. Defaults to 1.
     quantity: int
-    #: The price of all units together, with tax and before the listed benefits.
+    #: The price of all units together, with tax and before the listed benefits. Required. A price of 0 makes the
+    #: line free.
     price_minor: int
     #: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is
     #: refunded.
@@ -2914,7 +2915,7 @@ class ChargeRequest(TypedDict, total=False):
     attempt: int
     #: The wallet that pays.
     wallet: str
-    #: The cost. It can be 0 only with delivered.
+    #: The cost. Required. It can be 0 only with delivered.
     amount_minor: int
     #: Must match the wallet's currency.
     currency: str
@@ -2983,7 +2984,7 @@ class SettleRequest(TypedDict, total=False):
     attempt: int
     #: Optional. Saves the server a lookup. Must match the job's wallet.
     wallet: str
-    #: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+    #: The actual cost. Required. 0 releases the hold and records that the job was delivered at no cost.
     amount_minor: int
     #: If true, the remainder stays held for further settlements.
     partial: bool
@@ -4839,6 +4840,7 @@ class BalanceRecord(TypedDict, total=False):
     wallet: str
     #: Distinguishes several balances of one wallet.
     grant: str
+    #: What is left to spend. Required, even if it is 0.
     balance_minor: int
     currency: str
     #: The terms of the grant. Priority defaults to 0 for a balance that expires, and otherwise to 1000.

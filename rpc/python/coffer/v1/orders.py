@@ -15,7 +15,7 @@ class CartLine(TypedDict):
     line_id: str
     #: The number of units. Defaults to 1.
     quantity: NotRequired[int]
-    #: The price of all units together, before any discount.
+    #: The price of all units together, before any discount. Required. A price of 0 makes the line free.
     price_minor: int
     #: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
     shipping: NotRequired[bool]

@@ -1399,7 +1399,7 @@ class CreditService(Service):
 
         wallet: The wallet that pays.
 
-        amount_minor: The cost. It can be 0 only with delivered.
+        amount_minor: The cost. Required. It can be 0 only with delivered.
 
         currency: Must match the wallet's currency.
 
@@ -1572,7 +1572,8 @@ class CreditService(Service):
 
         wallet: Optional. Saves the server a lookup. Must match the job's wallet.
 
-        amount_minor: The actual cost. 0 releases the hold and records that the job was delivered at no cost.
+        amount_minor: The actual cost. Required. 0 releases the hold and records that the job was delivered at no
+        cost.
 
         partial: If true, the remainder stays held for further settlements.
 

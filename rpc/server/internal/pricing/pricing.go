@@ -140,7 +140,7 @@ func (p *Priced) addLines() {
 		p.prices[i].TaxMinor = tax
 		*p.Hold.TotalMinor += price
 		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{
-			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: price, Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
+			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: new(price), Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
 			TaxMinor: tax,
 		})
 	}

@@ -210,7 +210,7 @@ func TestTax(t *testing.T) {
 		{"of 0.999999", basket{lines: lines{taxed(goods("a", 1), 99.9999)}}, []int64{1}, 2},
 		{"of 177.41125", basket{lines: lines{taxed(goods("a", 1999), 8.875)}}, []int64{177}, 2176},
 		{"for each line", basket{lines: lines{taxed(goods("a", 10), 5), taxed(goods("b", 10), 5)}}, []int64{1, 1}, 22},
-		{"not for each unit", basket{lines: lines{{LineId: "a", Quantity: 3, PriceMinor: 30, TaxPercent: 5}}}, []int64{2}, 32},
+		{"not for each unit", basket{lines: lines{{LineId: "a", Quantity: 3, PriceMinor: new(int64(30)), TaxPercent: 5}}}, []int64{2}, 32},
 		{
 			"on every kind of line",
 			basket{lines: lines{taxed(shipping("a", 10), 10), taxed(closed(goods("b", 20)), 10), taxed(boughtCard(goods("c", 30)), 10)}},
@@ -285,7 +285,7 @@ func TestPayers(t *testing.T) {
 
 func TestHoldHasTheLinesAndBenefits(t *testing.T) {
 	b := basket{
-		lines: lines{{LineId: "a", Quantity: 3, PriceMinor: 60, TaxPercent: 10}, goods("b", 40), shipping("post", 5)},
+		lines: lines{{LineId: "a", Quantity: 3, PriceMinor: new(int64(60)), TaxPercent: 10}, goods("b", 40), shipping("post", 5)},
 		own:   discounts{own("acme/S", 10, "a")},
 		codes: []code{couponOf("TEN", `{"percent":10}`), cardOf("A", 20)}, wallet: 30,
 	}
@@ -293,7 +293,7 @@ func TestHoldHasTheLinesAndBenefits(t *testing.T) {
 
 	// The discounts leave 45 of a, whose tax is 4.5.
 	expectMessage(t, "the lines", &cofferv1.HoldOrderRequest{Lines: hold.GetLines()}, &cofferv1.HoldOrderRequest{Lines: []*cofferv1.PricedLine{
-		{LineId: "a", Quantity: 3, PriceMinor: 65, TaxMinor: 5}, {LineId: "b", PriceMinor: 40}, {LineId: "post", PriceMinor: 5, Shipping: true},
+		{LineId: "a", Quantity: 3, PriceMinor: new(int64(65)), TaxMinor: 5}, {LineId: "b", PriceMinor: new(int64(40))}, {LineId: "post", PriceMinor: new(int64(5)), Shipping: true},
 	}})
 
 	want := []*cofferv1.CartBenefit{

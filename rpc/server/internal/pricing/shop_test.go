@@ -41,9 +41,9 @@ type (
 	discounts = []*cofferv1.CartDiscount
 )
 
-func goods(id string, price int64) *line { return &line{LineId: id, PriceMinor: price} }
+func goods(id string, price int64) *line { return &line{LineId: id, PriceMinor: new(price)} }
 func shipping(id string, price int64) *line {
-	return &line{LineId: id, PriceMinor: price, Shipping: true}
+	return &line{LineId: id, PriceMinor: new(price), Shipping: true}
 }
 
 func taxed(l *line, percent float64) *line { l.TaxPercent = percent; return l }

@@ -82,7 +82,7 @@ func (s *seller) runTask(ctx context.Context) error {
 
 	s.tasks++
 	_, err := s.api.Charge(ctx, &cofferv1.ChargeRequest{
-		JobId: fmt.Sprint("task-", 5000+s.tasks), Wallet: team, AmountMinor: cost, Currency: unit, Usage: usage,
+		JobId: fmt.Sprint("task-", 5000+s.tasks), Wallet: team, AmountMinor: new(cost), Currency: unit, Usage: usage,
 		Attributes: map[string]string{"member": fmt.Sprint("user-", 1+s.rnd.IntN(4))},
 	})
 	return err

@@ -104,10 +104,10 @@ func (s *shop) fill(cart *cofferv1.HoldCartRequest, units int64) {
 			quantity *= 2 + s.rnd.Int64N(2)
 		}
 		cart.Lines = append(cart.Lines, &cofferv1.CartLine{
-			LineId: p.sku, Quantity: quantity, PriceMinor: quantity * p.price, Tags: []string{p.category}, TaxPercent: taxPercent,
+			LineId: p.sku, Quantity: quantity, PriceMinor: new(quantity * p.price), Tags: []string{p.category}, TaxPercent: taxPercent,
 		})
 	}
-	cart.Lines = append(cart.Lines, &cofferv1.CartLine{LineId: "shipping", PriceMinor: shippingPrice, Shipping: true})
+	cart.Lines = append(cart.Lines, &cofferv1.CartLine{LineId: "shipping", PriceMinor: new(int64(shippingPrice)), Shipping: true})
 }
 
 // sell takes an order that is paid at once, partly with the given gift cards.
@@ -164,7 +164,7 @@ func (s *shop) takeBack(ctx context.Context, cart *cofferv1.HoldCartRequest) err
 func (s *shop) sellGiftCard(ctx context.Context) error {
 	cart, code := s.newCart(), s.newCode("GIFT")
 	amount := []int64{50_00, 100_00, 150_00, 250_00}[s.orders%4]
-	cart.Lines = []*cofferv1.CartLine{{LineId: "gift-card", PriceMinor: amount, GiftCard: true}}
+	cart.Lines = []*cofferv1.CartLine{{LineId: "gift-card", PriceMinor: new(amount), GiftCard: true}}
 	if err := s.checkOut(ctx, cart); err != nil {
 		return err
 	}
