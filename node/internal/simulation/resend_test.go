@@ -32,12 +32,23 @@ func withBackup(t *testing.T, seed uint64, configure func(*node.Config), story f
 		w.configure = configure
 		w.phase("o", func(a *agent) {
 			w.home = w.addSite("eu")
+			a.at(w.home).awaitNode() // faults during its start would end it
 			story(a.at(w.home))
 		})
 		if report := w.report(); report != "" {
 			t.Error(report)
 		}
 	})
+}
+
+// awaitNode waits until the agent's site answers.
+func (a *agent) awaitNode() {
+	operator := *a
+	operator.role = roleOperator
+	cluster := func(c *api, ctx context.Context, _ string) (*cofferv1.GetClusterResponse, error) {
+		return c.GetCluster(ctx)
+	}
+	read(&operator, cluster, "the cluster")
 }
 
 // resend sends calls with the mark, and the token of a role.
