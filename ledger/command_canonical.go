@@ -134,7 +134,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "goodwill_line_id", omitTrailing: true},
 	},
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
-	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}},
+	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}, {name: "cleared_terms", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
 	OpUndoVoid:    {{name: "up_to"}},
 	OpDefund:      {{name: "forfeit"}},
@@ -195,7 +195,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpCommitOrder:
 		values = c.repairValues()
 	case OpSetPlan:
-		values = []string{flagValue(c.terms().Free), c.Price.canonical()}
+		values = []string{flagValue(c.terms().Free), c.Price.canonical(), c.terms().Cleared.String()}
 	case OpVoidGrant:
 		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
 	case OpUndoVoid:

@@ -48,6 +48,10 @@ type Terms struct {
 	Order string
 	// Forfeit books what a defund takes from a wallet as breakage.
 	Forfeit bool
+	// Amends makes a SetPlan keep the plan's terms for which it has the zero value, except for those in Cleared. It requires
+	// store format 10.
+	Amends  bool
+	Cleared PlanTerms
 }
 
 // terms returns the command's terms, which are zero if it has none.
@@ -122,6 +126,9 @@ func (c *Command) checkGrantCommand() *Rejection {
 	}
 	if r := checkID("plan", t.Name); r != nil || c.Op == OpEndPlan {
 		return r
+	}
+	if t.Amends { // setPlan checks the terms again, with those that stay
+		t.Per = cmp.Or(t.Per, PerDay)
 	}
 	switch {
 	case len(t.Name) > MaxPlanBytes:

@@ -7,7 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// setPlan creates a plan or replaces its terms.
+// setPlan creates a plan or changes its terms.
 func setPlan(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	w.home.state()
@@ -16,8 +16,13 @@ func setPlan(v *BudgetView, c *Command) BudgetDecision {
 		return BudgetDecision{Rejection: r}
 	}
 
+	whole := c.withKeptTerms(p, v.Now)
+	if r := whole.checkGrantCommand(); r != nil {
+		return BudgetDecision{Rejection: r}
+	}
+
 	before := p.Cycle
-	if r := p.setTerms(c, v.Now); r != nil {
+	if r := p.setTerms(whole, v.Now); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 	p.startLongerPeriods(before)

@@ -53,7 +53,7 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 	}
 
 	req := proto.CloneOf(period)
-	req.TotalBy, req.IncludeArchive = s.TotalBy, s.View != storedEntries
+	req.TotalBy, req.IncludeArchive = s.TotalBy, new(s.View != storedEntries)
 	if s.TotalBy == "" {
 		req.PageSize, req.PageToken = statementRows, v.arg("page")
 		req.ByJob, req.NewestFirst = s.View == "", s.View != storedEntries

@@ -47,6 +47,12 @@ func (s *budgetService) CreateBudget(ctx context.Context, m *cofferv1.CreateBudg
 	if r != nil {
 		return nil, r
 	}
+	if m.GetPolicy().GetLateCommit() == cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED {
+		if err := defaultLateCommit(ctx, s.store, &c); err != nil {
+			return nil, err
+		}
+	}
+
 	b, replayed, err := s.runExternal(ctx, c)
 	if err != nil {
 		return nil, err

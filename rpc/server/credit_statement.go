@@ -32,6 +32,11 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 		return nil, r
 	}
 
+	// 300 of the 350 credits that a model has cost may be archived, and a sum of 50 would look complete.
+	if m.IncludeArchive == nil && hasFormat10Defaults(s.store) {
+		req.WithArchive = true
+	}
+
 	if m.GetTotalBy() != "" {
 		return s.statementTotals(ctx, req, m.GetTotalBy())
 	}

@@ -25,6 +25,8 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 	if err := s.checkIsWallet(ctx, c.Budget); err != nil {
 		return nil, ledger.Result{}, err
 	}
+
+	gateAmendment(s.store, &c)
 	return s.runWalletCommand(ctx, c)
 }
 

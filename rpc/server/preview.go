@@ -55,6 +55,7 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 			return c, r
 		}
 	}
+	gateAmendment(s.store, &c)
 	if r := by.checkFromCart(&c); r != nil {
 		return c, r
 	}

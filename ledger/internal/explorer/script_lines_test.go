@@ -3,6 +3,7 @@
 package explorer
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
@@ -87,7 +88,8 @@ func walletLine(c ledger.Command) line {
 			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ","))
 	case ledger.OpSetPlan:
 		return words("wallet plan set", wallet, terms.Name).flag("every", "day").flag("anchor", terms.Starts).
-			flag("rollover", terms.Rollover).flag("free", terms.Free).flag("time-zone", terms.Zone).flag("immediate", terms.Immediate)
+			flag("rollover", fmt.Sprint(terms.Rollover)).flag("free", terms.Free).flag("no-free", !terms.Free).
+			flag("time-zone", cmp.Or(terms.Zone, "UTC")).flag("immediate", terms.Immediate)
 	case ledger.OpEndPlan:
 		return words("wallet plan end", wallet, terms.Name)
 	case ledger.OpDefund:

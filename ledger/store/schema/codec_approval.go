@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"math"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 )
@@ -192,6 +194,7 @@ const (
 	approvalLine                    // the line that goodwill names (format 8)
 	approvalForfeit                 // Terms.Forfeit (format 8)
 	approvalDiscount                // Policy.Discount and Policy.Automatic (format 9)
+	approvalAmends                  // Terms.Amends and Terms.Cleared (format 10)
 )
 
 // EncodeApproval encodes an approval request.
@@ -274,6 +277,10 @@ func EncodeApproval(r *approval.Request) []byte {
 	}
 	e.mark(approvalForfeit, terms != nil && terms.Forfeit)
 	e.discount(approvalDiscount, p)
+	e.tagged(approvalAmends, terms != nil && (terms.Amends || terms.Cleared != 0), func() {
+		e.flag(terms.Amends)
+		e.uvarint(uint64(terms.Cleared))
+	})
 	return e
 }
 
@@ -342,6 +349,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		terms.Forfeit = d.mark(approvalForfeit)
 	}
 	d.discount(approvalDiscount, &r.Command.Policy)
+	if terms := r.Command.Terms; terms != nil {
+		d.tagged(approvalAmends, func() { terms.Amends, terms.Cleared = d.flag(), ledger.PlanTerms(d.bounded(math.MaxUint8)) })
+	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -187,7 +187,7 @@ func checkNotArchived(begin *schema.Begin, from, cutoff time.Time) error {
 		if !f.at.IsZero() && f.at.Before(begin.Until) {
 			return &ledger.Rejection{
 				Code: ledger.Gone, Field: f.name, Value: f.at.UTC().Format(time.RFC3339Nano), Limit: "from " + begin.Until.Format(time.RFC3339Nano) + " on",
-				Message: "is in a period whose entries are in the archive", Instead: "set include_archive (--archive)",
+				Message: "is in a period whose entries are in the archive", Instead: "set include_archive to true, or leave out --no-archive",
 			}
 		}
 	}

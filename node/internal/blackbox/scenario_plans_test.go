@@ -27,7 +27,7 @@ func (w *world) goTo(at string) { w.store.Clock.Advance(instant(at).Sub(w.store.
 func monthly(key string, amount, rollover int64, anchor, zone string) *cofferv1.SetPlanRequest {
 	return &cofferv1.SetPlanRequest{
 		Wallet: "acme", IdempotencyKey: key, Plan: "pro", AmountMinor: amount, Currency: "CREDIT", Period: cofferv1.PlanPeriod_PLAN_PERIOD_MONTH,
-		AnchorTime: timestamppb.New(instant(anchor)), TimeZone: zone, RolloverCapMinor: rollover,
+		AnchorTime: timestamppb.New(instant(anchor)), TimeZone: zone, RolloverCapMinor: &rollover,
 	}
 }
 

@@ -65,7 +65,7 @@ func TestStatementCoversTheArchive(t *testing.T) {
 		want []string
 	}{
 		{&cofferv1.StatementRequest{TotalBy: "member"}, []string{"ann 1 7", "begins later"}},
-		{&cofferv1.StatementRequest{TotalBy: "member", IncludeArchive: true}, []string{"ann 101 207", "bob 100 200"}},
+		{&cofferv1.StatementRequest{TotalBy: "member", IncludeArchive: new(true)}, []string{"ann 101 207", "bob 100 200"}},
 		{&cofferv1.StatementRequest{ByJob: true, NewestFirst: true, PageSize: 3}, []string{"new ann 593", "old-199 bob 600", "old-198 ann 602"}},
 		{&cofferv1.StatementRequest{ByDay: true, PageSize: 2}, []string{"400 600", "0 600"}},
 	} {

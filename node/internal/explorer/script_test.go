@@ -13,7 +13,7 @@ import (
 // setup creates the model's world. The verbs take the first budget's funds and the grant's expiry.
 const setup = `limit create once --by customer --uses 1
 campaign create RECLAIM --currency BRL --max-lifetime 90d --late-commit reclaim
-campaign create REJECT --currency BRL --max-lifetime 90d --limit once
+campaign create REJECT --currency BRL --max-lifetime 90d --late-commit reject --limit once
 campaign create SHIPPING --currency BRL --max-lifetime 90d --late-commit reclaim --limit once
 wallet create wallet --currency BRL --max-lifetime 90d
 campaign fund RECLAIM --minor %d --key a

@@ -15,7 +15,7 @@ func holdOverRenewal(w *wallet) {
 	const allowance = 1000
 	plan := must(w.agent, (*api).SetPlan, &cofferv1.SetPlanRequest{
 		Wallet: w.name, IdempotencyKey: w.name + " subscribe", Plan: "pro", Currency: w.unit,
-		AmountMinor: allowance, RolloverCapMinor: allowance,
+		AmountMinor: allowance, RolloverCapMinor: new(int64(allowance)),
 		Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: timestamppb.New(w.now().Add(15*time.Second - 24*time.Hour)),
 	}).GetWallet().GetPlans()[0]
 	j := w.newJob(w.between(1, 30) * 10)

@@ -125,7 +125,7 @@ func leavePlansUnused(s *solo) {
 	for _, plan := range []string{"kept", "ended"} {
 		must(s.agent, (*api).SetPlan, &cofferv1.SetPlanRequest{
 			Wallet: wallet, IdempotencyKey: s.key(plan), Plan: plan, AmountMinor: amount, Currency: currency,
-			Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: anchor, RolloverCapMinor: rollover,
+			Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: anchor, RolloverCapMinor: new(int64(rollover)),
 		})
 	}
 	must(s.agent, (*api).EndPlan, &cofferv1.EndPlanRequest{Wallet: wallet, IdempotencyKey: s.key("end"), Plan: "ended"})

@@ -38,7 +38,7 @@ func startBilling(a *agent) {
 func subscribe(w *wallet) {
 	const allowance, rollover, upgraded = 1000, 300, 2000
 	plan := &cofferv1.SetPlanRequest{
-		Wallet: w.name, IdempotencyKey: w.name + " subscribe", Plan: "pro", AmountMinor: allowance, Currency: w.unit, RolloverCapMinor: rollover,
+		Wallet: w.name, IdempotencyKey: w.name + " subscribe", Plan: "pro", AmountMinor: allowance, Currency: w.unit, RolloverCapMinor: new(int64(rollover)),
 		Period: cofferv1.PlanPeriod_PLAN_PERIOD_DAY, AnchorTime: timestamppb.New(w.now().Add(15*time.Second - 24*time.Hour)),
 	}
 	if w.has("monthly plans", 50) { // fake time starts on 1 January, so the month before has the same day

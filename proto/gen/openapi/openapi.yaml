@@ -9444,7 +9444,11 @@ components:
           $ref: '#/components/schemas/Channel'
       type: object
     SetPlanRequest:
+      description: SetPlanRequest creates a plan, or changes it from its next period on. The terms that it leaves out stay as they are.
       properties:
+        all_kinds:
+          description: If true, the plan loses its kinds, and pays for any charge.
+          type: boolean
         amount_minor:
           description: The credits granted each period.
           example: "1250"
@@ -9459,12 +9463,12 @@ components:
           maxLength: 12
           type: string
         end_time:
-          description: No period starts at or after this time. If unset, the plan runs until EndPlan.
+          description: No period starts at or after this time. A new plan runs until EndPlan. An end that has passed does not stay, so setting an ended plan resumes it.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         free:
-          description: See GrantRequest.free.
+          description: See GrantRequest.free. If true, the plan loses its price.
           type: boolean
         idempotency_key:
           description: 'Makes retries safe: requests with the same key take effect only once.'
@@ -9478,7 +9482,11 @@ components:
           items:
             type: string
           type: array
+        never_ends:
+          description: If true, the plan loses its end.
+          type: boolean
         period:
+          description: Required for a new plan.
           enum:
             - PLAN_PERIOD_UNSPECIFIED
             - PLAN_PERIOD_DAY
@@ -9507,7 +9515,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         time_zone:
-          description: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+          description: The IANA time zone of the periods, such as Asia/Seoul. A new plan defaults to UTC.
           maxLength: 64
           type: string
         wallet:
@@ -10165,12 +10173,12 @@ components:
           format: date-time
           type: string
         from_time:
-          description: The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
+          description: The start of the period, inclusive. Defaults to the wallet's creation.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
         include_archive:
-          description: If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
+          description: Whether the statement covers archived entries. Defaults to true, which newest_first and by_day imply. If false, the statement starts after them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
           type: boolean
         include_expired:
           description: If true, each day has expired_minor. The call then reads all entries of its days. It requires by_day, and excludes total_by.

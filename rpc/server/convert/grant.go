@@ -97,12 +97,39 @@ func SetPlanOf(tenant string, m *cofferv1.SetPlanRequest) (ledger.Command, *ledg
 	c := walletCommand(ledger.OpSetPlan, tenant, m, &ledger.Terms{
 		Name: m.GetPlan(), Starts: anchor, Ends: ends, Per: planPeriods.From(m.GetPeriod()), Zone: m.GetTimeZone(),
 		Rollover: m.GetRolloverCapMinor(), Immediate: m.GetImmediate(), Free: m.GetFree(),
+		Amends: true, Cleared: clearedTerms(m),
 	})
 	c.Amount, c.Currency, c.Priority, c.Kinds = m.GetAmountMinor(), m.GetCurrency(), uint16(min(m.GetPriority(), math.MaxUint16)), sortedNames(m.GetKinds())
 
 	var badPrice *ledger.Rejection
 	c.Price, badPrice = priceOf(cmp.Or(m, &cofferv1.SetPlanRequest{}).PriceMinor, m.GetPriceCurrency(), c.Currency)
-	return c, cmp.Or(badAnchor, badEnd, badPrice)
+
+	var contradiction *ledger.Rejection
+	switch {
+	case m.GetNeverEnds() && m.GetEndTime() != nil:
+		contradiction = ledger.Invalid("never_ends", "true", "either end_time or never_ends", "cannot be combined with end_time")
+	case m.GetAllKinds() && len(m.GetKinds()) > 0:
+		contradiction = ledger.Invalid("all_kinds", "true", "either kinds or all_kinds", "cannot be combined with kinds")
+	}
+	return c, cmp.Or(badAnchor, badEnd, badPrice, contradiction)
+}
+
+// clearedTerms returns the terms for which a request states the zero value.
+func clearedTerms(m *cofferv1.SetPlanRequest) (cleared ledger.PlanTerms) {
+	m = cmp.Or(m, &cofferv1.SetPlanRequest{})
+
+	for term, isCleared := range map[ledger.PlanTerms]bool{
+		ledger.PlanRollover: m.RolloverCapMinor != nil && m.GetRolloverCapMinor() == 0,
+		ledger.PlanPriority: m.Priority != nil && m.GetPriority() == 0,
+		ledger.PlanFree:     m.Free != nil && !m.GetFree(),
+		ledger.PlanKinds:    m.GetAllKinds(),
+		ledger.PlanEnd:      m.GetNeverEnds(),
+	} {
+		if isCleared {
+			cleared |= term
+		}
+	}
+	return cleared
 }
 
 // EndPlanOf converts an EndPlan request to a command.

@@ -12,6 +12,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/node/blobstore"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // storeWithArchivedCharge returns a store in which Ann has spent 30 in the archive, and 5 afterwards.
@@ -60,11 +62,19 @@ func TestTotalsAreCompleteOrSayFromWhen(t *testing.T) {
 	if out := statement(s, "--total-by", "member"); !strings.HasSuffix(out, "ann 2 35.00") {
 		t.Errorf("with the archive, the totals are %q", out)
 	}
-	contains(t, statement(s), "earlier entries are archived")
-	contains(t, statement(s, "--archive"), "CHARGE old -30.00 70.00")
+	contains(t, statement(s, "--no-archive"), "earlier entries are archived")
+	contains(t, statement(s), "CHARGE old -30.00 70.00")
+
+	api := client.New(s.url).ForTenant("t1")
+	defer api.Close()
+	res, err := api.Statement(t.Context(), &cofferv1.StatementRequest{Wallet: "acme", TotalBy: "member"})
+	if totals := res.GetTotals(); err != nil || len(totals) != 1 || totals[0].GetSpentMinor() != 3500 {
+		t.Errorf("the plain call gives the totals %v, %v; want 3500 spent", totals, err)
+	}
 	s.end(t)
 
 	s = serveEnv(t, dir, []string{"COFFER_ARCHIVE_FILES=" + t.TempDir()})
 	begins := fmt.Sprint("these totals begin at ", storetest.Start.Format(time.DateOnly))
-	contains(t, statement(s, "--total-by", "member"), "ann 1 5.00", begins)
+	fails(t, exitFailed, "GONE", "wallet", "statement", "acme", "--total-by", "member", "--tenant", "t1", "--server", s.url)
+	contains(t, statement(s, "--total-by", "member", "--no-archive"), "ann 1 5.00", begins)
 }

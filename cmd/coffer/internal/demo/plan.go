@@ -116,7 +116,7 @@ func (d *runner) setUp(ctx context.Context) error {
 		req   *cofferv1.CreateBudgetRequest
 		funds int64
 	}{
-		{&cofferv1.CreateBudgetRequest{Budget: flashBudget, Buckets: 16, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}}, ampleFunds},
+		{&cofferv1.CreateBudgetRequest{Budget: flashBudget, Buckets: 16}, ampleFunds},
 		{&cofferv1.CreateBudgetRequest{Budget: couponBudget, Buckets: 1, Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_CASE}}, ampleFunds},
 		{&cofferv1.CreateBudgetRequest{Budget: smallBudget, Buckets: smallBuckets, Policy: &cofferv1.BudgetPolicy{Exhaustion: cofferv1.Exhaustion_EXHAUSTION_EXACT}}, int64(d.smallBudgetCapacity()) * smallAmount},
 	} {

@@ -39,7 +39,7 @@ type budgetCreate struct {
 	launchFlags    `embed:""`
 	discountFlags  `embed:""`
 	Buckets        uint32        `help:"Number of buckets, 1 to 256. Buckets spread the load across nodes; a single node needs only one." default:"1" range:"1 to 256"`
-	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review). With --funds, the default is reclaim." enum:"reject,reclaim,case" default:"reject"`
+	LateCommit     string        `help:"How to handle a commit after expiry: reject, reclaim (take the funds again if available) or case (open a case for manual review). The default is reclaim." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
 	Exhaustion     string        `help:"When to reject a reserve for insufficient funds: exact (the whole campaign is short) or strict (its bucket is short)." enum:"exact,strict" default:"exact"`
 	OnUnavailable  string        `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:"fail-closed,skip-benefit" default:"fail-closed"`
 	Risk           string        `help:"Which findings freeze the campaign immediately: default (an inconsistent ledger) or strict (also an order that is held twice, or paid but not committed)." enum:"default,strict" default:"default" placeholder:"CLASS"`
@@ -65,7 +65,7 @@ Examples:
   coffer campaign create SPRING --currency BRL --funds 50000.00 --code SPRING10 --percent 10
   coffer campaign create POST --currency BRL --funds 900.00 --code POST --free-shipping --per-customer 1
   coffer campaign create SALE --currency BRL --funds 9000.00 --automatic --percent 20 --except new
-  coffer campaign create AUTUMN --currency BRL --late-commit reclaim`
+  coffer campaign create AUTUMN --currency BRL --late-commit case`
 }
 
 func (b *budgetCreate) Run(c *cli.Context) error {

@@ -21,21 +21,24 @@ type planSet struct {
 	Plan               string `arg:"" help:"Name of the plan."`
 	cli.RequiredAmount `embed:""`
 	priceFlags         `embed:""`
-	Every              string    `help:"Length of a period: day, week, month or year." enum:"day,week,month,year" required:"" placeholder:"PERIOD"`
-	Anchor             string    `help:"Start of one period: a date or local time in --time-zone, or an RFC 3339 time (default: the plan's current anchor, or now)." placeholder:"DATE"`
-	TimeZone           string    `help:"Time zone of the periods (default: UTC)." placeholder:"Asia/Seoul"`
-	Rollover           string    `help:"Maximum unspent credits that roll over to the next period, in major units (default: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
-	Priority           uint32    `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
-	For                []string  `help:"Only for charges of this kind; repeatable." placeholder:"KIND"`
-	Free               bool      `help:"Count the credits as free, such as goodwill, rather than as bought."`
-	Ends               time.Time `help:"Start no period at or after this time, RFC 3339 (default: never)." placeholder:"TIME"`
+	Every              string    `help:"Length of a period: day, week, month or year. Required for a new plan." enum:",day,week,month,year" default:"" placeholder:"PERIOD"`
+	Anchor             string    `help:"Start of one period: a date or local time in the plan's time zone, or an RFC 3339 time (default for a new plan: now)." placeholder:"DATE"`
+	TimeZone           string    `help:"Time zone of the periods (default for a new plan: UTC)." placeholder:"Asia/Seoul"`
+	Rollover           string    `help:"Maximum unspent credits that roll over to the next period, in major units (default for a new plan: 0)." type:"decimal" placeholder:"500" range:"0 or more"`
+	Priority           *uint32   `help:"Spending order. Lower values are spent first, and all grants before the wallet's general credits." placeholder:"10" range:"0 to 1000"`
+	For                []string  `help:"Only for charges of this kind; repeatable." placeholder:"KIND" xor:"kinds"`
+	AllKinds           bool      `help:"Remove the plan's kinds, so that it pays for any charge." xor:"kinds"`
+	Free               *bool     `help:"Count the credits as free, such as goodwill, rather than as bought." negatable:""`
+	Ends               time.Time `help:"Start no period at or after this time, RFC 3339 (default for a new plan: never)." placeholder:"TIME" xor:"end"`
+	Forever            bool      `help:"Remove the plan's end." xor:"end"`
 	Immediate          bool      `help:"Roll over or expire the plan's current credits now, and grant the new amount now."`
 	changeFlags        `embed:""`
 }
 
 func (planSet) Help() string {
 	return `A new plan grants the current period in full, or starts at its anchor if that is in the
-future. For an existing plan, the flags replace all of its terms from the next period on.
+future. For an existing plan, the flags change its terms from the next period on, and the
+terms that you leave out stay.
 
 A monthly plan anchored on 31 January renews on 28 February and 31 March. If a new anchor
 leaves less than a tenth of a period before it, that time joins the next period. A longer
@@ -53,33 +56,33 @@ Example:
 }
 
 func (p *planSet) Run(c *cli.Context) error {
-	anchor, err := cli.LocalTime("--anchor", p.Anchor, p.TimeZone)
-	if err != nil {
-		return err
-	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		w, err := currentWallet(ctx, s, p.Wallet)
 		if err != nil {
 			return err
 		}
+		anchor, err := cli.LocalTime("--anchor", p.Anchor, p.zoneIn(w))
+		if err != nil {
+			return err
+		}
+
 		req := &cofferv1.SetPlanRequest{
 			Wallet: p.Wallet, IdempotencyKey: p.IdempotencyKey(), Plan: p.Plan, Currency: w.GetCurrency(), AnchorTime: cli.OptionalTime(anchor), TimeZone: p.TimeZone,
 			Period:   cofferv1.PlanPeriod(cofferv1.PlanPeriod_value["PLAN_PERIOD_"+cli.EnumName(p.Every)]),
 			Priority: p.Priority, Kinds: p.For, EndTime: cli.OptionalTime(p.Ends), Immediate: p.Immediate, Free: p.Free,
+			AllKinds: p.AllKinds, NeverEnds: p.Forever,
 		}
 		if req.AmountMinor, err = p.MinorUnits(req.Currency); err != nil {
 			return err
 		}
-		if req.RolloverCapMinor, err = terminal.ParseMajor("--rollover", cmp.Or(p.Rollover, "0"), req.Currency); err != nil {
-			return cli.Usage(err)
+		if req.RolloverCapMinor, err = optionalAmount("--rollover", p.Rollover, req.Currency); err != nil {
+			return err
 		}
 		req.PriceCurrency = p.PriceCurrency
 		if req.PriceMinor, err = p.minorPrice(req.Currency); err != nil {
 			return err
 		}
 
-		p.warnOfZoneChange(c, w)
-		p.warnOfLostPrice(c, w)
 		return sendChange(ctx, c, s, &p.changeFlags, s.SetPlan, req, func(res *cofferv1.SetPlanResponse) string {
 			showWarning(c, res.GetWarning())
 			return p.heading(res)
@@ -99,24 +102,14 @@ func (p *planSet) heading(res *cofferv1.SetPlanResponse) string {
 	return heading
 }
 
-// warnOfZoneChange warns if the command moves a plan to another time zone, as it does if --time-zone is forgotten.
-func (p *planSet) warnOfZoneChange(c *cli.Context, w *cofferv1.Wallet) {
+// zoneIn returns the time zone that the plan is going to have in a wallet, or "" for UTC.
+func (p *planSet) zoneIn(w *cofferv1.Wallet) string {
 	for _, plan := range w.GetPlans() {
-		from, to := cmp.Or(plan.GetTimeZone(), "UTC"), cmp.Or(p.TimeZone, "UTC")
-		if plan.GetPlan() == p.Plan && from != to {
-			c.Notef("warning: this changes the time zone of plan %s from %s to %s, which can move its renewals; to keep it, set the plan with --time-zone %s\n",
-				p.Plan, from, to, from)
+		if plan.GetPlan() == p.Plan {
+			return cmp.Or(p.TimeZone, plan.GetTimeZone())
 		}
 	}
-}
-
-// warnOfLostPrice warns if the command takes a plan's price away, as it does if --price is forgotten.
-func (p *planSet) warnOfLostPrice(c *cli.Context, w *cofferv1.Wallet) {
-	for _, plan := range w.GetPlans() {
-		if plan.GetPlan() == p.Plan && plan.GetPriceCurrency() != "" && p.Price == "" && !p.Free {
-			showWarning(c, "this removes the price of plan "+p.Plan+"; to keep it, set the plan with --price")
-		}
-	}
+	return p.TimeZone
 }
 
 type planEnd struct {

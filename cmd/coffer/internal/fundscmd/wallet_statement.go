@@ -23,7 +23,7 @@ type walletStatement struct {
 	ByDay         bool      `help:"Show one line per active day with what was spent, refunded and funded, and what expired."`
 	TimeZone      string    `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`
 	TotalBy       string    `help:"Show what was spent in the period for each value of this attribute." placeholder:"ATTRIBUTE"`
-	Archive       bool      `help:"Also list archived entries. --newest, --by-day and --total-by always cover them."`
+	Archive       bool      `help:"Cover archived entries too, which is the default. --newest and --by-day always cover them." default:"true" negatable:""`
 	cli.PageFlags `embed:""`
 }
 
@@ -55,7 +55,7 @@ func (w *walletStatement) Check(map[string]bool) error {
 func (w *walletStatement) Run(c *cli.Context) error {
 	req := &cofferv1.StatementRequest{
 		Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page,
-		NewestFirst: w.Newest, ByJob: w.ByJob, ByDay: w.ByDay, TimeZone: w.TimeZone, TotalBy: w.TotalBy, IncludeArchive: w.Archive,
+		NewestFirst: w.Newest, ByJob: w.ByJob, ByDay: w.ByDay, TimeZone: w.TimeZone, TotalBy: w.TotalBy, IncludeArchive: &w.Archive,
 	}
 	if w.TotalBy != "" {
 		return w.showTotals(c, req)
@@ -75,7 +75,7 @@ func (w *walletStatement) Run(c *cli.Context) error {
 		}
 
 		if res.GetArchiveOmitted() {
-			c.Printf("earlier entries are archived; --archive lists them too\n")
+			c.Printf("earlier entries are archived, and left out by --no-archive\n")
 		}
 		c.PrintNextPage(res.GetNextPageToken())
 	})

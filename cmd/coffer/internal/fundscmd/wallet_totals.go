@@ -5,27 +5,15 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// showTotals prints the totals of the whole period. If the archive cannot be read, it says where they begin.
+// showTotals prints the totals of the whole period.
 func (w *walletStatement) showTotals(c *cli.Context, req *cofferv1.StatementRequest) error {
-	complete := proto.CloneOf(req)
-	complete.IncludeArchive = complete.GetIncludeArchive() || w.Page == "" // a token belongs to the request that issued it
-
-	res, err := w.readTotals(c, complete)
-	if client.ReasonOf(err) == ledger.Gone {
-		if stored, storedErr := w.readTotals(c, req); storedErr == nil {
-			res, err = stored, nil
-		}
-	}
+	res, err := w.readTotals(c, req)
 	if err != nil {
 		return err
 	}
@@ -35,7 +23,7 @@ func (w *walletStatement) showTotals(c *cli.Context, req *cofferv1.StatementRequ
 		w.printTotals(c, res)
 
 		if res.GetArchiveOmitted() {
-			c.Printf("these totals begin at %s; earlier charges are archived, and could not be read\n", terminal.Timestamp(res.GetFromTime()))
+			c.Printf("these totals begin at %s; earlier charges are archived, and left out by --no-archive\n", terminal.Timestamp(res.GetFromTime()))
 		}
 	})
 }

@@ -182,9 +182,8 @@ An order forgets its revisions and payment IDs once all of its benefits are arch
 commands "order find", "budget spending" and "ledger verify", and replays to an earlier
 cutoff, also read the files, and report missing files.
 
-A wallet's statement reads the files with --newest, --by-day, --total-by or --archive. Any
-other statement opens with the balance after the archived period, and is rejected with GONE if
-it names a time in that period.
+A wallet's statement reads the files too. With --no-archive, it opens with the balance after
+the archived period, and is rejected with GONE if it names a time in that period.
 
 Examples:
   coffer archive read o-1001 --files /var/lib/coffer/archive

@@ -84,9 +84,10 @@ func (BudgetState) EnumDescriptor() ([]byte, []int) {
 type LateCommit int32
 
 const (
-	// Defaults to REJECT.
+	// A new budget or wallet defaults to RECLAIM.
 	LateCommit_LATE_COMMIT_UNSPECIFIED LateCommit = 0
-	LateCommit_LATE_COMMIT_REJECT      LateCommit = 1
+	// Reject the commit.
+	LateCommit_LATE_COMMIT_REJECT LateCommit = 1
 	// Spend the amount from the available funds, or reject the commit if they are insufficient.
 	LateCommit_LATE_COMMIT_RECLAIM LateCommit = 2
 	// Reject the commit and open a case for manual review.

@@ -1888,6 +1888,7 @@ func (x *UpdateGrantResponse) GetReplayed() bool {
 	return false
 }
 
+// SetPlanRequest creates a plan, or changes it from its next period on. The terms that it leaves out stay as they are.
 type SetPlanRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1896,31 +1897,37 @@ type SetPlanRequest struct {
 	// The plan's name, unique within the wallet.
 	Plan string `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"`
 	// The credits granted each period.
-	AmountMinor int64      `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
-	Currency    string     `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
-	Period      PlanPeriod `protobuf:"varint,6,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
+	AmountMinor int64  `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Required for a new plan.
+	Period PlanPeriod `protobuf:"varint,6,opt,name=period,proto3,enum=coffer.v1.PlanPeriod" json:"period,omitempty"`
 	// The start of one period. All periods start at its local time of day, and on its day, or the last day of a shorter
 	// month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or to now.
 	// If the period becomes longer and the anchor stays, the first longer period becomes the anchor. If a change leaves
 	// less than a tenth of a period before the next boundary, that time joins the next period.
 	AnchorTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=anchor_time,json=anchorTime,proto3" json:"anchor_time,omitempty"`
-	// The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+	// The IANA time zone of the periods, such as Asia/Seoul. A new plan defaults to UTC.
 	TimeZone string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// The most unspent credits that pass from one period to the next. The rest expire.
-	RolloverCapMinor int64 `protobuf:"varint,9,opt,name=rollover_cap_minor,json=rolloverCapMinor,proto3" json:"rollover_cap_minor,omitempty"`
+	RolloverCapMinor *int64 `protobuf:"varint,9,opt,name=rollover_cap_minor,json=rolloverCapMinor,proto3,oneof" json:"rollover_cap_minor,omitempty"`
 	// See GrantRequest.priority.
-	Priority uint32 `protobuf:"varint,10,opt,name=priority,proto3" json:"priority,omitempty"`
+	Priority *uint32 `protobuf:"varint,10,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
 	// See GrantRequest.kinds.
 	Kinds []string `protobuf:"bytes,11,rep,name=kinds,proto3" json:"kinds,omitempty"`
-	// No period starts at or after this time. If unset, the plan runs until EndPlan.
+	// No period starts at or after this time. A new plan runs until EndPlan. An end that has passed does not stay, so
+	// setting an ended plan resumes it.
 	EndTime *timestamppb.Timestamp `protobuf:"bytes,12,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
 	// If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
 	Immediate bool `protobuf:"varint,13,opt,name=immediate,proto3" json:"immediate,omitempty"`
-	// See GrantRequest.free.
-	Free bool `protobuf:"varint,14,opt,name=free,proto3" json:"free,omitempty"`
+	// See GrantRequest.free. If true, the plan loses its price.
+	Free *bool `protobuf:"varint,14,opt,name=free,proto3,oneof" json:"free,omitempty"`
 	// The price of each period; see GrantRequest.price_minor.
 	PriceMinor    *int64 `protobuf:"varint,15,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	PriceCurrency string `protobuf:"bytes,16,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// If true, the plan loses its kinds, and pays for any charge.
+	AllKinds bool `protobuf:"varint,17,opt,name=all_kinds,json=allKinds,proto3" json:"all_kinds,omitempty"`
+	// If true, the plan loses its end.
+	NeverEnds     bool `protobuf:"varint,18,opt,name=never_ends,json=neverEnds,proto3" json:"never_ends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2012,15 +2019,15 @@ func (x *SetPlanRequest) GetTimeZone() string {
 }
 
 func (x *SetPlanRequest) GetRolloverCapMinor() int64 {
-	if x != nil {
-		return x.RolloverCapMinor
+	if x != nil && x.RolloverCapMinor != nil {
+		return *x.RolloverCapMinor
 	}
 	return 0
 }
 
 func (x *SetPlanRequest) GetPriority() uint32 {
-	if x != nil {
-		return x.Priority
+	if x != nil && x.Priority != nil {
+		return *x.Priority
 	}
 	return 0
 }
@@ -2047,8 +2054,8 @@ func (x *SetPlanRequest) GetImmediate() bool {
 }
 
 func (x *SetPlanRequest) GetFree() bool {
-	if x != nil {
-		return x.Free
+	if x != nil && x.Free != nil {
+		return *x.Free
 	}
 	return false
 }
@@ -2065,6 +2072,20 @@ func (x *SetPlanRequest) GetPriceCurrency() string {
 		return x.PriceCurrency
 	}
 	return ""
+}
+
+func (x *SetPlanRequest) GetAllKinds() bool {
+	if x != nil {
+		return x.AllKinds
+	}
+	return false
+}
+
+func (x *SetPlanRequest) GetNeverEnds() bool {
+	if x != nil {
+		return x.NeverEnds
+	}
+	return false
 }
 
 type SetPlanResponse struct {
@@ -3698,7 +3719,7 @@ func (x *ListWalletsResponse) GetNextPageToken() string {
 type StatementRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
+	// The start of the period, inclusive. Defaults to the wallet's creation.
 	FromTime *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=from_time,json=fromTime,proto3" json:"from_time,omitempty"`
 	// The end of the period, inclusive. A statement with a cutoff is final: repeating the request returns the same
 	// result. If the cutoff is in the current second, the call waits for up to two seconds. If unset, the first page
@@ -3722,9 +3743,9 @@ type StatementRequest struct {
 	ByDay bool `protobuf:"varint,9,opt,name=by_day,json=byDay,proto3" json:"by_day,omitempty"`
 	// The IANA time zone of the days, such as Asia/Seoul. Defaults to UTC. It requires by_day.
 	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	// If true, the statement also covers archived entries; newest_first and by_day imply it. Otherwise it starts after
-	// them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
-	IncludeArchive bool `protobuf:"varint,11,opt,name=include_archive,json=includeArchive,proto3" json:"include_archive,omitempty"`
+	// Whether the statement covers archived entries. Defaults to true, which newest_first and by_day imply. If false, the
+	// statement starts after them and sets archive_omitted, and a from_time or cutoff_time among them is rejected with GONE.
+	IncludeArchive *bool `protobuf:"varint,11,opt,name=include_archive,json=includeArchive,proto3,oneof" json:"include_archive,omitempty"`
 	// If true, each day has expired_minor. The call then reads all entries of its days. It requires by_day, and
 	// excludes total_by.
 	IncludeExpired bool `protobuf:"varint,12,opt,name=include_expired,json=includeExpired,proto3" json:"include_expired,omitempty"`
@@ -3833,8 +3854,8 @@ func (x *StatementRequest) GetTimeZone() string {
 }
 
 func (x *StatementRequest) GetIncludeArchive() bool {
-	if x != nil {
-		return x.IncludeArchive
+	if x != nil && x.IncludeArchive != nil {
+		return *x.IncludeArchive
 	}
 	return false
 }
@@ -5595,7 +5616,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\rnever_expires\x18\x05 \x01(\bR\fneverExpires\"\\\n" +
 	"\x13UpdateGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xcc\x05\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc4\x06\n" +
 	"\x0eSetPlanRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5607,17 +5628,23 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06period\x18\x06 \x01(\x0e2\x15.coffer.v1.PlanPeriodB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06period\x12;\n" +
 	"\vanchor_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"anchorTime\x12$\n" +
-	"\ttime_zone\x18\b \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x125\n" +
-	"\x12rollover_cap_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x10rolloverCapMinor\x12$\n" +
+	"\ttime_zone\x18\b \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12:\n" +
+	"\x12rollover_cap_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\x10rolloverCapMinor\x88\x01\x01\x12)\n" +
 	"\bpriority\x18\n" +
-	" \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpriority\x12\x1e\n" +
+	" \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aH\x01R\bpriority\x88\x01\x01\x12\x1e\n" +
 	"\x05kinds\x18\v \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x04R\x05kinds\x125\n" +
 	"\bend_time\x18\f \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12\x1c\n" +
-	"\timmediate\x18\r \x01(\bR\timmediate\x12\x12\n" +
-	"\x04free\x18\x0e \x01(\bR\x04free\x12-\n" +
-	"\vprice_minor\x18\x0f \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
+	"\timmediate\x18\r \x01(\bR\timmediate\x12\x17\n" +
+	"\x04free\x18\x0e \x01(\bH\x02R\x04free\x88\x01\x01\x12-\n" +
+	"\vprice_minor\x18\x0f \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x03R\n" +
 	"priceMinor\x88\x01\x01\x12.\n" +
-	"\x0eprice_currency\x18\x10 \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
+	"\x0eprice_currency\x18\x10 \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrency\x12\x1b\n" +
+	"\tall_kinds\x18\x11 \x01(\bR\ballKinds\x12\x1d\n" +
+	"\n" +
+	"never_ends\x18\x12 \x01(\bR\tneverEndsB\x15\n" +
+	"\x13_rollover_cap_minorB\v\n" +
+	"\t_priorityB\a\n" +
+	"\x05_freeB\x0e\n" +
 	"\f_price_minor\"r\n" +
 	"\x0fSetPlanResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
@@ -5782,7 +5809,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xea\x03\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x83\x04\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -5797,9 +5824,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\fnewest_first\x18\b \x01(\bR\vnewestFirst\x12\x15\n" +
 	"\x06by_day\x18\t \x01(\bR\x05byDay\x12$\n" +
 	"\ttime_zone\x18\n" +
-	" \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12'\n" +
-	"\x0finclude_archive\x18\v \x01(\bR\x0eincludeArchive\x12'\n" +
-	"\x0finclude_expired\x18\f \x01(\bR\x0eincludeExpired\"\x9f\x04\n" +
+	" \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12,\n" +
+	"\x0finclude_archive\x18\v \x01(\bH\x00R\x0eincludeArchive\x88\x01\x01\x12'\n" +
+	"\x0finclude_expired\x18\f \x01(\bR\x0eincludeExpiredB\x12\n" +
+	"\x10_include_archive\"\x9f\x04\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x127\n" +
@@ -6269,6 +6297,7 @@ func file_coffer_v1_credit_proto_init() {
 	file_coffer_v1_credit_proto_msgTypes[16].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[20].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[28].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[39].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[44].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}

@@ -163,8 +163,9 @@ class GetLimitUsageResponse(TypedDict):
 #: The payment of a revision that HoldCart has made treats REJECT as RECLAIM, because the customer has already had
 #: the discount. CASE still opens a case.
 LateCommit = Literal[
-    # Defaults to REJECT.
+    # A new budget or wallet defaults to RECLAIM.
     "LATE_COMMIT_UNSPECIFIED",
+    # Reject the commit.
     "LATE_COMMIT_REJECT",
     # Spend the amount from the available funds, or reject the commit if they are insufficient.
     "LATE_COMMIT_RECLAIM",
@@ -3170,6 +3171,9 @@ class UpdateGrantRequest(TypedDict, total=False):
 
 
 class SetPlanRequest(TypedDict, total=False):
+    """SetPlanRequest creates a plan, or changes it from its next period on. The terms that it leaves out stay as
+    they are.
+    """
     wallet: str
     #: Makes retries safe: requests with the same key take effect only once.
     idempotency_key: str
@@ -3178,13 +3182,14 @@ class SetPlanRequest(TypedDict, total=False):
     #: The credits granted each period.
     amount_minor: int
     currency: str
+    #: Required for a new plan.
     period: PlanPeriod
     #: The start of one period. All periods start at its local time of day, and on its day, or the last day of a
     #: shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's current anchor, or
     #: to now. If the period becomes longer and the anchor stays, the first longer period becomes the anchor. If a
     #: change leaves less than a tenth of a period before the next boundary, that time joins the next period.
     anchor_time: Timestamp
-    #: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+    #: The IANA time zone of the periods, such as Asia/Seoul. A new plan defaults to UTC.
     time_zone: str
     #: The most unspent credits that pass from one period to the next. The rest expire.
     rollover_cap_minor: int
@@ -3192,15 +3197,20 @@ class SetPlanRequest(TypedDict, total=False):
     priority: int
     #: See GrantRequest.kinds.
     kinds: List[str]
-    #: No period starts at or after this time. If unset, the plan runs until EndPlan.
+    #: No period starts at or after this time. A new plan runs until EndPlan. An end that has passed does not stay,
+    #: so setting an ended plan resumes it.
     end_time: Timestamp
     #: If true, an existing plan's current credits roll over or expire now, and the new amount is granted now.
     immediate: bool
-    #: See GrantRequest.free.
+    #: See GrantRequest.free. If true, the plan loses its price.
     free: bool
     #: The price of each period; see GrantRequest.price_minor.
     price_minor: int
     price_currency: str
+    #: If true, the plan loses its kinds, and pays for any charge.
+    all_kinds: bool
+    #: If true, the plan loses its end.
+    never_ends: bool
 
 
 class EndPlanRequest(TypedDict, total=False):

@@ -946,6 +946,8 @@ class CreditService(Service):
         free: bool | None = None,
         price_minor: int | None = None,
         price_currency: str | None = None,
+        all_kinds: bool | None = None,
+        never_ends: bool | None = None,
     ) -> messages.SetPlanResponse:
         """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
         change applies from the next period, unless it is immediate.
@@ -959,13 +961,15 @@ class CreditService(Service):
 
         amount_minor: The credits granted each period.
 
+        period: Required for a new plan.
+
         anchor_time: The start of one period. All periods start at its local time of day, and on its day, or the
         last day of a shorter month. A new plan with an anchor in the future starts then. Defaults to the plan's
         current anchor, or to now. If the period becomes longer and the anchor stays, the first longer period
         becomes the anchor. If a change leaves less than a tenth of a period before the next boundary, that time
         joins the next period.
 
-        time_zone: The IANA time zone of the periods, such as Asia/Seoul. Defaults to UTC.
+        time_zone: The IANA time zone of the periods, such as Asia/Seoul. A new plan defaults to UTC.
 
         rollover_cap_minor: The most unspent credits that pass from one period to the next. The rest expire.
 
@@ -973,14 +977,19 @@ class CreditService(Service):
 
         kinds: See GrantRequest.kinds.
 
-        end_time: No period starts at or after this time. If unset, the plan runs until EndPlan.
+        end_time: No period starts at or after this time. A new plan runs until EndPlan. An end that has passed does
+        not stay, so setting an ended plan resumes it.
 
         immediate: If true, an existing plan's current credits roll over or expire now, and the new amount is
         granted now.
 
-        free: See GrantRequest.free.
+        free: See GrantRequest.free. If true, the plan loses its price.
 
         price_minor: The price of each period; see GrantRequest.price_minor.
+
+        all_kinds: If true, the plan loses its kinds, and pays for any charge.
+
+        never_ends: If true, the plan loses its end.
         """
         return self._unary("CreditService/SetPlan", messages.SetPlanResponse, {
             "wallet": wallet,
@@ -999,6 +1008,8 @@ class CreditService(Service):
             "free": free,
             "price_minor": price_minor,
             "price_currency": price_currency,
+            "all_kinds": all_kinds,
+            "never_ends": never_ends,
         })
 
     def end_plan(
@@ -1324,7 +1335,7 @@ class CreditService(Service):
         """Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its
         totals by day or by attribute.
 
-        from_time: The start of the period, inclusive. Defaults to the wallet's creation; but see include_archive.
+        from_time: The start of the period, inclusive. Defaults to the wallet's creation.
 
         cutoff_time: The end of the period, inclusive. A statement with a cutoff is final: repeating the request
         returns the same result. If the cutoff is in the current second, the call waits for up to two seconds. If
@@ -1350,9 +1361,9 @@ class CreditService(Service):
 
         time_zone: The IANA time zone of the days, such as Asia/Seoul. Defaults to UTC. It requires by_day.
 
-        include_archive: If true, the statement also covers archived entries; newest_first and by_day imply it.
-        Otherwise it starts after them and sets archive_omitted, and a from_time or cutoff_time among them is
-        rejected with GONE.
+        include_archive: Whether the statement covers archived entries. Defaults to true, which newest_first and
+        by_day imply. If false, the statement starts after them and sets archive_omitted, and a from_time or
+        cutoff_time among them is rejected with GONE.
 
         include_expired: If true, each day has expired_minor. The call then reads all entries of its days. It
         requires by_day, and excludes total_by.

@@ -2090,13 +2090,15 @@ export const BudgetStateSchema: GenEnum<BudgetState> = /*@__PURE__*/
  */
 export enum LateCommit {
   /**
-   * Defaults to REJECT.
+   * A new budget or wallet defaults to RECLAIM.
    *
    * @generated from enum value: LATE_COMMIT_UNSPECIFIED = 0;
    */
   UNSPECIFIED = 0,
 
   /**
+   * Reject the commit.
+   *
    * @generated from enum value: LATE_COMMIT_REJECT = 1;
    */
   REJECT = 1,

@@ -1,0 +1,43 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// hasFormat10Defaults reports whether the defaults that came with store format 10 apply. Until the raise, a retry may
+// reach a node of release 0.9.0, and its clients drop a stated 0 or false.
+func hasFormat10Defaults(st *store.Store) bool { return st.DB().KnownFormat() >= schema.Format10 }
+
+// defaultLateCommit completes the creation of a campaign that states no policy for late commits. A customer who has paid
+// 90.00 for an order of 100.00 keeps the discount of 10.00 after the hold has expired, as long as the campaign has it.
+//
+// Earlier releases have created such a campaign with REJECT. The request that created it must stay a repeat.
+func defaultLateCommit(ctx context.Context, st *store.Store, c *ledger.Command) error {
+	if !hasFormat10Defaults(st) || checkBudget(c.Budget) != nil {
+		return nil
+	}
+
+	existing, err := st.Definition(ctx, c.Budget)
+	if isNew := errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}); err != nil && !isNew {
+		return err
+	}
+
+	rejecting := c.Normalize()
+	if isRepeat := err == nil && bytes.Equal(existing.Definition, rejecting.Canonical()); !isRepeat {
+		c.Policy.LateCommit = ledger.LateReclaim
+	}
+	return nil
+}
+
+// gateAmendment makes a SetPlan replace all terms of its plan until the raise.
+func gateAmendment(st *store.Store, c *ledger.Command) {
+	if c.Op == ledger.OpSetPlan && !hasFormat10Defaults(st) {
+		c.Terms.Amends, c.Terms.Cleared = false, 0
+	}
+}
