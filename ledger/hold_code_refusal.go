@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -66,6 +67,18 @@ func RefuseGuess(subject string, wait time.Duration) *Rejection {
 		Message: fmt.Sprintf("was not checked, because this %s has tried too many invalid codes", subject),
 	}
 }
+
+// RefuseAnonymousGuess is like RefuseGuess for a caller who has none of the attributes that identify a shopper.
+func RefuseAnonymousGuess(attributes []string, wait time.Duration) *Rejection {
+	return &Rejection{
+		Code: TooManyGuesses, Field: "attributes", RetryAfter: wait,
+		Message: "lack " + strings.Join(attributes, " and ") + ", and the calls without them have tried too many invalid codes",
+		Instead: "send " + strings.Join(attributes, " or ") + ", so that each shopper's guesses count separately",
+	}
+}
+
+// IsAnonymousGuess reports whether r comes from RefuseAnonymousGuess.
+func IsAnonymousGuess(r *Rejection) bool { return r.Code == TooManyGuesses && r.Field == "attributes" }
 
 // HasCode reports whether the command presents a coupon code.
 func (c *Command) HasCode() bool { return c.Code != "" || c.CodeID != "" }

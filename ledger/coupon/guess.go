@@ -12,8 +12,14 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// MaxGuesses is the maximum number of failed guesses stored in one row. Beyond that, the oldest are dropped.
-const MaxGuesses = 256
+const (
+	// maxGuessLimit is the largest limit of a policy.
+	maxGuessLimit = 100
+	// anonymousShoppers is how many shoppers' guesses the commands that identify nobody may make together.
+	anonymousShoppers = 10
+	// MaxGuesses is the maximum number of failed guesses stored in one row. Beyond that, the oldest are dropped.
+	MaxGuesses = anonymousShoppers * maxGuessLimit
+)
 
 // GuessPolicy limits how many invalid codes a subject, such as a customer, may try.
 type GuessPolicy struct {
@@ -31,7 +37,7 @@ func DefaultGuessPolicy() GuessPolicy {
 
 // Validate reports every field that is out of range.
 func (p GuessPolicy) Validate() error {
-	errs := []error{bounds.Check("limit", p.Limit, 1, 100), bounds.Check("window", p.Window, time.Second, 30*24*time.Hour)}
+	errs := []error{bounds.Check("limit", p.Limit, 1, maxGuessLimit), bounds.Check("window", p.Window, time.Second, 30*24*time.Hour)}
 	for name := range strings.SplitSeq(p.Attributes, ",") {
 		if ledger.CheckAttributes([]ledger.Attribute{{Name: name, Value: "-"}}) != nil {
 			errs = append(errs, fmt.Errorf("attributes is %q (allowed: attribute names separated by commas, such as customer,address)", p.Attributes))
@@ -43,7 +49,7 @@ func (p GuessPolicy) Validate() error {
 
 // Subject is a party whose failed guesses are counted, such as a customer or an address. Only its hash is stored.
 type Subject struct {
-	// Name is the attribute's name, or "order".
+	// Name is the attribute's name, "order" or "anonymous".
 	Name string
 	Hash uint64
 }
@@ -65,6 +71,23 @@ func (p GuessPolicy) subjectsIn(subjects []Subject, c *ledger.Command) []Subject
 		return append(subjects, Subject{"order", ledger.Hash64(1, c.Key.Tenant, c.Key.Order)})
 	}
 	return subjects
+}
+
+// Anonymous returns the subject that a tenant's commands share if only their order identifies them, or false for any other
+// command. A guesser can take a new order ID for each try.
+func (p GuessPolicy) Anonymous(c *ledger.Command) (Subject, bool) {
+	for name := range strings.SplitSeq(p.Attributes, ",") {
+		if ledger.AttributeValue(c.Attributes, name) != "" {
+			return Subject{}, false
+		}
+	}
+	return Subject{"anonymous", ledger.Hash64(3, c.Key.Tenant)}, c.Key.Order != ""
+}
+
+// ForAnonymous returns the policy for the subject of [GuessPolicy.Anonymous].
+func (p GuessPolicy) ForAnonymous() GuessPolicy {
+	p.Limit *= anonymousShoppers
+	return p
 }
 
 // ipv6NetworkBits is the prefix that one subscriber gets, and within which a device chooses its own addresses.

@@ -200,7 +200,7 @@ func (b *batch) predictCodes(bucketIDs []ledger.BucketID, reserves []*ledger.Com
 	isHeld := func(c *ledger.Command) bool { return cartOf(c.Key).holds(c) }
 	reserves = slices.DeleteFunc(slices.Clone(reserves), isHeld)
 
-	b.codes.PrefetchGuesses(reserves)
+	b.codes.PrefetchGuesses(reserves, &b.s.sharedCodes)
 	if b.s.hints.remote() {
 		b.codes.PredictCounters(reserves, bucketIDs, &b.s.sharedCodes)
 	}

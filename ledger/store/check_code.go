@@ -46,11 +46,14 @@ func (c UseCount) includes(unlimited bool) bool {
 
 // CodeCheck is the result of [Store.CheckCode].
 type CodeCheck struct {
-	// Refusal is the rejection that a reserve would get. If it is not nil, only NeedsLogin is valid beside it.
+	// Refusal is the rejection that a reserve would get. If it is not nil, only NeedsLogin and Personal are valid
+	// beside it.
 	Refusal *ledger.Rejection
 	// NeedsLogin is set if a shared code is refused because the query names no customer.
 	NeedsLogin bool
-	Code       *coupon.Code
+	// Personal is set if a refused code has the query's customer as its holder.
+	Personal bool
+	Code     *coupon.Code
 	// Currency is the currency of the code's budget, and Available its available balance.
 	Currency  string
 	Available int64
@@ -102,12 +105,18 @@ func (s *Store) CheckCodes(ctx context.Context, queries []CodeQuery) ([]CodeChec
 		case rejectionOf(&c.reply) != nil:
 			r, code := rejectionOf(&c.reply), c.result.Code
 			isShared := code != nil && code.Kind == coupon.Shared
-			results[c.index] = CodeCheck{Refusal: r, NeedsLogin: isShared && lacksCustomer(r)}
+			results[c.index] = CodeCheck{Refusal: r, NeedsLogin: isShared && lacksCustomer(r), Personal: isHeldBy(code, &c.trial)}
 		default:
 			results[c.index] = c.result
 		}
 	}
 	return results, errs
+}
+
+// isHeldBy reports whether the customer of c is the holder of a code, which may be nil.
+func isHeldBy(code *coupon.Code, c *ledger.Command) bool {
+	customer := ledger.AttributeValue(c.Attributes, ledger.CustomerAttribute)
+	return code != nil && customer != "" && code.Holder == customer
 }
 
 // lacksCustomer reports whether a code, or a limit of its campaign, has rejected a guest.

@@ -35,9 +35,7 @@ type check struct {
 	result CodeCheck
 	reply  ledger.Reply
 	err    error
-	// guessed is set if the result depends on the code, and refused lists the code if it was wrong.
-	guessed bool
-	refused []string
+	tried  redeem.Tried
 	// demand is as in a batch. A shopper whose code is refused sends no order.
 	demand []kv.KeyValue
 }
@@ -55,7 +53,7 @@ func (s *Store) runChecks(ctx context.Context, checks []*check) {
 
 	for _, c := range checks {
 		c.err = err
-		if err == nil && c.guessed {
+		if err == nil && c.tried.Evaluated {
 			s.codeResults.add(&c.reply, true)
 		}
 	}
@@ -160,7 +158,7 @@ func (g *checkGroup) try(c *check, withOrder bool) (err error) {
 		return err
 	}
 
-	c.guessed, c.refused = b.codes.Evaluated, b.codes.Refused
+	c.tried = b.codes.Tried
 	c.demand = b.demand
 	b.saveHints()
 	return nil
@@ -169,12 +167,12 @@ func (g *checkGroup) try(c *check, withOrder bool) (err error) {
 func (g *checkGroup) countGuesses(checks []*check) error {
 	guesses := redeem.New(g.tx, g.s.keys, g.now, &g.s.guesses, nil)
 	for _, c := range checks {
-		if !c.guessed {
+		if !c.tried.Evaluated {
 			continue
 		}
 
 		guesses.Guesser = c.guesser
-		if err := countGuess(&guesses, &c.trial, c.refused, &c.reply); err != nil {
+		if err := countGuess(&guesses, &c.trial, c.tried, &c.reply); err != nil {
 			return err
 		}
 	}

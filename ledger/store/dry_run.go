@@ -50,7 +50,7 @@ func (s *Store) dryRun(ctx context.Context, c *ledger.Command, fn func(*batch) (
 		}
 		guesses := redeem.New(tx, s.keys, b.now, &s.guesses, nil)
 		guesses.Guesser = b.codes.Guesser
-		err = countGuess(&guesses, c, b.codes.Refused, &reply)
+		err = countGuess(&guesses, c, b.codes.Tried, &reply)
 		guesses.Flush()
 		return err
 	})
@@ -84,8 +84,8 @@ func (s *Store) newDryBatch(tx kv.Tx, now time.Time, guesser string) *batch {
 }
 
 // countGuess counts the codes that a dry run of c has refused. It replaces a reply that the caller must not learn.
-func countGuess(guesses *redeem.Codes, c *ledger.Command, refused []string, reply *ledger.Reply) error {
-	err := guesses.RecordDryRun(c, refused)
+func countGuess(guesses *redeem.Codes, c *ledger.Command, tried redeem.Tried, reply *ledger.Reply) error {
+	err := guesses.RecordDryRun(c, tried)
 	if errors.Is(err, &ledger.Rejection{Code: ledger.TooManyGuesses}) {
 		*reply = ledger.Reply{Err: err}
 		return nil

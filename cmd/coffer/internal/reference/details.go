@@ -34,7 +34,8 @@ var errorDetails = map[ledger.Code]string{
 		"succeed afterwards. Concurrent guesses are decided in any order, so a valid code can overtake those that " +
 		"would have blocked it. Checks and previews count as guesses too, and all nodes of a region share the counts. " +
 		"An address never locks out a customer who has made no wrong guess. A guesser who can change the attributes " +
-		"starts from zero.",
+		"starts from zero. Calls with none of the attributes also share one count with ten times the limit, beyond which " +
+		"only their valid shared codes are accepted.",
 	ledger.Unavailable: "The policy `SKIP_BENEFIT` replaces this error only for a `Reserve` that names its budget, " +
 		"and never for `HoldOrder`.",
 	ledger.WrongRegion: "The error's `region` and `address` say where to send the call, and the " +

@@ -18,12 +18,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// Codes caches codes and failed guesses. It allocates nothing until a command has a code.
-type Codes struct {
+// Tried is what the decisions of a transaction have revealed about codes.
+type Tried struct {
 	// Evaluated is set once a decision has depended on a code. The command is then subject to the rate limit on guesses.
 	Evaluated bool
+	// Secret is set once a decision has depended on a new code that is not a valid shared one. The command is then also
+	// subject to the rate limit of those that identify no shopper.
+	Secret bool
 	// Refused lists the IDs of the codes that were rejected.
 	Refused []string
+}
+
+// Codes caches codes and failed guesses. It allocates nothing until a command has a code.
+type Codes struct {
+	Tried
 	// Guesser, if set, names a caller who cannot redeem. Its failed guesses count against itself, not against customers.
 	Guesser string
 
@@ -141,6 +149,17 @@ func (s *Codes) Evaluate(c *ledger.Command, v *ledger.View) error {
 			return err
 		}
 	}
+
+	// A guesser must not stop a sale for all guests, so a valid shared code passes, and so does a code that the order holds.
+	// All other codes get the same answer, whether or not they exist.
+	isPublic := reason == "" && (row.Value.Kind == coupon.Shared || replacesHold)
+	if !isPublic {
+		s.Secret = true
+		if err := s.checkAnonymous(c); err != nil {
+			return err
+		}
+	}
+
 	if reason == "" {
 		if v.Budget != nil && len(v.Budget.Limits) == 0 {
 			v.Limits = []ledger.LimitView{} // nothing else to load

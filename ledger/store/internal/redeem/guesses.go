@@ -1,6 +1,8 @@
 package redeem
 
 import (
+	"strings"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -67,9 +69,41 @@ func (s *Codes) checkGuesses(c *ledger.Command) error {
 	return longest
 }
 
-// addGuess counts a code as a failed guess of each of the command's subjects, whose rows checkGuesses has loaded.
+// anonymousOf returns the subject that c shares with all commands that identify no shopper, or false if c does not count
+// as one of them. A command that is resent after a restore was accepted before, so it is no guess.
+func (s *Codes) anonymousOf(c *ledger.Command) (coupon.Subject, bool) {
+	if s.Guesser != "" || c.By.Resent {
+		return coupon.Subject{}, false
+	}
+	return s.policy.Anonymous(c)
+}
+
+// checkAnonymous returns TOO_MANY_GUESSES if c identifies no shopper, and such commands have used up their guesses.
+func (s *Codes) checkAnonymous(c *ledger.Command) error {
+	subject, isAnonymous := s.anonymousOf(c)
+	if !isAnonymous {
+		return nil
+	}
+
+	row := s.guessesOf(c.Key.Tenant, subject)
+	if err := row.Load(s.tx, cell.Serializable, decodeGuesses); err != nil {
+		return err
+	}
+	if wait := s.policy.ForAnonymous().Wait(row.Value, subject.Hash, s.now); wait > 0 {
+		return ledger.RefuseAnonymousGuess(strings.Split(s.policy.Attributes, ","), wait)
+	}
+	return nil
+}
+
+// addGuess counts a code as a failed guess of each of the command's subjects, whose rows checkGuesses and checkAnonymous
+// have loaded.
 func (s *Codes) addGuess(c *ledger.Command, codeID string) {
-	for _, subject := range s.accountable(s.policy.Subjects(c)) {
+	subjects := s.accountable(s.policy.Subjects(c))
+	if anonymous, isAnonymous := s.anonymousOf(c); isAnonymous {
+		subjects = append(subjects, anonymous)
+	}
+
+	for _, subject := range subjects {
 		row := s.guessesOf(c.Key.Tenant, subject)
 		if guesses, changed := s.policy.Add(row.Value, subject.Hash, codeID, s.now); changed {
 			row.Set(guesses)
@@ -82,7 +116,7 @@ func (s *Codes) addGuess(c *ledger.Command, codeID string) {
 //
 // A correct guess must commit a transaction too. Otherwise, in a burst of concurrent guesses, the correct guess would
 // be answered before the wrong guesses were counted, and so would evade the limit.
-func (s *Codes) RecordDryRun(c *ledger.Command, refused []string) error {
+func (s *Codes) RecordDryRun(c *ledger.Command, tried Tried) error {
 	for _, subject := range s.accountable(s.policy.Subjects(c)) {
 		// Nobody reads this key. A conflict on the row itself would make the batch of the customer's next hold retry.
 		s.tx.AddWriteConflict(kv.KeyRange(kv.After(s.guessesOf(c.Key.Tenant, subject).Key)))
@@ -90,7 +124,13 @@ func (s *Codes) RecordDryRun(c *ledger.Command, refused []string) error {
 	if err := s.checkGuesses(c); err != nil {
 		return err
 	}
-	for _, id := range refused {
+	if tried.Secret {
+		if err := s.checkAnonymous(c); err != nil {
+			return err
+		}
+	}
+
+	for _, id := range tried.Refused {
 		s.addGuess(c, id)
 	}
 	return nil

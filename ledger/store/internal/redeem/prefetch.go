@@ -41,10 +41,17 @@ func (s *Codes) PrefetchCodes(reserves []*ledger.Command) {
 }
 
 // PrefetchGuesses issues the reads of the failed guesses of reserves.
-func (s *Codes) PrefetchGuesses(reserves []*ledger.Command) {
+func (s *Codes) PrefetchGuesses(reserves []*ledger.Command, shared *SharedCodes) {
 	for _, c := range reserves {
 		for _, subject := range s.accountable(s.policy.Subjects(c)) {
 			s.guessesOf(c.Key.Tenant, subject)
+		}
+
+		// A valid shared code does not need this row, whose changes would make a whole sale retry.
+		if anonymous, isAnonymous := s.anonymousOf(c); isAnonymous {
+			if _, isShared := shared.Get(Key{c.Key.Tenant, c.CodeID}); !isShared {
+				s.guessesOf(c.Key.Tenant, anonymous)
+			}
 		}
 	}
 }
