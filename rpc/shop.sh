@@ -48,10 +48,10 @@ unknown() { [[ $(field code) =~ ^(unavailable|deadline_exceeded|internal)?$ ]]; 
 # busy: succeeds if the last call was refused as overloaded.
 busy() { [[ $(field reason) == OVERLOADED ]]; }
 
-# hold_cart CODES AUTOMATIC: prices and holds the $lines of $order. During a flood, the shopper keeps the codes, and is asked to try again.
+# hold_cart [FIELD VALUE]...: prices and holds the $lines of $order. During a flood, the shopper keeps the codes, and is asked to try again.
 hold_cart() {
   local tries=0
-  until call ReservationService/HoldCart order_id "$order" currency BRL lines "$lines" codes "$1" automatic "$2" customer "c-$number" address 203.0.113.7; do
+  until call ReservationService/HoldCart order_id "$order" currency BRL lines "$lines" customer "c-$number" address 203.0.113.7 "$@"; do
     busy || return 1
     ((++tries < max_tries)) || fail
 
@@ -86,9 +86,9 @@ done
 for ((number = 1; number <= orders; number++)); do
   order=$run-$number b=$((number % 2)) shoes=$((3000 + 250 * (number % 10)))
   lines='[{"line_id":"socks","price_minor":2000},{"line_id":"shoes","price_minor":'$shoes'}]'
-  if ! hold_cart "[\"${budgets[b]}\"]" true; then
+  if ! hold_cart codes "[\"${budgets[b]}\"]"; then
     unknown || fail
-    hold_cart '[]' false || fail # sold at the full price
+    hold_cart automatic false || fail # sold at the full price
   fi
   revision=$(field revision) due=$(field due_minor) discount=$(field discount_minor)
   socks_discount=$(response=${response#*\"socks\"} field discount_minor)

@@ -40,7 +40,7 @@
 //   - cart-terms: A change of a code applies at once, although nodes remember its terms. The store sees to that.
 //   - promotion-terms: A code without a payload gives its campaign's discount, for the goods that tags select. (package pricing)
 //   - promotion-choice: All discounts that combine apply, and one other. (package pricing)
-//   - promotion-automatic: An automatic campaign that cannot pay is left out, but not for the order that holds it.
+//   - promotion-automatic: A sale applies unless the cart declines it. One that cannot pay is refused, unless the order holds it.
 //   - promotion-upgrade: The code of a launch from before store format 9 keeps its payload.
 //   - order-customer: An order without a benefit keeps its attributes in its row. (keepAttributes, CurrentAttributes)
 //   - order-history: Each refund and undo keeps its time, actor and reason. (attribute, attributeUndo)

@@ -28,7 +28,9 @@ func codeDiscountText(payload string, b *cofferv1.Budget) string {
 	if payload == "" && b.GetDiscount() != nil {
 		return "the campaign's: " + discount.Describe(b.GetDiscount(), b.GetCurrency())
 	}
-	return cmp.Or(discountText(payload, b.GetCurrency()), "none")
+
+	own := discount.OfCode(payload, discount.Text(b.GetDiscount()))
+	return cmp.Or(discount.Describe(own, b.GetCurrency()), payload, "none")
 }
 
 // payloadField edits a shop's own payload as JSON.

@@ -25,8 +25,7 @@
                 {"line_id": "shoes", "price_minor": "6000"},
                 {"line_id": "socks", "price_minor": "4000"}
               ],
-              "codes": ["SAVE10", "GIFT-3C5V-8W2Z-K7PA"],
-              "automatic": true
+              "codes": ["SAVE10", "GIFT-3C5V-8W2Z-K7PA"]
             }
           status: 200
           response: |-

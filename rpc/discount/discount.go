@@ -13,6 +13,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -51,6 +53,22 @@ func LowersGoods(d *cofferv1.Discount) bool {
 
 // Check rejects terms that a campaign cannot have.
 func Check(d *cofferv1.Discount) *ledger.Rejection {
+	return cmp.Or(checkTerms(d), checkSelection(d))
+}
+
+// checkSelection rejects a tag that both selects and excludes goods.
+func checkSelection(d *cofferv1.Discount) *ledger.Rejection {
+	for _, tag := range d.GetOnly() {
+		isSame := func(excluded string) bool { return FoldTag(excluded) == FoldTag(tag) }
+		if slices.ContainsFunc(d.GetExcept(), isSame) {
+			return ledger.Invalid("discount.only", ledger.Excerpt(tag), "a tag that is not in except", "would select nothing")
+		}
+	}
+	return nil
+}
+
+// checkTerms rejects terms that cannot be priced.
+func checkTerms(d *cofferv1.Discount) *ledger.Rejection {
 	rate, inRange := coupon.PartsPerMillion(d.GetPercent())
 	validPercent := inRange && (rate > 0 || d.GetPercent() == 0)
 	hasAmount := d.GetAmountMinor() != 0
@@ -70,9 +88,6 @@ func Check(d *cofferv1.Discount) *ledger.Rejection {
 		return ledger.Invalid("discount", fmt.Sprintf("buy %d, get %d", d.GetBuy(), d.GetGet()), "1 or more of each", "is not a bundle")
 	}
 
-	if i := slices.IndexFunc(d.GetOnly(), func(tag string) bool { return HasTag(d.GetExcept(), tag) }); i >= 0 {
-		return ledger.Invalid("discount.only", ledger.Excerpt(d.GetOnly()[i]), "a tag that is not in except", "would select nothing")
-	}
 	return cmp.Or(checkTags("discount.only", d.GetOnly()), checkTags("discount.except", d.GetExcept()), checkTags("discount.requires", d.GetRequires()))
 }
 
@@ -106,10 +121,11 @@ func CheckTagSizes(field string, tags []string) *ledger.Rejection {
 	return nil
 }
 
-// HasTag reports whether a list has a tag, without regard to case. A shop that splits "shoes, sale" at the comma still
-// excludes its sale goods, so surrounding spaces are ignored too.
-func HasTag(tags []string, tag string) bool {
-	return slices.ContainsFunc(tags, func(t string) bool { return strings.EqualFold(strings.TrimSpace(t), strings.TrimSpace(tag)) })
+// FoldTag returns the form in which tags are compared, which ignores their case and Unicode form. A shop that splits
+// "shoes, sale" at the comma still excludes its sale goods, so surrounding spaces are ignored too.
+func FoldTag(tag string) string {
+	folded := cases.Fold().String(norm.NFKD.String(tag))
+	return strings.TrimSpace(norm.NFKC.String(folded))
 }
 
 // Text returns a discount that has passed Check as the value of [ledger.Policy.Discount].
@@ -142,7 +158,9 @@ func Parse(text string) *cofferv1.Discount {
 		Percent: s.Percent, AmountMinor: s.Amount, FreeShipping: s.FreeShipping, MinimumMinor: s.Minimum, CapMinor: s.Cap,
 		Buy: s.Buy, Get: s.Get, Only: s.Only, Except: s.Except, Requires: s.Requires, Combines: s.Combines,
 	}
-	if Check(d) != nil {
+
+	// A stored discount may have two spellings of one tag in only and except. It still applies to its other goods.
+	if checkTerms(d) != nil {
 		return nil
 	}
 	return d
@@ -169,7 +187,14 @@ func OfCode(payload, campaign string) *cofferv1.Discount {
 	if err != nil {
 		return nil
 	}
-	return &cofferv1.Discount{Percent: d.Percent, AmountMinor: d.Amount, FreeShipping: d.FreeShipping, MinimumMinor: d.Minimum, CapMinor: d.Cap}
+
+	// A payload says how much, and the campaign's tags say for what and whom. In a campaign for books, {"percent":40} takes
+	// 24.00 off a novel of 60.00, and nothing off a TV of 1,000.00.
+	tagged := Parse(campaign)
+	return &cofferv1.Discount{
+		Percent: d.Percent, AmountMinor: d.Amount, FreeShipping: d.FreeShipping, MinimumMinor: d.Minimum, CapMinor: d.Cap,
+		Only: tagged.GetOnly(), Except: tagged.GetExcept(), Requires: tagged.GetRequires(),
+	}
 }
 
 // Payload returns the payload that gives a code the same discount, or "" if there is none. d may be nil.

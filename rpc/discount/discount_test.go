@@ -76,3 +76,14 @@ func TestInvalidTerms(t *testing.T) {
 		}
 	}
 }
+
+func TestTwoSpellingsOfATagInOnlyAndExcept(t *testing.T) {
+	both := &terms{Percent: 10, Only: []string{"K\u00fcche", "Bad"}, Except: []string{"KU\u0308CHE"}}
+
+	if Check(both) == nil {
+		t.Error("a new campaign may select and exclude one tag")
+	}
+	if got := Parse(Text(both)); !proto.Equal(got, both) {
+		t.Errorf("a stored campaign has the discount %v, want %v", got, both)
+	}
+}

@@ -22,7 +22,7 @@ orders = coffer.orders
 MAX_TRIES = 10  # how often a shopper tries a busy shop
 
 
-def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str], automatic: bool) -> HoldCartResponse:
+def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str], automatic: bool | None = None) -> HoldCartResponse:
     """Returns the priced cart. During a flood, the shopper keeps the codes, and is asked to try again."""
     for tries in range(1, MAX_TRIES + 1):
         try:
@@ -64,7 +64,7 @@ def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     """Processes one order. Its number decides what the simulated customer does."""
     lines: list[CartLine] = [{"line_id": "socks", "price_minor": 2000}, {"line_id": "shoes", "price_minor": 3000 + 250 * (number % 10)}]
     try:
-        cart = hold_cart(order, f"c-{number}", lines, [code], automatic=True)
+        cart = hold_cart(order, f"c-{number}", lines, [code])
     except CofferError as error:
         if error.reason == "OVERLOADED" or not error.unanswered:
             raise

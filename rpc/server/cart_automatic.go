@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
@@ -33,9 +34,20 @@ type offer struct {
 	rejected time.Time
 }
 
+// takesOffers reports whether automatic campaigns apply to a cart.
+//
+// Clients of release 0.9.0 drop a stated false, and may run until the store has format 10. A sale of 20 % would leave the
+// order overpaid with which such a client records a payment of the full 100.00.
+func (s *cartService) takesOffers(m *cofferv1.HoldCartRequest) bool {
+	if m.Automatic != nil {
+		return m.GetAutomatic()
+	}
+	return s.store.DB().KnownFormat() >= schema.Format10
+}
+
 // findOffers returns the automatic campaigns that a cart may get.
 func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) ([]offer, error) {
-	if !m.GetAutomatic() {
+	if !s.takesOffers(m) {
 		return nil, nil
 	}
 

@@ -32,6 +32,9 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 		case check.NeedsLogin:
 			b.RequireLogin(check.Refusal)
 		default:
+			if check.Personal {
+				b.MarkPersonal()
+			}
 			if leftOut := b.Refuse(check.Refusal); !leftOut {
 				return nil, check.Refusal
 			}

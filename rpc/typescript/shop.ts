@@ -80,7 +80,7 @@ async function payOut(orderId: string, amount: number): Promise<void> {
 /** Processes one order. Its number decides what the simulated customer does. */
 async function sell(number: number, orderId: string, own: Account): Promise<void> {
   const lines = [{ lineId: "socks", priceMinor: 2000 }, { lineId: "shoes", priceMinor: 3000 + 250 * (number % 10) }];
-  const cart = await holdCart({ orderId, currency, lines, codes: [own.budget], automatic: true, customer: `c-${number}`, address: "203.0.113.7" });
+  const cart = await holdCart({ orderId, currency, lines, codes: [own.budget], customer: `c-${number}`, address: "203.0.113.7" });
 
   if (number % 8 === 0) { // the customer closes the payment page, and may come back
     own.reserved += cart.discountMinor;

@@ -17,7 +17,7 @@ func (s *farShop) launch(name string, funds int64, d *cofferv1.Discount) {
 
 func shoes(order string, automatic bool) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
-		OrderId: order, Customer: order, Currency: "BRL", Automatic: automatic, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
+		OrderId: order, Customer: order, Currency: "BRL", Automatic: &automatic, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 	}
 }
 
@@ -25,6 +25,7 @@ func TestTenantWithoutAutomaticCampaignsPaysOneReadASecond(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		plain := s.hold(1000, shoes("plain", false))
 
+		time.Sleep(time.Second)
 		if refresh := s.hold(1000, shoes("ann", true)); refresh.reads != plain.reads+1 || refresh.writes != plain.writes {
 			s.Errorf("the first cart of a second costs %+v, want one read more than %+v", refresh, plain)
 		}

@@ -85,10 +85,14 @@ func (s *farShop) giveCredit(wallet string) {
 	s.must(s.credits.Grant(s.Context(), &cofferv1.GrantRequest{Wallet: wallet, Currency: "BRL", AmountMinor: 200, IdempotencyKey: wallet}))
 }
 
-// pause lets time pass, and ends with a commit, as the heartbeat of a real node would.
+// pause lets time pass, and ends with a commit, as the heartbeat of a real node would. Another shopper's cart then makes
+// the read of the automatic campaigns that all carts of a second share.
 func (s *farShop) pause(d time.Duration) {
 	time.Sleep(d)
-	s.giveCredit(fmt.Sprint("passer-by-", d))
+
+	passerBy := fmt.Sprint("passer-by-", d)
+	s.giveCredit(passerBy)
+	s.hold(1000, shoes(passerBy, true))
 }
 
 // cartCost is what one call takes. A range counts as one read.

@@ -61,7 +61,7 @@ func (w helpDesk) launch(name string, funds int64, discount *cofferv1.Discount, 
 // shoesAndSocks is a cart of 80.00 and 20.00, with shipping of 5.00.
 func shoesAndSocks(order, customer string, codes ...string) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
-		OrderId: order, Customer: customer, Currency: "BRL", Codes: codes, Automatic: true,
+		OrderId: order, Customer: customer, Currency: "BRL", Codes: codes, Automatic: new(true),
 		Lines: []*cofferv1.CartLine{
 			{LineId: "shoes", PriceMinor: new(int64(8000))}, {LineId: "socks", PriceMinor: new(int64(2000))}, {LineId: "post", PriceMinor: new(int64(500)), Shipping: true},
 		},
@@ -174,7 +174,7 @@ func TestRefusalsOfHoldsCountOnce(t *testing.T) {
 
 	cart := shoesAndSocks("o", "", "FIVE")
 	cart.Discounts = []*cofferv1.CartDiscount{{Campaign: "OWN", AmountMinor: 200}}
-	w.hold(cart, 10500, notAvailable, notAvailable)
+	w.hold(cart, 10500, notAvailable, notAvailable, notAvailable)
 
 	w.wantRows(w.client, "o",
 		"1 the discount of campaign OWN was refused: not enough funds are left for it",
@@ -190,12 +190,12 @@ func TestAutomaticCampaignSaysWhyItRejectedAHold(t *testing.T) {
 	w := newHelpDesk(t, storetest.New(t))
 	w.launch("SALE", 100_000, &cofferv1.Discount{Percent: 20, Automatic: true}, oncePer("customer"))
 
-	w.hold(shoesAndSocks("guest", ""), 10500)
+	w.hold(shoesAndSocks("guest", ""), 10500, needsLogin)
 	w.wantRows(w.client, "guest", "1 the discount of campaign SALE was refused: the shopper was not logged in")
 
 	lasting := shoesAndSocks("lasting", "c-1")
 	lasting.Ttl = durationpb.New(14 * 24 * time.Hour)
-	w.hold(lasting, 10500)
+	w.hold(lasting, 10500, cofferv1.RefusalReason_REFUSAL_REASON_TTL_TOO_LONG)
 	w.wantRows(w.client, "lasting", "1 the discount of campaign SALE was refused: the checkout asked to hold it for longer than is allowed")
 
 	w.wantCounts("SALE", "1 INVALID_ARGUMENT/CUSTOMER_REQUIRED, 1 TTL_TOO_LONG/")

@@ -21,7 +21,7 @@ var storyUsage = &cofferv1.ModelUsage{Model: "large", InputTokens: 1200, OutputT
 // promotionCart has a novel for 100 and a lamp for 200 with 10 % of tax.
 func promotionCart(id string, codes ...string) *cofferv1.HoldCartRequest {
 	return &cofferv1.HoldCartRequest{
-		OrderId: id, Customer: id, Currency: "BRL", Codes: codes, Automatic: true, Ttl: durationpb.New(time.Hour),
+		OrderId: id, Customer: id, Currency: "BRL", Codes: codes, Automatic: new(true), Ttl: durationpb.New(time.Hour),
 		Lines: []*cofferv1.CartLine{
 			{LineId: "novel", PriceMinor: new(int64(100)), Tags: []string{"books"}},
 			{LineId: "lamp", PriceMinor: new(int64(200)), TaxPercent: 10, Tags: []string{"home"}},

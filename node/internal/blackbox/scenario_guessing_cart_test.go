@@ -96,7 +96,7 @@ func TestRefusalsOfACartLookAlike(t *testing.T) {
 		}
 		w.store.Clock.Advance(time.Second)
 
-		for _, customer := range []string{"ann", ""} {
+		for _, customer := range []string{"ann", "mal", ""} {
 			responseTo := func(code string) *cofferv1.HoldCartResponse {
 				cart := w.typeCodes(customer+code[:4], customer, code)
 				cart.OrderId, cart.Hold.OrderId = "", ""
@@ -106,8 +106,13 @@ func TestRefusalsOfACartLookAlike(t *testing.T) {
 			want := responseTo("FAKE-8W2Z-K7PA")
 			w.wantRefusals(want, invalidCode)
 			for _, code := range []string{used, ended, early, others, revoked, lostCard} {
+				want := proto.CloneOf(want)
+				if isOwnUse := customer == "ann" && code == used; isOwnUse {
+					want.Refused[0].Message = "You have already used this code, or it is in another of your carts."
+				}
+
 				if got := responseTo(code); !proto.Equal(got, want) {
-					w.Errorf("customer %q gets %v for %s, and %v for an unknown code", customer, got, code, want)
+					w.Errorf("customer %q gets %v for %s, want %v", customer, got, code, want)
 				}
 			}
 		}

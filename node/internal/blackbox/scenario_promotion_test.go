@@ -26,7 +26,7 @@ func discountUpdate(name string, d *cofferv1.Discount) *cofferv1.UpdateBudgetReq
 func (w *world) wantDue(order string, due int64, codes ...string) {
 	w.Helper()
 	cart, err := w.client.HoldCart(w.Context(), &cofferv1.HoldCartRequest{
-		OrderId: order, Currency: "BRL", Automatic: true, Codes: codes, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(10_000))}},
+		OrderId: order, Currency: "BRL", Automatic: new(true), Codes: codes, Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(10_000))}},
 	})
 	if err != nil || cart.GetDueMinor() != due {
 		w.Errorf("order %s has %d due, want %d; error: %v", order, cart.GetDueMinor(), due, err)

@@ -72,7 +72,7 @@ func sellOutPromotions(s *solo) {
 // browse reloads a cart until the terms are final, and returns its last page.
 func (sale *promotionSale) browse(s *solo) (page *cofferv1.HoldCartResponse) {
 	cart := &cofferv1.HoldCartRequest{
-		OrderId: s.id, Customer: s.id, Currency: currency, Automatic: true, Tags: []string{sale.tag}, Ttl: durationpb.New(longHold),
+		OrderId: s.id, Customer: s.id, Currency: currency, Automatic: new(true), Tags: []string{sale.tag}, Ttl: durationpb.New(longHold),
 		Codes: []string{"TEN-" + sale.tag},
 		Lines: []*cofferv1.CartLine{
 			{LineId: "shoes", PriceMinor: new(int64(800))},

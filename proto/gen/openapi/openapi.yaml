@@ -1106,7 +1106,7 @@ components:
           description: Marks a charge for shipping. Of the campaigns' discounts, only free shipping lowers it.
           type: boolean
         tags:
-          description: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes, and its case is ignored. They are not stored.
+          description: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes, and its case and Unicode form are ignored. They are not stored.
           items:
             type: string
           type: array
@@ -1335,7 +1335,7 @@ components:
             - CODE_TYPE_GIFT_CARD
           type: string
         order_id:
-          description: The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the customer. A request with neither is rejected, except from operators and proposers.
+          description: The order that would redeem the code, or a session. If no attribute identifies the customer, guesses are counted by it, and also for all such calls together. A request with neither is rejected, except from operators and proposers.
           maxLength: 128
           type: string
       required:
@@ -1769,7 +1769,7 @@ components:
           type: string
         payload:
           description: |-
-            The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
+            The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and cap_minor.
 
             Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
           maxLength: 1024
@@ -2523,7 +2523,7 @@ components:
       description: |-
         Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping, and free shipping can accompany each of the others.
 
-        A tag has up to 64 bytes, and its case is ignored.
+        A tag has up to 64 bytes, and its case and Unicode form are ignored.
       properties:
         amount_minor:
           description: The amount off the selected goods.
@@ -2531,7 +2531,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         automatic:
-          description: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such campaigns that have not ended.
+          description: If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such campaigns that have not ended.
           type: boolean
         buy:
           description: 'A bundle: for every buy + get selected units, the cheapest get units are free. Three for two is buy 2, get 1.'
@@ -4513,7 +4513,7 @@ components:
     HoldCartRequest:
       properties:
         address:
-          description: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts by /64.
+          description: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards are refused.
           maxLength: 128
           type: string
         attributes:
@@ -4522,7 +4522,10 @@ components:
           description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
         automatic:
-          description: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+          description: |-
+            Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the full price.
+
+            The default is false while the store has format 9.
           type: boolean
         codes:
           description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order listed.
@@ -8027,7 +8030,7 @@ components:
           type: boolean
       type: object
     RefusedBenefit:
-      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
+      description: RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if the cart would otherwise have got its discount.
       properties:
         code_index:
           description: As in AppliedBenefit. The label of an invalid code is its end, because it may be a mistyped gift card.
@@ -8053,6 +8056,8 @@ components:
             - REFUSAL_REASON_NOT_APPLICABLE
             - REFUSAL_REASON_OTHER_COUPON
             - REFUSAL_REASON_UNKNOWN_TERMS
+            - REFUSAL_REASON_TTL_TOO_LONG
+            - REFUSAL_REASON_TOO_MANY_DISCOUNTS
           type: string
       type: object
     Region:

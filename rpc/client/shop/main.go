@@ -66,7 +66,7 @@ func main() {
 // does.
 func sell(ctx context.Context, orders client.Orders, n int, order string, acct *account) {
 	cart := holdCart(ctx, orders, &cofferv1.HoldCartRequest{
-		OrderId: order, Currency: currency, Customer: fmt.Sprint("c-", n), Address: "203.0.113.7", Codes: []string{acct.budget}, Automatic: true,
+		OrderId: order, Currency: currency, Customer: fmt.Sprint("c-", n), Address: "203.0.113.7", Codes: []string{acct.budget},
 		Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(2000))}, {LineId: "shoes", PriceMinor: new(3000 + 250*int64(n%10))}},
 	})
 
@@ -97,7 +97,7 @@ func sell(ctx context.Context, orders client.Orders, n int, order string, acct *
 func holdCart(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
 	cart, err := holdOrWait(ctx, orders, req)
 	if errors.Is(err, client.ErrOutcomeUnknown) && client.ReasonOf(err) != overloaded {
-		req.Codes, req.Automatic = nil, false
+		req.Codes, req.Automatic = nil, new(false)
 		cart, err = holdOrWait(ctx, orders, req)
 	}
 	check(err)

@@ -40,7 +40,7 @@ export interface Carts {
 export async function holdCart(coffer: Coffer, carts: Carts, cart: Cart): Promise<Offer & { revision: number }> {
   const { orderId, currency } = cart;
   const minimumChargeMinor = minimumOf(carts, cart);
-  const { hold, revision, dueMinor, taxMinor, applied, refused } = await coffer.orders.holdCart({ automatic: true, ...cart, minimumChargeMinor });
+  const { hold, revision, dueMinor, taxMinor, applied, refused } = await coffer.orders.holdCart({ ...cart, minimumChargeMinor });
 
   await carts.saveHold(hold);
   await carts.saveLines(orderId, revision, cart.lines);

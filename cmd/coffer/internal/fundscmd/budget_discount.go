@@ -33,7 +33,7 @@ type discountFlags struct {
 	Except       []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
 	Requires     []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
 	Combines     bool     `help:"Apply beside other discounts. A cart gets at most one that does not combine."`
-	Automatic    bool     `help:"Apply without a code, to the carts that ask for automatic discounts."`
+	Automatic    bool     `help:"Apply without a code, to every cart that fits."`
 
 	// given has the names of the command's flags that were given.
 	given map[string]bool

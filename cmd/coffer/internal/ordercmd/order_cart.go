@@ -24,7 +24,7 @@ type orderCart struct {
 	GiftCardLine        []string           `help:"A line that is a gift card, for which only money can pay; repeatable." placeholder:"LINE" sep:"none"`
 	LineTag             []string           `help:"A tag of a line, such as its category; repeatable." placeholder:"LINE=TAG" sep:"none"`
 	Tag                 []string           `help:"A tag of the cart, such as first-order; repeatable." placeholder:"TAG"`
-	Automatic           bool               `help:"Apply the discounts of automatic campaigns."`
+	Automatic           *bool              `help:"Apply the discounts of automatic campaigns (default: true). To record a payment of the full price, pass --automatic=false." placeholder:"false"`
 	Code                []string           `help:"A coupon code or gift card; repeatable, up to 5." placeholder:"CODE" sep:"none"`
 	Discount            []string           `help:"The shop's own discount on the goods; repeatable." placeholder:"CAMPAIGN=AMOUNT" sep:"none"`
 	Customer            string             `help:"The customer (default: a guest)." placeholder:"ID"`
@@ -43,7 +43,7 @@ Commit the order with --revision, --payment-amount and --paid.
 
 Examples:
   coffer order cart o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10
-  coffer order cart o-1004 --currency BRL --item socks=20.00/2 --line-tag socks=sale --automatic`
+  coffer order cart o-1004 --currency BRL --item socks=20.00/2 --line-tag socks=sale`
 }
 
 func (o *orderCart) Run(c *cli.Context) error {

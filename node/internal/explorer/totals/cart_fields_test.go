@@ -137,7 +137,7 @@ func (v visit) request() (_ *cofferv1.HoldCartRequest, flags string) {
 	}
 
 	if v.tagged {
-		m.Automatic, m.Tags, lines[0].Tags = true, []string{"first-order"}, []string{"sale"}
+		m.Automatic, m.Tags, lines[0].Tags = new(true), []string{"first-order"}, []string{"sale"}
 		flags += fmt.Sprintf(" --automatic --tag first-order --line-tag %s=sale", lines[0].GetLineId())
 	}
 

@@ -85,9 +85,9 @@ const (
 	RefusalReason_REFUSAL_REASON_UNSPECIFIED RefusalReason = 0
 	// The code does not exist, has ended, is used up, or belongs to another customer. Coffer does not say which.
 	RefusalReason_REFUSAL_REASON_INVALID RefusalReason = 1
-	// The shopper has tried too many invalid codes, so this code was not checked.
+	// The shopper has tried too many invalid codes, or the carts without customer and address have. This code may be valid.
 	RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES RefusalReason = 2
-	// The shared code is only for customers who have logged in.
+	// The shared code or automatic campaign is only for customers who have logged in.
 	RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED RefusalReason = 3
 	// Its campaign, gift card or wallet cannot pay now. For example, it is empty or frozen, or a limit is reached.
 	RefusalReason_REFUSAL_REASON_UNAVAILABLE RefusalReason = 4
@@ -99,31 +99,39 @@ const (
 	RefusalReason_REFUSAL_REASON_OTHER_COUPON RefusalReason = 7
 	// The coupon's payload is not a discount that Coffer understands, or it has none and neither has its campaign.
 	RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS RefusalReason = 8
+	// The cart's ttl is longer than the automatic campaign may be held.
+	RefusalReason_REFUSAL_REASON_TTL_TOO_LONG RefusalReason = 9
+	// Automatic campaigns have made the cart too large, as with a 17th benefit, and this was its smallest discount.
+	RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS RefusalReason = 10
 )
 
 // Enum value maps for RefusalReason.
 var (
 	RefusalReason_name = map[int32]string{
-		0: "REFUSAL_REASON_UNSPECIFIED",
-		1: "REFUSAL_REASON_INVALID",
-		2: "REFUSAL_REASON_TOO_MANY_GUESSES",
-		3: "REFUSAL_REASON_LOGIN_REQUIRED",
-		4: "REFUSAL_REASON_UNAVAILABLE",
-		5: "REFUSAL_REASON_BELOW_MINIMUM",
-		6: "REFUSAL_REASON_NOT_APPLICABLE",
-		7: "REFUSAL_REASON_OTHER_COUPON",
-		8: "REFUSAL_REASON_UNKNOWN_TERMS",
+		0:  "REFUSAL_REASON_UNSPECIFIED",
+		1:  "REFUSAL_REASON_INVALID",
+		2:  "REFUSAL_REASON_TOO_MANY_GUESSES",
+		3:  "REFUSAL_REASON_LOGIN_REQUIRED",
+		4:  "REFUSAL_REASON_UNAVAILABLE",
+		5:  "REFUSAL_REASON_BELOW_MINIMUM",
+		6:  "REFUSAL_REASON_NOT_APPLICABLE",
+		7:  "REFUSAL_REASON_OTHER_COUPON",
+		8:  "REFUSAL_REASON_UNKNOWN_TERMS",
+		9:  "REFUSAL_REASON_TTL_TOO_LONG",
+		10: "REFUSAL_REASON_TOO_MANY_DISCOUNTS",
 	}
 	RefusalReason_value = map[string]int32{
-		"REFUSAL_REASON_UNSPECIFIED":      0,
-		"REFUSAL_REASON_INVALID":          1,
-		"REFUSAL_REASON_TOO_MANY_GUESSES": 2,
-		"REFUSAL_REASON_LOGIN_REQUIRED":   3,
-		"REFUSAL_REASON_UNAVAILABLE":      4,
-		"REFUSAL_REASON_BELOW_MINIMUM":    5,
-		"REFUSAL_REASON_NOT_APPLICABLE":   6,
-		"REFUSAL_REASON_OTHER_COUPON":     7,
-		"REFUSAL_REASON_UNKNOWN_TERMS":    8,
+		"REFUSAL_REASON_UNSPECIFIED":        0,
+		"REFUSAL_REASON_INVALID":            1,
+		"REFUSAL_REASON_TOO_MANY_GUESSES":   2,
+		"REFUSAL_REASON_LOGIN_REQUIRED":     3,
+		"REFUSAL_REASON_UNAVAILABLE":        4,
+		"REFUSAL_REASON_BELOW_MINIMUM":      5,
+		"REFUSAL_REASON_NOT_APPLICABLE":     6,
+		"REFUSAL_REASON_OTHER_COUPON":       7,
+		"REFUSAL_REASON_UNKNOWN_TERMS":      8,
+		"REFUSAL_REASON_TTL_TOO_LONG":       9,
+		"REFUSAL_REASON_TOO_MANY_DISCOUNTS": 10,
 	}
 )
 
@@ -169,7 +177,7 @@ type HoldCartRequest struct {
 	// The customer, who must have logged in. Leave it empty for a guest.
 	Customer string `protobuf:"bytes,5,opt,name=customer,proto3" json:"customer,omitempty"`
 	// The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts
-	// by /64.
+	// by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards are refused.
 	Address string `protobuf:"bytes,6,opt,name=address,proto3" json:"address,omitempty"`
 	// If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under
 	// the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
@@ -185,8 +193,11 @@ type HoldCartRequest struct {
 	Ttl *durationpb.Duration `protobuf:"bytes,10,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
 	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
-	Automatic bool `protobuf:"varint,12,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	// Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the
+	// full price.
+	//
+	// The default is false while the store has format 9.
+	Automatic *bool `protobuf:"varint,12,opt,name=automatic,proto3,oneof" json:"automatic,omitempty"`
 	// What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not
 	// stored.
 	Tags []string `protobuf:"bytes,13,rep,name=tags,proto3" json:"tags,omitempty"`
@@ -304,8 +315,8 @@ func (x *HoldCartRequest) GetAttributes() map[string]string {
 }
 
 func (x *HoldCartRequest) GetAutomatic() bool {
-	if x != nil {
-		return x.Automatic
+	if x != nil && x.Automatic != nil {
+		return *x.Automatic
 	}
 	return false
 }
@@ -342,7 +353,7 @@ type CartLine struct {
 	// Marks a gift card that is being bought. Only money can pay for it.
 	GiftCard bool `protobuf:"varint,7,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	// The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes,
-	// and its case is ignored. They are not stored.
+	// and its case and Unicode form are ignored. They are not stored.
 	Tags          []string `protobuf:"bytes,8,rep,name=tags,proto3" json:"tags,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -639,7 +650,8 @@ func (x *AppliedBenefit) GetBenefitKey() string {
 	return ""
 }
 
-// RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
+// RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
+// the cart would otherwise have got its discount.
 type RefusedBenefit struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Reason RefusalReason          `protobuf:"varint,1,opt,name=reason,proto3,enum=coffer.v1.RefusalReason" json:"reason,omitempty"`
@@ -723,7 +735,7 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xc9\x05\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xdc\x05\n" +
 	"\x0fHoldCartRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12%\n" +
@@ -741,13 +753,15 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	" \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12T\n" +
 	"\n" +
 	"attributes\x18\v \x03(\v2*.coffer.v1.HoldCartRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
-	"attributes\x12\x1c\n" +
-	"\tautomatic\x18\f \x01(\bR\tautomatic\x12\x1c\n" +
+	"attributes\x12!\n" +
+	"\tautomatic\x18\f \x01(\bH\x00R\tautomatic\x88\x01\x01\x12\x1c\n" +
 	"\x04tags\x18\r \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\x04tags\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xac\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\f\n" +
+	"\n" +
+	"_automatic\"\xac\x02\n" +
 	"\bCartLine\x12#\n" +
 	"\aline_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x06lineId\x12#\n" +
@@ -793,7 +807,7 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\x15BENEFIT_KIND_DISCOUNT\x10\x01\x12\x17\n" +
 	"\x13BENEFIT_KIND_COUPON\x10\x02\x12\x1a\n" +
 	"\x16BENEFIT_KIND_GIFT_CARD\x10\x03\x12\x17\n" +
-	"\x13BENEFIT_KIND_WALLET\x10\x04*\xbb\x02\n" +
+	"\x13BENEFIT_KIND_WALLET\x10\x04*\x83\x03\n" +
 	"\rRefusalReason\x12\x1e\n" +
 	"\x1aREFUSAL_REASON_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16REFUSAL_REASON_INVALID\x10\x01\x12#\n" +
@@ -803,7 +817,10 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\x1cREFUSAL_REASON_BELOW_MINIMUM\x10\x05\x12!\n" +
 	"\x1dREFUSAL_REASON_NOT_APPLICABLE\x10\x06\x12\x1f\n" +
 	"\x1bREFUSAL_REASON_OTHER_COUPON\x10\a\x12 \n" +
-	"\x1cREFUSAL_REASON_UNKNOWN_TERMS\x10\bB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\x1cREFUSAL_REASON_UNKNOWN_TERMS\x10\b\x12\x1f\n" +
+	"\x1bREFUSAL_REASON_TTL_TOO_LONG\x10\t\x12%\n" +
+	"!REFUSAL_REASON_TOO_MANY_DISCOUNTS\x10\n" +
+	"B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_cart_proto_rawDescOnce sync.Once
@@ -850,6 +867,7 @@ func file_coffer_v1_cart_proto_init() {
 	if File_coffer_v1_cart_proto != nil {
 		return
 	}
+	file_coffer_v1_cart_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[4].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[5].OneofWrappers = []any{}

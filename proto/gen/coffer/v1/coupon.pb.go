@@ -280,9 +280,9 @@ type CodeTerms struct {
 	ClaimsPerCustomer int64 `protobuf:"varint,7,opt,name=claims_per_customer,json=claimsPerCustomer,proto3" json:"claims_per_customer,omitempty"`
 	// Publishes a note whenever a code of a batch is claimed, is issued or expires.
 	Events bool `protobuf:"varint,8,opt,name=events,proto3" json:"events,omitempty"`
-	// The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign.
-	// HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
-	// cap_minor.
+	// The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The
+	// campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and
+	// optionally minimum_minor and cap_minor.
 	//
 	// Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
@@ -1113,8 +1113,8 @@ type CheckCodeRequest struct {
 	// The attributes that the order would have. Failed guesses are counted by customer and by address, unless the server
 	// is configured otherwise.
 	Attributes map[string]string `protobuf:"bytes,2,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the
-	// customer. A request with neither is rejected, except from operators and proposers.
+	// The order that would redeem the code, or a session. If no attribute identifies the customer, guesses are counted by
+	// it, and also for all such calls together. A request with neither is rejected, except from operators and proposers.
 	OrderId string `protobuf:"bytes,3,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// If set, a code of another budget is refused.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`

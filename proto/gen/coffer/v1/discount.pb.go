@@ -25,7 +25,7 @@ const (
 // Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping,
 // and free shipping can accompany each of the others.
 //
-// A tag has up to 64 bytes, and its case is ignored.
+// A tag has up to 64 bytes, and its case and Unicode form are ignored.
 type Discount struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the units
@@ -50,7 +50,7 @@ type Discount struct {
 	Requires []string `protobuf:"bytes,10,rep,name=requires,proto3" json:"requires,omitempty"`
 	// If true, the discount applies beside others. A cart gets at most one discount that does not combine.
 	Combines bool `protobuf:"varint,11,opt,name=combines,proto3" json:"combines,omitempty"`
-	// If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such
+	// If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such
 	// campaigns that have not ended.
 	Automatic     bool `protobuf:"varint,12,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -251,7 +251,7 @@ class BudgetAlerts(TypedDict, total=False):
 #: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free
 #: shipping, and free shipping can accompany each of the others.
 #:
-#: A tag has up to 64 bytes, and its case is ignored.
+#: A tag has up to 64 bytes, and its case and Unicode form are ignored.
 Discount = TypedDict("Discount", {
     #: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the
     #: units that would otherwise be free.
@@ -276,7 +276,7 @@ Discount = TypedDict("Discount", {
     "requires": "List[str]",
     #: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
     "combines": "bool",
-    #: If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such
+    #: If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such
     #: campaigns that have not ended.
     "automatic": "bool",
 }, total=False)
@@ -1740,7 +1740,7 @@ class CartLine(TypedDict, total=False):
     #: Marks a gift card that is being bought. Only money can pay for it.
     gift_card: bool
     #: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64
-    #: bytes, and its case is ignored. They are not stored.
+    #: bytes, and its case and Unicode form are ignored. They are not stored.
     tags: List[str]
 
 
@@ -1782,9 +1782,10 @@ RefusalReason = Literal[
     "REFUSAL_REASON_UNSPECIFIED",
     # The code does not exist, has ended, is used up, or belongs to another customer. Coffer does not say which.
     "REFUSAL_REASON_INVALID",
-    # The shopper has tried too many invalid codes, so this code was not checked.
+    # The shopper has tried too many invalid codes, or the carts without customer and address have. This code may be
+    # valid.
     "REFUSAL_REASON_TOO_MANY_GUESSES",
-    # The shared code is only for customers who have logged in.
+    # The shared code or automatic campaign is only for customers who have logged in.
     "REFUSAL_REASON_LOGIN_REQUIRED",
     # Its campaign, gift card or wallet cannot pay now. For example, it is empty or frozen, or a limit is reached.
     "REFUSAL_REASON_UNAVAILABLE",
@@ -1796,12 +1797,16 @@ RefusalReason = Literal[
     "REFUSAL_REASON_OTHER_COUPON",
     # The coupon's payload is not a discount that Coffer understands, or it has none and neither has its campaign.
     "REFUSAL_REASON_UNKNOWN_TERMS",
+    # The cart's ttl is longer than the automatic campaign may be held.
+    "REFUSAL_REASON_TTL_TOO_LONG",
+    # Automatic campaigns have made the cart too large, as with a 17th benefit, and this was its smallest discount.
+    "REFUSAL_REASON_TOO_MANY_DISCOUNTS",
 ]
 
 
 class RefusedBenefit(TypedDict):
-    """RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never
-    listed.
+    """RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is
+    listed if the cart would otherwise have got its discount.
     """
     reason: RefusalReason
     #: The reason as an English sentence for the shopper.
@@ -4224,9 +4229,9 @@ class CodeTerms(TypedDict, total=False):
     claims_per_customer: int
     #: Publishes a note whenever a code of a batch is claimed, is issued or expires.
     events: bool
-    #: The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its
-    #: campaign. HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally
-    #: minimum_minor and cap_minor.
+    #: The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign.
+    #: The campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and
+    #: free_shipping, and optionally minimum_minor and cap_minor.
     #:
     #: Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call
     #: HoldOrder.
@@ -4359,8 +4364,9 @@ class CheckCodeRequest(TypedDict, total=False):
     #: The attributes that the order would have. Failed guesses are counted by customer and by address, unless the
     #: server is configured otherwise.
     attributes: Dict[str, str]
-    #: The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the
-    #: customer. A request with neither is rejected, except from operators and proposers.
+    #: The order that would redeem the code, or a session. If no attribute identifies the customer, guesses are
+    #: counted by it, and also for all such calls together. A request with neither is rejected, except from
+    #: operators and proposers.
     order_id: str
     #: If set, a code of another budget is refused.
     budget: str

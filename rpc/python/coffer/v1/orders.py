@@ -27,7 +27,7 @@ class CartLine(TypedDict):
     #: Marks a gift card that is being bought. Only money can pay for it.
     gift_card: NotRequired[bool]
     #: The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64
-    #: bytes, and its case is ignored. They are not stored.
+    #: bytes, and its case and Unicode form are ignored. They are not stored.
     tags: NotRequired[List[str]]
 
 
@@ -93,7 +93,8 @@ class Orders(Service):
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
         address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
-        and IPv6 counts by /64.
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
@@ -112,8 +113,10 @@ class Orders(Service):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
-        of the full price.
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
@@ -533,7 +536,8 @@ class AsyncOrders(AsyncService):
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
         address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
-        and IPv6 counts by /64.
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
@@ -552,8 +556,10 @@ class AsyncOrders(AsyncService):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
-        of the full price.
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.

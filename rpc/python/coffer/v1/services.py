@@ -1942,7 +1942,8 @@ class ReservationService(Service):
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
         address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
-        and IPv6 counts by /64.
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
 
         use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
         GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
@@ -1961,8 +1962,10 @@ class ReservationService(Service):
         attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
         details.
 
-        automatic: If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment
-        of the full price.
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
@@ -3788,8 +3791,9 @@ class CouponService(Service):
         attributes: The attributes that the order would have. Failed guesses are counted by customer and by address,
         unless the server is configured otherwise.
 
-        order_id: The order that would redeem the code, or a session. Guesses are counted by it if no attribute
-        identifies the customer. A request with neither is rejected, except from operators and proposers.
+        order_id: The order that would redeem the code, or a session. If no attribute identifies the customer,
+        guesses are counted by it, and also for all such calls together. A request with neither is rejected, except
+        from operators and proposers.
 
         budget: If set, a code of another budget is refused.
 

@@ -34,6 +34,8 @@ type Cart struct {
 	request *cofferv1.HoldCartRequest
 	// benefits has the shop's own discounts, the codes, and then the wallet and the automatic campaigns.
 	benefits []*Benefit
+	// foldedTags is the cache of [Cart.fold].
+	foldedTags map[string]string
 }
 
 // Benefit is a discount, a code or a wallet that a cart asks for, or an automatic campaign.
@@ -46,6 +48,8 @@ type Benefit struct {
 	label     string
 	shared    bool
 	automatic bool
+	// personal is set if the code is known to be the customer's own.
+	personal bool
 	// refusal is set once the benefit is left out of every later price. cause is its last rejection, or nil.
 	refusal cofferv1.RefusalReason
 	cause   *ledger.Rejection
@@ -67,7 +71,7 @@ type Benefit struct {
 
 // New checks what the HoldOrder of a request would not.
 func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
-	c := &Cart{request: m, Attributes: map[string]string{}}
+	c := &Cart{request: m, Attributes: map[string]string{}, foldedTags: map[string]string{}}
 	maps.Copy(c.Attributes, m.GetAttributes())
 
 	r := cmp.Or(
@@ -157,6 +161,7 @@ type Checked struct {
 func (c *Cart) Identify(b *Benefit, checked Checked) {
 	code := checked.Code
 	b.budget, b.shared = code.Budget.String(), code.Kind == coupon.Shared
+	b.personal = code.Holder != "" // the check has refused everyone else
 
 	// A shop may have named a wallet after its card, and a benefit key must not repeat that secret.
 	name := b.budget

@@ -33,6 +33,10 @@ type Priced struct {
 	prices  []*cofferv1.CartLinePrice
 	applied []*Benefit
 	refused []refusal
+
+	// own has the shop's own discounts, and fitting the promotions among which the cart has chosen.
+	own     stack
+	fitting []*Benefit
 }
 
 // Price prices the cart without the benefits that are refused.
@@ -42,26 +46,26 @@ func (c *Cart) Price() *Priced {
 		p.prices = append(p.prices, &cofferv1.CartLinePrice{LineId: l.GetLineId()})
 	}
 
-	own := c.ownDiscounts()
+	p.own = c.ownDiscounts()
 
-	var fitting, tenders []*Benefit
+	var tenders []*Benefit
 	for _, b := range c.benefits {
 		switch {
 		case b.refusal != 0:
 		case b.isTender():
 			tenders = append(tenders, b)
-		case b.terms != nil && c.misfit(b, own) == nil:
-			fitting = append(fitting, b)
+		case b.terms != nil && c.misfit(b, p.own) == nil:
+			p.fitting = append(p.fitting, b)
 		}
 	}
 
-	for _, l := range c.choose(own, fitting).layers {
+	for _, l := range c.choose(p.own, p.fitting).layers {
 		p.addDiscount(l)
 	}
 	p.addLines()
 	p.addTenders(tenders)
 
-	p.addRefusals(own)
+	p.addRefusals()
 	return p
 }
 

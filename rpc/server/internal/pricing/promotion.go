@@ -14,30 +14,45 @@ import (
 // This file says what one promotion takes off a cart. Each list of amounts has an element for each line of the cart.
 
 // selects reports whether a discount is for a line of goods.
-func selects(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
-	isListed := len(terms.GetOnly()) == 0 || hasAny(l, terms.GetOnly())
-	return isGoods(l) && takesDiscounts(l) && isListed && !hasAny(l, terms.GetExcept())
+func (c *Cart) selects(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
+	isListed := len(terms.GetOnly()) == 0 || c.hasAny(l, terms.GetOnly())
+	return isGoods(l) && takesDiscounts(l) && isListed && !c.hasAny(l, terms.GetExcept())
 }
 
 // selectsShipping reports whether a discount pays for a line as shipping.
-func selectsShipping(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
-	return terms.GetFreeShipping() && l.GetShipping() && !hasAny(l, terms.GetExcept())
+func (c *Cart) selectsShipping(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
+	return terms.GetFreeShipping() && l.GetShipping() && !c.hasAny(l, terms.GetExcept())
 }
 
-func hasAny(l *cofferv1.CartLine, tags []string) bool {
-	return slices.ContainsFunc(tags, func(tag string) bool { return discount.HasTag(l.GetTags(), tag) })
+func (c *Cart) hasAny(l *cofferv1.CartLine, tags []string) bool {
+	return slices.ContainsFunc(tags, func(tag string) bool { return c.hasTag(l.GetTags(), tag) })
+}
+
+func (c *Cart) hasTag(tags []string, tag string) bool {
+	wanted := c.fold(tag)
+	return slices.ContainsFunc(tags, func(t string) bool { return c.fold(t) == wanted })
+}
+
+// fold is [discount.FoldTag] with a cache, because the choice among promotions compares each tag many times.
+func (c *Cart) fold(tag string) string {
+	folded, known := c.foldedTags[tag]
+	if !known {
+		folded = discount.FoldTag(tag)
+		c.foldedTags[tag] = folded
+	}
+	return folded
 }
 
 // mismatch says why the cart's tags rule a discount out, or returns "".
 func (c *Cart) mismatch(terms *cofferv1.Discount) string {
 	for _, tag := range terms.GetRequires() {
-		if !discount.HasTag(c.request.GetTags(), tag) {
+		if !c.hasTag(c.request.GetTags(), tag) {
 			return "the cart lacks the tag " + tag
 		}
 	}
 
 	// Free shipping only for books must not ship a cart without a book.
-	isSelected := func(l *cofferv1.CartLine) bool { return selects(terms, l) }
+	isSelected := func(l *cofferv1.CartLine) bool { return c.selects(terms, l) }
 	if len(terms.GetOnly()) > 0 && !slices.ContainsFunc(c.request.GetLines(), isSelected) {
 		return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
 	}
@@ -46,13 +61,13 @@ func (c *Cart) mismatch(terms *cofferv1.Discount) string {
 
 // selectedGoods returns what is open of the goods that a discount is for.
 func (c *Cart) selectedGoods(terms *cofferv1.Discount, open []int64) []int64 {
-	return c.only(open, func(l *cofferv1.CartLine) bool { return selects(terms, l) })
+	return c.only(open, func(l *cofferv1.CartLine) bool { return c.selects(terms, l) })
 }
 
 // sharesOf returns what a discount takes off each line, given what earlier discounts have left open.
 func (c *Cart) sharesOf(terms *cofferv1.Discount, open []int64) []int64 {
 	goods := c.selectedGoods(terms, open)
-	shipping := c.only(open, func(l *cofferv1.CartLine) bool { return selectsShipping(terms, l) })
+	shipping := c.only(open, func(l *cofferv1.CartLine) bool { return c.selectsShipping(terms, l) })
 
 	if !discount.LowersGoods(terms) {
 		return divide(capped(terms, sum(shipping)), shipping)

@@ -1,6 +1,7 @@
 package pricing
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,17 +11,25 @@ import (
 )
 
 var messages = map[cofferv1.RefusalReason]string{
-	cofferv1.RefusalReason_REFUSAL_REASON_INVALID:          "This code is not valid.",
-	cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES: "Too many codes were not valid. Try again later.",
-	cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:   "Log in to use this code.",
-	cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE:      "This discount or balance is not available.",
-	cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM:    "This code requires a larger purchase.",
-	cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE:   "This discount or balance does not apply to your cart.",
-	cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON:     "This code does not combine with a discount that your cart already has.",
-	cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS:    "This code cannot be used here.",
+	cofferv1.RefusalReason_REFUSAL_REASON_INVALID:            "This code is not valid.",
+	cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_GUESSES:   "Too many codes were not valid. Try again later.",
+	cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:     "Log in to use this code.",
+	cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE:        "This discount or balance is not available.",
+	cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM:      "This code requires a larger purchase.",
+	cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE:     "This discount or balance does not apply to your cart.",
+	cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON:       "This code does not combine with a discount that your cart already has.",
+	cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS:      "This code cannot be used here.",
+	cofferv1.RefusalReason_REFUSAL_REASON_TTL_TOO_LONG:       "This discount cannot be held for as long as your cart.",
+	cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS: "Your cart has too many discounts, so the smallest is left out.",
 }
 
-const alreadyUsed = "You have already used this code, or it is in another of your carts."
+// These messages replace that of a reason where the shopper may learn more.
+const (
+	alreadyUsed      = "You have already used this code, or it is in another of your carts."
+	saleAlreadyUsed  = "You have already had this discount, or it is in another of your carts."
+	saleNeedsLogin   = "Log in to get this discount."
+	anonymousGuesses = "Too many codes were not valid in carts without a customer and an address. Log in, or try again later."
+)
 
 // refusal says why one price of a cart leaves a benefit out.
 type refusal struct {
@@ -51,17 +60,31 @@ func (b *Benefit) RequireLogin(r *ledger.Rejection) {
 	b.label, b.shared = b.Code, true
 }
 
+// MarkPersonal records that a refused code is the customer's own, so that the customer may learn why it has no use left.
+func (b *Benefit) MarkPersonal() { b.personal = true }
+
 // Refuse leaves b out because of a rejection. It returns false if the whole call must fail instead: an overload or a payment
 // in flight passes, and must not turn a price of 90.00 into one of 100.00.
 func (b *Benefit) Refuse(r *ledger.Rejection) bool {
-	// The shop has not asked for an automatic campaign, so a cart that the campaign finds invalid is not the shop's fault.
-	unsuited := b.automatic && r.Code.Info().Class == ledger.ClassInvalid
-
 	b.cause, b.refusal = r, reasonOf(r)
-	if unsuited {
-		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE
+
+	// The shop has not asked for an automatic campaign, so a cart that the campaign finds invalid is not the shop's fault.
+	if b.automatic && r.Code.Info().Class == ledger.ClassInvalid {
+		b.refusal = reasonOfUnsuited(r)
 	}
 	return b.refusal != 0
+}
+
+// reasonOfUnsuited says why an automatic campaign finds a cart invalid.
+func reasonOfUnsuited(r *ledger.Rejection) cofferv1.RefusalReason {
+	switch {
+	case r.Code == ledger.TTLTooLong:
+		return cofferv1.RefusalReason_REFUSAL_REASON_TTL_TOO_LONG
+	case r.Field == "attributes."+ledger.CustomerAttribute:
+		return cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED
+	default:
+		return cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE
+	}
 }
 
 // reasonOf returns what a shopper learns of a rejection, or 0 if the rejection does not leave a benefit out.
@@ -98,7 +121,7 @@ func (c *Cart) misfit(b *Benefit, own stack) *refusal {
 }
 
 // addRefusals lists the benefits that the cart has asked for, and that do not apply.
-func (p *Priced) addRefusals(own stack) {
+func (p *Priced) addRefusals() {
 	followsExclusive := false
 
 	for _, b := range p.cart.benefits {
@@ -109,13 +132,13 @@ func (p *Priced) addRefusals(own stack) {
 		case slices.Contains(p.applied, b):
 			followsExclusive = followsExclusive || isExclusive
 		default:
-			p.refused = append(p.refused, p.refusalOf(b, own, followsExclusive && isExclusive))
+			p.refused = append(p.refused, p.refusalOf(b, followsExclusive && isExclusive))
 		}
 	}
 }
 
 // refusalOf says why a benefit does not apply. displaced is set if a code that was typed earlier excludes it.
-func (p *Priced) refusalOf(b *Benefit, own stack, displaced bool) refusal {
+func (p *Priced) refusalOf(b *Benefit, displaced bool) refusal {
 	switch {
 	case b.refusal != 0:
 		return refusal{b, b.refusal, b.whyUnusable()}
@@ -125,7 +148,7 @@ func (p *Priced) refusalOf(b *Benefit, own stack, displaced bool) refusal {
 		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""}
 	}
 
-	r := p.cart.misfit(b, own)
+	r := p.cart.misfit(b, p.own)
 	switch {
 	case r == nil:
 		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(b)}
@@ -172,22 +195,66 @@ func (r *refusal) minimum() int64 {
 
 // sentence returns the message for the shopper.
 func (r *refusal) sentence() string {
-	if r.Code == "" || r.cause == nil {
-		return messages[r.reason]
+	switch {
+	case r.cause == nil:
+	case r.automatic && r.reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
+		return saleNeedsLogin
+	case r.automatic && r.isUsedByCustomer():
+		return saleAlreadyUsed
+	case r.Code != "" && r.isUsedByCustomer():
+		return alreadyUsed
+	case ledger.IsAnonymousGuess(r.cause):
+		return anonymousGuesses
+	}
+	return messages[r.reason]
+}
+
+// isUsedByCustomer reports whether the customer's own orders have taken the uses whose lack is the cause of r.
+func (r *refusal) isUsedByCustomer() bool {
+	// Only Ann can use her personal code. Anyone else who types it learns no more than for a code that does not exist.
+	if r.personal && r.cause.CodeReason == ledger.CodeUsedUp {
+		return true
 	}
 
 	// Anyone can type another's e-mail address, so only a limit of the customer who has logged in says so.
 	isOwnUse := func(l ledger.LimitReached) bool {
 		return l.Currency == "" && l.Max > 0 && ledger.AttributeValue(l.Subject, ledger.CustomerAttribute) != ""
 	}
-	if r.cause.CodeReason == ledger.CodeCustomerLimit || slices.ContainsFunc(r.cause.Limits, isOwnUse) {
-		return alreadyUsed
+	return r.cause.CodeReason == ledger.CodeCustomerLimit || slices.ContainsFunc(r.cause.Limits, isOwnUse)
+}
+
+// lostSales lists the automatic campaigns that the cart would have got if nothing had rejected them. A sale of 20 % that is
+// sold out is not lost to a cart whose code gives 30 %.
+func (p *Priced) lostSales() (lost []refusal) {
+	for _, b := range p.cart.benefits {
+		isBarred := b.refusal != 0 || b.ceiling != 0
+		if !b.automatic || !isBarred || slices.Contains(p.applied, b) {
+			continue
+		}
+
+		if p.wouldApply(b) {
+			lost = append(lost, refusal{b, cmp.Or(b.refusal, cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE), ""})
+		}
 	}
-	return messages[r.reason]
+	return lost
+}
+
+// wouldApply reports whether the cart would choose a promotion that could pay any amount.
+func (p *Priced) wouldApply(b *Benefit) bool {
+	if p.cart.misfit(b, p.own) != nil {
+		return false
+	}
+
+	unbarred := *b
+	unbarred.ceiling = 0
+	others := slices.DeleteFunc(slices.Clone(p.fitting), func(other *Benefit) bool { return other == b })
+
+	chosen := p.cart.choose(p.own, append(others, &unbarred))
+	return slices.ContainsFunc(chosen.layers, func(l layer) bool { return l.Benefit == &unbarred })
 }
 
 func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
-	for _, r := range p.refused {
+	for _, r := range slices.Concat(p.refused, p.lostSales()) {
 		all = append(all, &cofferv1.RefusedBenefit{
 			Reason: r.reason, Message: r.sentence(), CodeIndex: r.codeIndex, Label: r.label, MinimumMinor: r.minimum(),
 		})

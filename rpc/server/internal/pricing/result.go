@@ -63,17 +63,28 @@ func (p *Priced) amountOf(b *Benefit) int64 {
 	return p.Hold.GetBenefits()[i].GetAmountMinor()
 }
 
-// makeRoom leaves out all automatic campaigns if they may have made the cart too large, and reports whether it has. A
-// launch by marketing must not break a checkout that has worked.
+// makeRoom leaves out the smallest automatic discount if the cart may be too large, and reports whether it has. A launch
+// by marketing must not break a checkout that has worked.
+//
+// A cart has 16 sales of 1.00 each. A gift card of 5.00 is its 17th benefit, and lowers the amount due by 4.00.
 func (p *Priced) makeRoom(r *ledger.Rejection) bool {
-	isAutomatic := func(b *Benefit) bool { return b.automatic }
-
 	mayBeTooLarge := r.Code == ledger.InvalidArgument || r.Code == ledger.OperationLimit
-	if !mayBeTooLarge || !slices.ContainsFunc(p.applied, isAutomatic) {
+	if !mayBeTooLarge {
 		return false
 	}
 
-	p.cart.benefits = slices.DeleteFunc(p.cart.benefits, isAutomatic)
+	// In a tie the last one goes, so that the earlier ones keep their amounts.
+	var smallest *Benefit
+	for _, b := range p.applied {
+		if b.automatic && (smallest == nil || p.amountOf(b) <= p.amountOf(smallest)) {
+			smallest = b
+		}
+	}
+	if smallest == nil {
+		return false
+	}
+
+	smallest.refusal, smallest.cause = cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS, r
 	return true
 }
 

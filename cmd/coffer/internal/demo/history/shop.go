@@ -81,7 +81,7 @@ func (s *shop) awaitCase(ctx context.Context) error {
 // newCart returns the empty cart of a guest, a new customer or a returning one.
 func (s *shop) newCart() *cofferv1.HoldCartRequest {
 	s.orders++
-	cart := &cofferv1.HoldCartRequest{OrderId: fmt.Sprint(1000 + s.orders), Currency: currency, Automatic: true}
+	cart := &cofferv1.HoldCartRequest{OrderId: fmt.Sprint(1000 + s.orders), Currency: currency}
 
 	switch {
 	case s.chance(25):

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/cart.proto.
  */
 export const file_coffer_v1_cart: GenFile = /*@__PURE__*/
-  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxIr0DCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIRCglhdXRvbWF0aWMYDCABKAgSDAoEdGFncxgNIAMoCRIWCg5jb3JyZWxhdGlvbl9pZBgPIAEoCRoxCg9BdHRyaWJ1dGVzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASK0AQoIQ2FydExpbmUSDwoHbGluZV9pZBgBIAEoCRIQCghxdWFudGl0eRgCIAEoAxIYCgtwcmljZV9taW5vchgDIAEoA0gAiAEBEhAKCHNoaXBwaW5nGAQgASgIEhMKC3RheF9wZXJjZW50GAUgASgBEhMKC25vX2Rpc2NvdW50GAYgASgIEhEKCWdpZnRfY2FyZBgHIAEoCBIMCgR0YWdzGAggAygJQg4KDF9wcmljZV9taW5vciJICgxDYXJ0RGlzY291bnQSEAoIY2FtcGFpZ24YASABKAkSFAoMYW1vdW50X21pbm9yGAIgASgDEhAKCGxpbmVfaWRzGAMgAygJIksKDUNhcnRMaW5lUHJpY2USDwoHbGluZV9pZBgBIAEoCRIWCg5kaXNjb3VudF9taW5vchgCIAEoAxIRCgl0YXhfbWlub3IYAyABKAMimAEKDkFwcGxpZWRCZW5lZml0EiQKBGtpbmQYASABKA4yFi5jb2ZmZXIudjEuQmVuZWZpdEtpbmQSFAoMYW1vdW50X21pbm9yGAIgASgDEhcKCmNvZGVfaW5kZXgYAyABKA1IAIgBARINCgVsYWJlbBgEIAEoCRITCgtiZW5lZml0X2tleRgFIAEoCUINCgtfY29kZV9pbmRleCKZAQoOUmVmdXNlZEJlbmVmaXQSKAoGcmVhc29uGAEgASgOMhguY29mZmVyLnYxLlJlZnVzYWxSZWFzb24SDwoHbWVzc2FnZRgCIAEoCRIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSFQoNbWluaW11bV9taW5vchgFIAEoA0INCgtfY29kZV9pbmRleCqUAQoLQmVuZWZpdEtpbmQSHAoYQkVORUZJVF9LSU5EX1VOU1BFQ0lGSUVEEAASGQoVQkVORUZJVF9LSU5EX0RJU0NPVU5UEAESFwoTQkVORUZJVF9LSU5EX0NPVVBPThACEhoKFkJFTkVGSVRfS0lORF9HSUZUX0NBUkQQAxIXChNCRU5FRklUX0tJTkRfV0FMTEVUEAQquwIKDVJlZnVzYWxSZWFzb24SHgoaUkVGVVNBTF9SRUFTT05fVU5TUEVDSUZJRUQQABIaChZSRUZVU0FMX1JFQVNPTl9JTlZBTElEEAESIwofUkVGVVNBTF9SRUFTT05fVE9PX01BTllfR1VFU1NFUxACEiEKHVJFRlVTQUxfUkVBU09OX0xPR0lOX1JFUVVJUkVEEAMSHgoaUkVGVVNBTF9SRUFTT05fVU5BVkFJTEFCTEUQBBIgChxSRUZVU0FMX1JFQVNPTl9CRUxPV19NSU5JTVVNEAUSIQodUkVGVVNBTF9SRUFTT05fTk9UX0FQUExJQ0FCTEUQBhIfChtSRUZVU0FMX1JFQVNPTl9PVEhFUl9DT1VQT04QBxIgChxSRUZVU0FMX1JFQVNPTl9VTktOT1dOX1RFUk1TEAhCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_google_protobuf_duration]);
+  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxItADCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCglhdXRvbWF0aWMYDCABKAhIAIgBARIMCgR0YWdzGA0gAygJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgwKCl9hdXRvbWF0aWMitAEKCENhcnRMaW5lEg8KB2xpbmVfaWQYASABKAkSEAoIcXVhbnRpdHkYAiABKAMSGAoLcHJpY2VfbWlub3IYAyABKANIAIgBARIQCghzaGlwcGluZxgEIAEoCBITCgt0YXhfcGVyY2VudBgFIAEoARITCgtub19kaXNjb3VudBgGIAEoCBIRCglnaWZ0X2NhcmQYByABKAgSDAoEdGFncxgIIAMoCUIOCgxfcHJpY2VfbWlub3IiSAoMQ2FydERpc2NvdW50EhAKCGNhbXBhaWduGAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghsaW5lX2lkcxgDIAMoCSJLCg1DYXJ0TGluZVByaWNlEg8KB2xpbmVfaWQYASABKAkSFgoOZGlzY291bnRfbWlub3IYAiABKAMSEQoJdGF4X21pbm9yGAMgASgDIpgBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAlCDQoLX2NvZGVfaW5kZXgimQEKDlJlZnVzZWRCZW5lZml0EigKBnJlYXNvbhgBIAEoDjIYLmNvZmZlci52MS5SZWZ1c2FsUmVhc29uEg8KB21lc3NhZ2UYAiABKAkSFwoKY29kZV9pbmRleBgDIAEoDUgAiAEBEg0KBWxhYmVsGAQgASgJEhUKDW1pbmltdW1fbWlub3IYBSABKANCDQoLX2NvZGVfaW5kZXgqlAEKC0JlbmVmaXRLaW5kEhwKGEJFTkVGSVRfS0lORF9VTlNQRUNJRklFRBAAEhkKFUJFTkVGSVRfS0lORF9ESVNDT1VOVBABEhcKE0JFTkVGSVRfS0lORF9DT1VQT04QAhIaChZCRU5FRklUX0tJTkRfR0lGVF9DQVJEEAMSFwoTQkVORUZJVF9LSU5EX1dBTExFVBAEKoMDCg1SZWZ1c2FsUmVhc29uEh4KGlJFRlVTQUxfUkVBU09OX1VOU1BFQ0lGSUVEEAASGgoWUkVGVVNBTF9SRUFTT05fSU5WQUxJRBABEiMKH1JFRlVTQUxfUkVBU09OX1RPT19NQU5ZX0dVRVNTRVMQAhIhCh1SRUZVU0FMX1JFQVNPTl9MT0dJTl9SRVFVSVJFRBADEh4KGlJFRlVTQUxfUkVBU09OX1VOQVZBSUxBQkxFEAQSIAocUkVGVVNBTF9SRUFTT05fQkVMT1dfTUlOSU1VTRAFEiEKHVJFRlVTQUxfUkVBU09OX05PVF9BUFBMSUNBQkxFEAYSHwobUkVGVVNBTF9SRUFTT05fT1RIRVJfQ09VUE9OEAcSIAocUkVGVVNBTF9SRUFTT05fVU5LTk9XTl9URVJNUxAIEh8KG1JFRlVTQUxfUkVBU09OX1RUTF9UT09fTE9ORxAJEiUKIVJFRlVTQUxfUkVBU09OX1RPT19NQU5ZX0RJU0NPVU5UUxAKQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_google_protobuf_duration]);
 
 /**
  * @generated from message coffer.v1.HoldCartRequest
@@ -57,7 +57,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
 
   /**
    * The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts
-   * by /64.
+   * by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards are refused.
    *
    * @generated from field: string address = 6;
    */
@@ -103,11 +103,14 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
   attributes: { [key: string]: string };
 
   /**
-   * If true, the cart gets the discounts of automatic campaigns. Leave it false to record a payment of the full price.
+   * Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the
+   * full price.
    *
-   * @generated from field: bool automatic = 12;
+   * The default is false while the store has format 9.
+   *
+   * @generated from field: optional bool automatic = 12;
    */
-  automatic: boolean;
+  automatic?: boolean | undefined;
 
   /**
    * What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not
@@ -188,7 +191,7 @@ export type CartLine = Message<"coffer.v1.CartLine"> & {
 
   /**
    * The line's categories, such as shoes or sale, by which a campaign selects or excludes it. Each has up to 64 bytes,
-   * and its case is ignored. They are not stored.
+   * and its case and Unicode form are ignored. They are not stored.
    *
    * @generated from field: repeated string tags = 8;
    */
@@ -312,7 +315,8 @@ export const AppliedBenefitSchema: GenMessage<AppliedBenefit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_cart, 4);
 
 /**
- * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is never listed.
+ * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
+ * the cart would otherwise have got its discount.
  *
  * @generated from message coffer.v1.RefusedBenefit
  */
@@ -411,14 +415,14 @@ export enum RefusalReason {
   INVALID = 1,
 
   /**
-   * The shopper has tried too many invalid codes, so this code was not checked.
+   * The shopper has tried too many invalid codes, or the carts without customer and address have. This code may be valid.
    *
    * @generated from enum value: REFUSAL_REASON_TOO_MANY_GUESSES = 2;
    */
   TOO_MANY_GUESSES = 2,
 
   /**
-   * The shared code is only for customers who have logged in.
+   * The shared code or automatic campaign is only for customers who have logged in.
    *
    * @generated from enum value: REFUSAL_REASON_LOGIN_REQUIRED = 3;
    */
@@ -458,6 +462,20 @@ export enum RefusalReason {
    * @generated from enum value: REFUSAL_REASON_UNKNOWN_TERMS = 8;
    */
   UNKNOWN_TERMS = 8,
+
+  /**
+   * The cart's ttl is longer than the automatic campaign may be held.
+   *
+   * @generated from enum value: REFUSAL_REASON_TTL_TOO_LONG = 9;
+   */
+  TTL_TOO_LONG = 9,
+
+  /**
+   * Automatic campaigns have made the cart too large, as with a 17th benefit, and this was its smallest discount.
+   *
+   * @generated from enum value: REFUSAL_REASON_TOO_MANY_DISCOUNTS = 10;
+   */
+  TOO_MANY_DISCOUNTS = 10,
 }
 
 /**

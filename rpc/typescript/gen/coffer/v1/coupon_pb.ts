@@ -84,9 +84,9 @@ export type CodeTerms = Message<"coffer.v1.CodeTerms"> & {
   events: boolean;
 
   /**
-   * The code's own discount as JSON text, such as {"percent": 20}, which replaces the whole discount of its campaign.
-   * HoldCart needs an object with one of percent, amount_minor and free_shipping, and optionally minimum_minor and
-   * cap_minor.
+   * The code's own discount as JSON text, such as {"percent": 20}, which replaces the discount of its campaign. The
+   * campaign's tags still apply. HoldCart needs an object with one of percent, amount_minor and free_shipping, and
+   * optionally minimum_minor and cap_minor.
    *
    * Coffer also stores any other text. HoldCart refuses such a coupon, but your shop can price it and call HoldOrder.
    *
@@ -565,8 +565,8 @@ export type CheckCodeRequest = Message<"coffer.v1.CheckCodeRequest"> & {
   attributes: { [key: string]: string };
 
   /**
-   * The order that would redeem the code, or a session. Guesses are counted by it if no attribute identifies the
-   * customer. A request with neither is rejected, except from operators and proposers.
+   * The order that would redeem the code, or a session. If no attribute identifies the customer, guesses are counted by
+   * it, and also for all such calls together. A request with neither is rejected, except from operators and proposers.
    *
    * @generated from field: string order_id = 3;
    */

@@ -16,7 +16,7 @@ export const file_coffer_v1_discount: GenFile = /*@__PURE__*/
  * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping,
  * and free shipping can accompany each of the others.
  *
- * A tag has up to 64 bytes, and its case is ignored.
+ * A tag has up to 64 bytes, and its case and Unicode form are ignored.
  *
  * @generated from message coffer.v1.Discount
  */
@@ -98,7 +98,7 @@ export type Discount = Message<"coffer.v1.Discount"> & {
   combines: boolean;
 
   /**
-   * If true, the discount needs no code, and applies to the carts that set automatic. A tenant can have 25 such
+   * If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such
    * campaigns that have not ended.
    *
    * @generated from field: bool automatic = 12;
