@@ -224,8 +224,6 @@ func TestTwoRebalancersUnderLoad(t *testing.T) {
 	t.Logf("%+v\n%+v", loops[0].Status(), loops[1].Status())
 }
 
-func unknownFormat() uint64 { return 0 }
-
 // fakeLoad reports a budget with a simulated load.
 type fakeLoad struct {
 	mu    sync.Mutex
