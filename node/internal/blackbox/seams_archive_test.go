@@ -142,7 +142,7 @@ func TestOpenWorkIsNotArchived(t *testing.T) {
 	if got := w.ok(w.client.Commit(ctx, commit("o"))); !got.GetReplayed() || len(w.written()) != 2 {
 		t.Errorf("the order with an open payment answers %v; files %q", got, w.written())
 	}
-	if st, err := w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme"}); err != nil || st.GetFromTime() == nil {
+	if st, err := w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme", IncludeArchive: new(false)}); err != nil || st.GetFromTime() == nil {
 		t.Errorf("the statement does not say where it begins: %v, %v", st, err)
 	}
 	w.lease()

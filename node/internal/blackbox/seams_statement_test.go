@@ -64,8 +64,8 @@ func TestStatementCoversTheArchive(t *testing.T) {
 		req  *cofferv1.StatementRequest
 		want []string
 	}{
-		{&cofferv1.StatementRequest{TotalBy: "member"}, []string{"ann 1 7", "begins later"}},
-		{&cofferv1.StatementRequest{TotalBy: "member", IncludeArchive: new(true)}, []string{"ann 101 207", "bob 100 200"}},
+		{&cofferv1.StatementRequest{TotalBy: "member", IncludeArchive: new(false)}, []string{"ann 1 7", "begins later"}},
+		{&cofferv1.StatementRequest{TotalBy: "member"}, []string{"ann 101 207", "bob 100 200"}},
 		{&cofferv1.StatementRequest{ByJob: true, NewestFirst: true, PageSize: 3}, []string{"new ann 593", "old-199 bob 600", "old-198 ann 602"}},
 		{&cofferv1.StatementRequest{ByDay: true, PageSize: 2}, []string{"400 600", "0 600"}},
 	} {
@@ -74,7 +74,7 @@ func TestStatementCoversTheArchive(t *testing.T) {
 		}
 	}
 
-	_, err := w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme", FromTime: timestamppb.New(began)})
+	_, err := w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme", FromTime: timestamppb.New(began), IncludeArchive: new(false)})
 	w.refused(err, ledger.Gone)
 	_, err = w.client.Statement(ctx, &cofferv1.StatementRequest{Wallet: "acme", ByDay: true, TimeZone: "Mars/Olympus"})
 	w.refused(err, ledger.InvalidArgument)

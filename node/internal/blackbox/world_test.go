@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -165,11 +166,14 @@ func (w *world) audit() *cofferv1.AuditReport {
 	return r
 }
 
-// budget creates and funds a budget.
+// budget creates and funds a budget. It rejects late commits, unless p says otherwise.
 func (w *world) budget(name string, buckets uint32, amount int64, p *cofferv1.BudgetPolicy) string {
 	w.Helper()
+	policy := &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT}
+	proto.Merge(policy, p)
+
 	ctx := context.Background()
-	if _, err := w.client.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: name, Currency: "BRL", Buckets: buckets, Policy: p}); err != nil {
+	if _, err := w.client.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: name, Currency: "BRL", Buckets: buckets, Policy: policy}); err != nil {
 		w.Fatal(err)
 	}
 	return w.fund(name, amount)

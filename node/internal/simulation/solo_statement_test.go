@@ -18,7 +18,7 @@ func becomeCardLater(s *solo) {
 
 	s.sleep(10 * time.Second)
 	closed := timestamppb.New(s.now().Add(-5 * time.Second))
-	read(s.agent, (*api).Statement, &cofferv1.StatementRequest{Wallet: wallet, CutoffTime: closed, IncludeArchive: new(true)})
+	read(s.agent, (*api).Statement, &cofferv1.StatementRequest{Wallet: wallet, CutoffTime: closed})
 
 	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: wallet, IdempotencyKey: s.key("card")})
 	must(s.agent, (*api).Charge, later.chargeRequest(wallet, "gpu", 5))
