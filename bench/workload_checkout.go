@@ -156,7 +156,7 @@ func (o *checkoutOrder) hold(op string, discount, credit int64) step {
 
 	o.revision++
 	o.benefits = []orderBenefit{
-		{ledger.CartBenefit{Key: benefit, Code: o.code, Amount: discount, Currency: currency}, o.budget},
+		{ledger.CartBenefit{Key: benefit, Code: o.code, CodeType: ledger.CodeTypeCoupon, Amount: discount, Currency: currency}, o.budget},
 		{ledger.CartBenefit{Key: creditBenefit, Budget: o.wallet, Wallet: true, Amount: credit, Currency: currency}, o.wallet},
 	}
 	if o.shipping != nil {

@@ -78,7 +78,6 @@ func (o *checkoutOrder) quotedHold(op string, share, due int64) step {
 
 	cart := s.commands[0].Order
 	cart.Total, cart.Currency = new(due+2*share), currency
-	cart.Benefits[0].CodeType = ledger.CodeTypeCoupon
 	for i := range cart.Benefits {
 		cart.Benefits[i].Quote = quote
 	}

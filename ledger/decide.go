@@ -36,6 +36,10 @@ func decide(v *View, c *Command) Decision {
 		return reject(v.Row.Archived())
 	}
 
+	if r := refuseOmittedCost(v, c); r != nil {
+		return reject(r)
+	}
+
 	// These work out which of a wallet's credits may pay for the command, and whether its overdraft may.
 	v = v.withOwner()
 	v = v.withEligibility(c)

@@ -38,7 +38,7 @@ const (
 // OrderCommand holds the arguments of a command on a whole order.
 type OrderCommand struct {
 	// Revision is the version of the cart, which puts an order's commands in sequence. Zero means the next revision for
-	// HoldOrder, and the current revision for other commands.
+	// HoldOrder, and the current revision for other commands; see [Command.Omitted] for who may leave it out.
 	Revision uint64
 	// Benefits is the requested cart of a HoldOrder. CommitOrder uses only Key and Quote.
 	Benefits []CartBenefit
@@ -72,6 +72,9 @@ type OrderCommand struct {
 	// RenewsLazily lets a HoldOrder keep the end of a hold that it would move by less than a minute. It is not stored, so a
 	// change that spans several transactions may renew its holds after all.
 	RenewsLazily bool
+	// PaysDue makes a CommitOrder without an amount the payment of what its revision had due, even after a HoldCart. It is
+	// for the step of a saga, which can state no amount, and whose rejection cancels the charge.
+	PaysDue bool
 	// Resume makes the command do nothing but complete the order's pending change.
 	Resume bool
 	// Done is set when the command is sent again after its pending steps have run; it then equals PendingSteps.Fence.

@@ -29,7 +29,7 @@ func TestCodesAreForwarded(t *testing.T) {
 	ttl := durationpb.New(time.Hour)
 	for i := range orders {
 		order, attributes := fmt.Sprint("o", i), map[string]string{"customer": fmt.Sprint("c", i)}
-		cart := []*cofferv1.CartBenefit{{BenefitKey: "a", Code: "save20", AmountMinor: 1}, {BenefitKey: "b", Code: "save 30", AmountMinor: 1}}
+		cart := []*cofferv1.CartBenefit{{BenefitKey: "a", Code: "save20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}, {BenefitKey: "b", Code: "save 30", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}}
 		if _, err := c.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{OrderId: order, Revision: 1, Currency: "BRL", Ttl: ttl, Attributes: attributes, Benefits: cart}); err != nil {
 			t.Fatal(err)
 		}

@@ -22,6 +22,25 @@ func runCommit(c call) (ledger.Result, error) {
 	}
 }
 
+// checkOmitted rejects a CommitOrder that says too little about its payment.
+func checkOmitted(c call) *ledger.Rejection {
+	if c.command.Op != ledger.OpCommitOrder || c.command.Omitted == "" {
+		return nil
+	}
+	m := successMessage(c.History, c.command)
+
+	// This reports no payment. It only spends what a paid revision still lacks.
+	onlyCollects := m.Anonymous && !c.command.Order.Paid && c.History.IsBought(m.Revision)
+
+	// A saga states no amount, and needs no revision while the order has had only one.
+	isUnambiguous := c.command.Order.PaysDue && len(c.History.Revisions) == 1
+
+	if onlyCollects || isUnambiguous {
+		return nil
+	}
+	return c.History.CheckStated(m, c.command.Omitted)
+}
+
 // amountOf returns the amount that a CommitOrder states for the given revision.
 func amountOf(c *ledger.Command, number uint64) revision.Amount {
 	return revision.AmountOf(c.Order.Amount, c.Order.Currency, number)

@@ -28,6 +28,7 @@
 // Each rule has its examples in testdata, in the script of its name. Those about payments are listed in package revision.
 //
 //   - retry: A revision's number is used once, and its retry gets the same answer. (checkRetry, useUp)
+//   - omitted-fields: A hold needs its revision, the types of its codes and its prices. (beginHold)
 //   - amounts: Amounts exclude refunds, and cannot fall below what was paid. (amount, checkAmount, isAmbiguous)
 //   - paid-benefit: A paid benefit keeps its budget and code, and stays if it is omitted. (checkSameSource, cost)
 //   - shared-total: Up-to benefits share a total in the order given. (shareOfTotal)

@@ -18,7 +18,7 @@ func beginHold(c call) (_ *Change, err error) {
 	if !isNewRevision(c) {
 		return nil, asError(checkRetry(c))
 	}
-	if r := checkUnpaid(c); r != nil {
+	if r := cmp.Or(ledger.RefuseOmittedInHold(c.command.Omitted, c.Revision), checkUnpaid(c)); r != nil {
 		return nil, r
 	}
 

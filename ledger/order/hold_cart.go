@@ -59,6 +59,8 @@ func checkCartCommit(c call) *ledger.Rejection {
 		return nil
 	case request.Revision == 0:
 		return ledger.Invalid("revision", "unset", "the revision that the customer has paid for", required)
+	case request.PaysDue:
+		return nil
 	case request.Amount == nil:
 		return ledger.Invalid("amount_minor", "unset", "the amount that was charged, or 0", required)
 	case *request.Amount > 0 && !request.Paid:

@@ -58,7 +58,10 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 		return cmd, invalid("with.paid", "true", "with commit_order, or hold_order and confirm", "requires a step that commits")
 	}
 	if cmd.Op == ledger.OpCommitOrder {
-		cmd.ID, cmd.Order.Paid = c.StepKey(), r.Paid
+		cmd.ID, cmd.Order.Paid, cmd.Order.PaysDue = c.StepKey(), r.Paid, true
+		if cmd.Order.Revision == 0 {
+			cmd.Omitted = ledger.OmitsRevision
+		}
 	}
 	if cmd.Op != ledger.OpHoldOrder {
 		return cmd, nil

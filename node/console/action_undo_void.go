@@ -40,7 +40,7 @@ func (v *visit) undoVoidRequest(w *cofferv1.Wallet) (*cofferv1.UndoVoidRequest, 
 		badAmount = formError("The amount must be more than 0. Leave it empty to undo the void of the whole grant.")
 	}
 
-	m.AmountMinor = amount
+	m.AmountMinor = &amount
 	return m, cmp.Or(badAmount, badReason)
 }
 

@@ -82,7 +82,7 @@ func (v *visit) confirmTakeBack() (*confirmation, error) {
 func (v *visit) takeBackRequest(grant string) (*cofferv1.VoidGrantRequest, error) {
 	m, err := v.fundRequest()
 	return &cofferv1.VoidGrantRequest{
-		Wallet: m.GetBudget(), Grant: grant, AmountMinor: m.GetAmountMinor(), IdempotencyKey: m.GetIdempotencyKey(),
+		Wallet: m.GetBudget(), Grant: grant, AmountMinor: new(m.GetAmountMinor()), IdempotencyKey: m.GetIdempotencyKey(),
 		IntoDebt: v.arg("spent") == spentBecomeDebt,
 	}, err
 }

@@ -27,7 +27,7 @@ func (s *till) holdSofa(order string) {
 
 func (s *till) sellSofa() {
 	s.holdSofa("sofa")
-	s.pay("sofa", "pi_sofa")
+	s.payTotal("sofa", "pi_sofa", 100_000)
 	s.catchUp()
 }
 
@@ -272,7 +272,7 @@ func TestListsOfOrdersNameGuests(t *testing.T) {
 			Lines: []*cofferv1.PricedLine{{LineId: "<i>sofa</i>", PriceMinor: new(int64(1000))}},
 		}))
 	}
-	s.pay("owes", "pi_1")
+	s.payTotal("owes", "pi_1", 1000)
 	s.must(s.api.RefundOrder(t.Context(), &cofferv1.RefundOrderRequest{OrderId: "owes", RefundId: "r", GoodwillMinor: 100}))
 	s.must(s.api.CommitOrder(t.Context(), &cofferv1.CommitOrderRequest{
 		OrderId: "unpaid", Revision: 1, AmountMinor: new(int64), CollectByTime: timestamppb.New(s.Now().Add(time.Hour)),

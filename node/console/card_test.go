@@ -39,7 +39,7 @@ func TestCardsPageAddsUp(t *testing.T) {
 	d.must(card, err)
 	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "card", AmountMinor: new(int64(6000)), Currency: "BRL"}))
 	d.must(d.api.Refund(ctx, &cofferv1.RefundRequest{JobId: "j", RefundId: "r", AmountMinor: 3000}))
-	d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "card", Grant: "order-77", IdempotencyKey: "v", AmountMinor: 500}))
+	d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "card", Grant: "order-77", IdempotencyKey: "v", AmountMinor: new(int64(500))}))
 
 	const account = "Face value at a price of 80.00 BRL 100.00 − Spent, before refunds 60.00 + Refunded 30.00 − Expired 0.00 − Voided or transferred 5.00 Left 65.00"
 	for _, path := range []string{"code?id=" + card.GetCodeId(), "wallet?id=card", "search?q=order-77"} {

@@ -55,7 +55,7 @@ func TestRefusedCartAndNewCode(t *testing.T) {
 	cart := func(order string) error {
 		_, err := shop.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
 			OrderId: order, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"customer": "c-1"},
-			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", AmountMinor: 500}},
+			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 		})
 		return err
 	}

@@ -178,7 +178,7 @@ func (p *planter) plantOrders() {
 	p.call("ReservationService/Release", `"order_id":"a-3","benefit_key":"b"`)
 
 	p.call("ReservationService/HoldOrder", `"order_id":"a-plain","revision":1,"lines":[{"line_id":"a","price_minor":9}],`+held)
-	p.call("ReservationService/CommitOrder", `"order_id":"a-plain","paid":true,"payment_id":"a-pay"`)
+	p.call("ReservationService/CommitOrder", `"order_id":"a-plain","revision":1,"amount_minor":9,"paid":true,"payment_id":"a-pay"`)
 	p.call("ReservationService/RefundOrder", `"order_id":"a-plain","refund_id":"sorry","goodwill_minor":1`)
 	p.call("ReservationService/ReversePayment", `"order_id":"a-plain","reversal_id":"dispute","payment_id":"a-pay",
 		"wallets":"REVERSAL_WALLETS_KEEP"`)

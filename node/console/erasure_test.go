@@ -19,7 +19,7 @@ func TestEraseCustomer(t *testing.T) {
 	_, err := shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 		OrderId: "o-1", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 		Attributes: map[string]string{"customer": "c-1", "email": "zq9x@example.com"},
-		Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", AmountMinor: 500}},
+		Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 	})
 	wantReason(t, "", err)
 	advance := func() {

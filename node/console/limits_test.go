@@ -27,7 +27,7 @@ func TestManageMembersCaps(t *testing.T) {
 
 	many := &cofferv1.UpdateLimitRequest{Limit: "burst"}
 	for n := range 300 {
-		many.Exceptions = append(many.Exceptions, &cofferv1.LimitException{Attributes: map[string]string{"member": fmt.Sprintf("m%03d", n)}})
+		many.Exceptions = append(many.Exceptions, &cofferv1.LimitException{Attributes: map[string]string{"member": fmt.Sprintf("m%03d", n)}, Max: new(int64)})
 	}
 	if _, err := w.client(b.at, "").UpdateLimit(t.Context(), many); err != nil {
 		t.Fatal(err)

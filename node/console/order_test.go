@@ -92,6 +92,12 @@ func (s *till) pay(order, payment string) {
 	s.must(s.api.CommitOrder(context.Background(), &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: payment, Paid: true}))
 }
 
+// payTotal is like pay for an order with a total.
+func (s *till) payTotal(order, payment string, amount int64) {
+	commit := &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: payment, AmountMinor: &amount, Paid: true}
+	s.must(s.api.CommitOrder(context.Background(), commit))
+}
+
 func (s *till) wantRefunded(budget string, want int64) {
 	s.Helper()
 	if got := s.Totals(storetest.Budget(budget)).Reversed; got != want {
@@ -283,7 +289,7 @@ func TestSearchFindsAnAddressInAnyCase(t *testing.T) {
 	s, b := openTill(t)
 	_, err := s.hold("refused", 1, "ana@EXAMPLE.com", discount("coupon", 99_000))
 	wantReason(t, ledger.InsufficientBudget, err)
-	_, err = s.hold("badcode", 1, "ana@EXAMPLE.com", &cofferv1.CartBenefit{BenefitKey: "c", Code: "NOPE", AmountMinor: 1})
+	_, err = s.hold("badcode", 1, "ana@EXAMPLE.com", &cofferv1.CartBenefit{BenefitKey: "c", Code: "NOPE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1})
 	wantReason(t, ledger.CodeRefused, err)
 	s.must(s.hold("other", 1, "bo@example.com", discount("coupon", 100)))
 	s.catchUp()
@@ -303,7 +309,7 @@ func TestErasureReachesTheAddressOfARefusedOrder(t *testing.T) {
 		_, err := w.client(b.at, "").HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
 			OrderId: "o-1", Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
 			Attributes: map[string]string{"customer": "c-1", "email": "Zq9x@example.com"},
-			Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "NOPE", AmountMinor: 500}},
+			Benefits:   []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "NOPE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 		})
 		wantReason(t, ledger.CodeRefused, err)
 		w.catchUp()

@@ -153,7 +153,7 @@ func TestReasonsAreShownUntilErased(t *testing.T) {
 	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: wallet, AmountMinor: new(int64(1)), Currency: "BRL"}))
 	voidByShownName := func(key string) {
 		grant := d.wallet(wallet).GetGrants()[0].GetGrant()
-		d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: wallet, Grant: grant, AmountMinor: 1, IdempotencyKey: key}))
+		d.must(d.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: wallet, Grant: grant, AmountMinor: new(int64(1)), IdempotencyKey: key}))
 	}
 	voidByShownName("before")
 	d.b.fill(d.b.open("move-credits?id="+wallet), "into", "bob", "amount", "1", "reason", anasStreet).has(t, "The credits were transferred.")

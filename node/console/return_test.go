@@ -27,7 +27,7 @@ func (s *till) sellLined() {
 		Lines:      []*cofferv1.PricedLine{{LineId: "shoes", PriceMinor: new(int64(6000))}, {LineId: "socks", Quantity: 2, PriceMinor: new(int64(4000))}},
 		Benefits:   []*cofferv1.CartBenefit{discount("coupon", 1000), {BenefitKey: "card", Wallet: "card-1", AmountMinor: 5000}},
 	}))
-	s.pay("lined", "pi_9")
+	s.payTotal("lined", "pi_9", 4000)
 }
 
 // returnSock makes that order owe 8.00.
@@ -122,8 +122,8 @@ func TestOnlyRolesThatGrantGiveStoreCredit(t *testing.T) {
 	o := newOffice(t)
 	o.do("operator",
 		`CreditService/CreateWallet {"wallet":"w","currency":"BRL"}`,
-		`ReservationService/HoldOrder {"order_id":"o","currency":"BRL","lines":[{"line_id":"a","price_minor":1000}]}`,
-		`ReservationService/CommitOrder {"order_id":"o","paid":true,"payment_id":"made-up"}`,
+		`ReservationService/HoldOrder {"order_id":"o","revision":1,"currency":"BRL","lines":[{"line_id":"a","price_minor":1000}]}`,
+		`ReservationService/CommitOrder {"order_id":"o","revision":1,"amount_minor":1000,"paid":true,"payment_id":"made-up"}`,
 		`ReservationService/RefundOrder {"order_id":"o","refund_id":"r","everything":true}`)
 
 	var granting []string

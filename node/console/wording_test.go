@@ -88,7 +88,7 @@ func TestOrderHistory(t *testing.T) {
 
 	_, err := shop.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 		OrderId: "o-2", Revision: 1, Currency: "BRL", Ttl: hour, Attributes: map[string]string{"customer": "c-1"},
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", AmountMinor: 500}},
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: "SAVE20", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 500}},
 	})
 	wantReason(t, ledger.LimitReachedCode, err)
 	w.catchUp()
@@ -181,7 +181,7 @@ func TestWalletsAreNotCalledBudgets(t *testing.T) {
 		})
 	}
 	quote := &cofferv1.Quote{Lines: []*cofferv1.QuoteLine{{LineId: "hat", Quantity: 1, AmountMinor: 500}}}
-	card := &cofferv1.CartBenefit{BenefitKey: "gift", Code: code, AmountMinor: 500, Quote: quote}
+	card := &cofferv1.CartBenefit{BenefitKey: "gift", Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 500, Quote: quote}
 	credit := &cofferv1.CartBenefit{BenefitKey: "credit", Wallet: "credit", AmountMinor: 100}
 
 	w.must(hold("o-1", 1, card, credit))

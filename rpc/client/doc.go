@@ -8,7 +8,7 @@
 // the command again or call [Client.Resolve].
 //
 // A retry returns the order as it is now, which can differ from the first response. The key of [Client.HoldOrder] is
-// its revision, so always set one.
+// its revision.
 //
 // A retry after a timeout uses a new connection, so that a load balancer can choose another node.
 //

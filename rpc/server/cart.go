@@ -45,6 +45,10 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 
 // HoldCart prices a cart, and holds its discounts, gift cards and store credit as a revision of its order.
 func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest) (res *cofferv1.HoldCartResponse, err error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	cart, r := pricing.New(m)
 	if r != nil {
 		return nil, r

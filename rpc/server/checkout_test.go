@@ -120,7 +120,7 @@ func (s *sale) DoAll(ctx context.Context, cmds []ledger.Command) []ledger.Reply 
 func saleCart(order int) *cofferv1.HoldOrderRequest {
 	return &cofferv1.HoldOrderRequest{
 		OrderId: fmt.Sprint(order), Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Hour),
-		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "code", Code: "SALE", AmountMinor: 1}},
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "code", Code: "SALE", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}},
 	}
 }
 

@@ -12,6 +12,10 @@ import (
 )
 
 func (s *couponService) UpdateCode(ctx context.Context, m *cofferv1.UpdateCodeRequest) (*cofferv1.UpdateCodeResponse, error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	change, r := convert.CodeChangeOf(m)
 	if r != nil {
 		return nil, r

@@ -125,7 +125,10 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
-	o, err := s.runChargeCommand(ctx, convert.ChargeOf(tenantOf(ctx), m))
+	c := convert.ChargeOf(tenantOf(ctx), m)
+	markOmitted(ctx, s.store, m, &c)
+
+	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +168,10 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 }
 
 func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
-	o, err := s.runChargeCommand(ctx, convert.SettleOf(tenantOf(ctx), m))
+	c := convert.SettleOf(tenantOf(ctx), m)
+	markOmitted(ctx, s.store, m, &c)
+
+	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {
 		return nil, err
 	}

@@ -55,6 +55,10 @@ func priceWarning(ignored bool) string {
 }
 
 func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	w, res, err := changeWallet(ctx, s, m, convert.VoidGrantOf)
 	if err != nil {
 		return nil, err
@@ -63,6 +67,10 @@ func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequ
 }
 
 func (s *creditService) UndoVoid(ctx context.Context, m *cofferv1.UndoVoidRequest) (*cofferv1.UndoVoidResponse, error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	w, res, err := changeWallet(ctx, s, m, convert.UndoVoidOf)
 	if err != nil {
 		return nil, err

@@ -24,6 +24,9 @@ func (s *importService) ImportRecords(ctx context.Context, m *cofferv1.ImportRec
 		if r == nil && message.GetCode() != nil {
 			r = checkBudget(record.Code.Budget)
 		}
+		if r == nil {
+			r = checkAmounts(ctx, s.store, message.GetBalance())
+		}
 		if r != nil {
 			res.Results[i] = convert.ImportResultMessage(&store.Imported{Rejection: r})
 			continue

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/limits"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -10,11 +11,16 @@ import (
 )
 
 type limitService struct {
+	store   *store.Store
 	limits  *limits.Limits
 	sharing sharing
 }
 
 func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitRequest) (*cofferv1.CreateLimitResponse, error) {
+	if r := checkAmounts(ctx, s.store, m.GetLimit()); r != nil {
+		return nil, r
+	}
+
 	l, r := convert.LimitOf(tenantOf(ctx), m.GetLimit())
 	if r != nil {
 		return nil, r
@@ -27,6 +33,10 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 }
 
 func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitRequest) (*cofferv1.UpdateLimitResponse, error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	c := limits.Change{Max: m.Max, Paused: m.Paused, AlertOnSpend: m.AlertOnSpend, Exceptions: convert.ExceptionsOf(m.GetExceptions())}
 	if m.Alerts != nil {
 		c.AlertPercents = new(convert.AlertPercentsOf(m.GetAlerts().GetPercents()))

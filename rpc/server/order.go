@@ -21,6 +21,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 	if r := callerFrom(ctx).checkFromCart(&c); r != nil {
 		return nil, r
 	}
+	markOmitted(ctx, s.store, m, &c)
 
 	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
@@ -32,6 +33,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 // CommitOrder spends the holds of a revision, and returns the order with its verdict. It never waits at the gate.
 func (s *reservationService) CommitOrder(ctx context.Context, m *cofferv1.CommitOrderRequest) (*cofferv1.CommitOrderResponse, error) {
 	c := convert.CommitOrderOf(tenantOf(ctx), m)
+	markOmitted(ctx, s.store, m, &c)
 
 	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {

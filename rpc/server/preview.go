@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -56,7 +57,10 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		}
 	}
 	gateAmendment(s.store, &c)
-	if r := by.checkFromCart(&c); r != nil {
+	markOmittedInCommand(ctx, s.store, m.GetCommand(), &c)
+
+	r = cmp.Or(by.checkFromCart(&c), checkAmounts(ctx, s.store, m.GetVoidGrant()), checkAmounts(ctx, s.store, m.GetUndoVoid()))
+	if r != nil {
 		return c, r
 	}
 	return c, nil

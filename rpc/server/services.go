@@ -56,7 +56,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 
 // registerCampaignServices registers the services of limits, codes and imports.
 func (s *Server) registerCampaignServices(deps *Deps, m *metrics, rules rules) {
-	cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{limits: deps.Store.Limits, sharing: sharing{deps.Sharing}})
+	cofferv1connect.RegisterLimitServiceHandler(s.rpc, &limitService{store: deps.Store, limits: deps.Store.Limits, sharing: sharing{deps.Sharing}})
 	cofferv1connect.RegisterImportServiceHandler(s.rpc, &importService{store: deps.Store})
 
 	cofferv1connect.RegisterCouponServiceHandler(s.rpc, &couponService{

@@ -169,6 +169,73 @@ func TestUnderpaidOrderDoesNotShip(t *testing.T) {
 	st.Audit()
 }
 
+// The customer pays the 90.00 of a cart, which another tab then raises from 100.00 to 1,000.00.
+func TestCommitOfAnOrderWithATotal(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		fromCart bool
+		totals   []int64
+		with     string
+		ships    uint64 // the revision, or 0 if the step is rejected
+	}{
+		"a cart":                     {true, []int64{10_000}, `{"revision":1,"paid":true}`, 1},
+		"a cart, before its payment": {true, []int64{10_000}, `{"revision":1}`, 1},
+		"the first of two carts":     {true, []int64{10_000, 100_000}, `{"revision":1,"paid":true}`, 1},
+		"either of two carts":        {true, []int64{10_000, 100_000}, `{"paid":true}`, 0},
+		"the first of two revisions": {false, []int64{10_000, 100_000}, `{"revision":1,"paid":true}`, 1},
+		"either of two revisions":    {false, []int64{10_000, 100_000}, `{"paid":true}`, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			st := storetest.New(t)
+			budget(st)
+
+			var shop sagas.Executor
+			n := newNode(t, st, &services{}, func(next sagas.Executor) sagas.Executor {
+				shop = orders.New(next, st.Store)
+				return shop
+			})
+			do := func(c ledger.Command) ledger.Bill {
+				reply := shop.DoAll(t.Context(), []ledger.Command{c})[0]
+				if reply.Err != nil {
+					t.Fatal(reply.Err)
+				}
+				return reply.Result.Order.Bill
+			}
+
+			for _, total := range test.totals {
+				coupon := ledger.CartBenefit{Key: "coupon", Budget: storetest.Budget("SPRING"), Amount: 1000, Currency: "BRL"}
+				do(ledger.Command{
+					Op: ledger.OpHoldOrder, Key: ledger.OrderKey{Tenant: tenant, Order: "o"}, TTL: storetest.Reserve("", "", 0).TTL,
+					Order: &ledger.OrderCommand{FromCart: test.fromCart, Total: &total, Currency: "BRL", Benefits: []ledger.CartBenefit{coupon}},
+				})
+			}
+
+			steps := `{"name":"x","steps":[{"name":"pay","command":"commit_order","with":` + test.with + `}]}`
+			if _, _, err := n.Start(t.Context(), request(t, "o", steps)); err != nil {
+				t.Fatal(err)
+			}
+
+			wantStatus, wantVerdict := saga.Completed, ledger.VerdictShip
+			if test.ships == 0 {
+				wantStatus, wantVerdict = saga.Compensated, ledger.VerdictUnpaid
+			}
+			if s := n.finish(t, st, "o"); s.Status() != wantStatus {
+				t.Errorf("the saga is %s, want %s\n%s", s.Status(), wantStatus, story(s))
+			}
+
+			bill := do(ledger.ResumeOrder(tenant, "o"))
+			if bill.Verdict != wantVerdict {
+				t.Errorf("verdict = %d, want %d", bill.Verdict, wantVerdict)
+			}
+			if bill.Revision != test.ships {
+				t.Errorf("revision %d is paid, want %d", bill.Revision, test.ships)
+			}
+			st.Audit()
+		})
+	}
+}
+
 func TestCancelledCommitLeavesATotalUnpaid(t *testing.T) {
 	t.Parallel()
 	st, to := storetest.New(t), &services{}

@@ -39,12 +39,11 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 	return l
 }
 
-// checkCart rejects a success that says neither which cart of a HoldCart was paid, nor how much. The customer may have paid
-// 100 in one tab, and would get the 200 of another. With an amount, such an order is underpaid.
-func (l *listener) checkCart(f *fact.Fact) error {
+// checkStated rejects a new success that says too little about the payment of an order with a total.
+func (l *listener) checkStated(f *fact.Fact) error {
 	m, ofOrder := f.Message()
-	isVague := f.Kind == fact.PaymentSucceeded && f.Revision == 0 && f.Amount == nil
-	if !ofOrder || !isVague {
+	omitted := ledger.OmittedOfPayment(f.Revision, f.Amount, f.Ref)
+	if !ofOrder || f.Kind != fact.PaymentSucceeded || omitted == "" || f.Resent {
 		return nil
 	}
 
@@ -56,11 +55,14 @@ func (l *listener) checkCart(f *fact.Fact) error {
 		return err
 	}
 
-	current := o.History.Current()
-	if current == nil || !current.FromCart || o.History.Payment(m.ID) != nil {
+	r := o.History.CheckStated(m, omitted)
+	if r == nil {
 		return nil
 	}
-	return ledger.Invalid("revision", "unset", "the revision that the customer has paid for", "is required, because HoldCart has made the order's revision")
+	if r.Field == ledger.OmitsPaymentID {
+		r.Field = "reference_id"
+	}
+	return r
 }
 
 // load waits for an order on first use.

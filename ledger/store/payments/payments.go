@@ -47,7 +47,15 @@ type Key struct{ Tenant, ID string }
 
 // StartPayment registers a payment before it is sent to the channel. The request must be normalized and valid.
 func (s *Store) StartPayment(ctx context.Context, r payment.Request) (payment.Change, error) {
-	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, func(view *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) { return view.Start(r) })
+	start := func(view *payment.View, _ *payment.Payment) (payment.Change, *ledger.Rejection) {
+		if isNew := view.Find(r.ID) == nil && !db.IsResent(ctx); isNew && view.History != nil {
+			if rej := view.History.CheckNamed(r.Revision); rej != nil {
+				return payment.Change{}, rej
+			}
+		}
+		return view.Start(r)
+	}
+	return s.decidePayment(ctx, Key{r.Tenant, r.ID}, &r, start)
 }
 
 // ReportPayment applies a status report for a payment or one of its refunds.

@@ -33,7 +33,7 @@ func TestCampaignKnowsWhatItHasSold(t *testing.T) {
 	// The store has the campaigns spring and vip, and Ann has paid the order "earlier" with spring.
 	d := newOrderDesk(t, openSaved(t, "format7-sale"))
 	edit := func(id string, campaigns ...string) {
-		cart := shoeCart(id, nil, campaigns...)
+		cart := shoeCart(t.Context(), d.api, id, nil, campaigns...)
 		cart.Lines = append(cart.Lines, &cofferv1.PricedLine{LineId: "hat", Quantity: 1, PriceMinor: new(int64(50))})
 		o, err := d.api.HoldOrder(t.Context(), cart)
 		d.check(err)

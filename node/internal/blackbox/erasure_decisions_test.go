@@ -22,7 +22,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 	// also settles a further payment.
 	for _, customer := range []string{"ann", "bob"} {
 		id, text := "o-"+customer[:1], "lives in Road"+customer
-		held, err := o.client.HoldOrder(ctx, shoeCart(id, map[string]string{"customer": customer}))
+		held, err := o.client.HoldOrder(ctx, shoeCart(ctx, o.client, id, map[string]string{"customer": customer}))
 		o.must(nil, err)
 		payment := paymentOf(held)
 		payment.AmountMinor = new(int64(90))
@@ -40,7 +40,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		}
 		o.must(staff.as("carla").Approve(ctx, request.GetApprovalId(), request.GetVersion(), text))
 
-		o.must(o.client.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: id, AmountMinor: 10, Currency: "BRL", Channel: "bank"}))
+		o.must(o.client.StartPayment(ctx, &cofferv1.StartPaymentRequest{PaymentId: id, OrderId: id, Revision: 1, AmountMinor: 10, Currency: "BRL", Channel: "bank"}))
 		o.must(o.client.SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: id, Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: text}))
 	}
 

@@ -97,7 +97,7 @@ func anasReserve(order string, amount int64) *cofferv1.ReserveRequest {
 }
 
 func anasCart(order string, revision uint64, discount int64) *cofferv1.HoldOrderRequest {
-	r := cartWithCodes(revision, codeBenefit("coupon", "SAVE20", discount), codeBenefit("card", anasCard, 500))
+	r := cartWithCodes(revision, codeBenefit("coupon", "SAVE20", discount), cardBenefit("card", anasCard, 500))
 	r.OrderId, r.Attributes = order, anasAttributes()
 	return r
 }

@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // orderDesk sells shoes for 60 and socks for 40, through the API of a mall.
@@ -24,10 +26,10 @@ func newOrderDesk(t *testing.T, base *storetest.Store) orderDesk {
 	return orderDesk{financeDesk{m, newWorld(t, m.Store).client.ForTenant("t1")}}
 }
 
-// shoeCart returns a cart with a discount of 10 from each of the campaigns.
-func shoeCart(id string, attributes map[string]string, campaigns ...string) *cofferv1.HoldOrderRequest {
+// shoeCart returns the next revision of an order: a cart with a discount of 10 from each of the campaigns.
+func shoeCart(ctx context.Context, c *client.Client, id string, attributes map[string]string, campaigns ...string) *cofferv1.HoldOrderRequest {
 	cart := &cofferv1.HoldOrderRequest{
-		OrderId: id, Currency: "BRL", Attributes: attributes, Ttl: durationpb.New(time.Hour),
+		OrderId: id, Revision: nextRevision(ctx, c, id), Currency: "BRL", Attributes: attributes, Ttl: durationpb.New(time.Hour),
 		Lines: []*cofferv1.PricedLine{{LineId: "shoes", Quantity: 1, PriceMinor: new(int64(60))}, {LineId: "socks", Quantity: 1, PriceMinor: new(int64(40))}},
 	}
 	for i, campaign := range campaigns {
@@ -45,7 +47,7 @@ func paymentOf(o *cofferv1.Order) *cofferv1.CommitOrderRequest {
 
 func (d orderDesk) hold(id, customer string, campaigns ...string) *cofferv1.Order {
 	d.t.Helper()
-	o, err := d.api.HoldOrder(d.t.Context(), shoeCart(id, map[string]string{"customer": customer}, campaigns...))
+	o, err := d.api.HoldOrder(d.t.Context(), shoeCart(d.t.Context(), d.api, id, map[string]string{"customer": customer}, campaigns...))
 	d.check(err)
 	d.Clock.Advance(time.Second)
 	return o
@@ -118,7 +120,7 @@ func TestPaidOrdersAreListed(t *testing.T) {
 	d.hold("dropped", "bob", "spring")
 	d.pay(d.hold("dropped", "ann"))
 	d.returnSocks("coupon")
-	d.check(lastError(d.api.HoldOrder(t.Context(), shoeCart("plain", map[string]string{"store": "rio"})))) // an edit keeps the customer
+	d.check(lastError(d.api.HoldOrder(t.Context(), shoeCart(t.Context(), d.api, "plain", map[string]string{"store": "rio"})))) // an edit keeps the customer
 	d.follow()
 
 	const earlier, later = "coupon ann 60 6 36, plain ann 100 0 0", "dropped ann 100 0 0, passed-on bob 100 10 0"
@@ -187,7 +189,7 @@ func TestAbandonedCartIsDeleted(t *testing.T) {
 		d.hold(fmt.Sprint("gone-", i), "ann")
 	}
 	d.check(lastError(d.api.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: "gone-1"})))
-	_, err := d.api.HoldOrder(ctx, shoeCart("gone-refused", nil, "empty"))
+	_, err := d.api.HoldOrder(ctx, shoeCart(ctx, d.api, "gone-refused", nil, "empty"))
 	d.expect("the hold of an empty campaign", rpcDetail(err).GetReason(), "INSUFFICIENT_BUDGET")
 	d.hold("gone-refused", "ann")
 
@@ -278,17 +280,17 @@ func TestErasureReachesOrdersWithoutABenefit(t *testing.T) {
 				return &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "r", GoodwillMinor: 5, Reason: "lost at " + marker + " road"}
 			}
 			buy := func(id string, attributes map[string]string) {
-				o, err := w.client.HoldOrder(ctx, shoeCart(id, attributes))
+				o, err := w.client.HoldOrder(ctx, shoeCart(ctx, w.client, id, attributes))
 				w.must(nil, err)
 				w.must(w.client.CommitOrder(ctx, paymentOf(o)))
 				w.must(w.client.RefundOrder(ctx, goodwill(id)))
 			}
 
 			buy("plain", map[string]string{"customer": ana, "phone": "phone-" + marker, "till": "t-7"})
-			w.must(w.client.HoldOrder(ctx, shoeCart("open", anasAttributes())))
-			w.must(w.client.HoldOrder(ctx, shoeCart("logged-out", anasAttributes(), "SPRING")))
+			w.must(w.client.HoldOrder(ctx, shoeCart(ctx, w.client, "open", anasAttributes())))
+			w.must(w.client.HoldOrder(ctx, shoeCart(ctx, w.client, "logged-out", anasAttributes(), "SPRING")))
 			buy("logged-out", map[string]string{"address": "mobile-" + marker})
-			w.must(w.client.HoldOrder(ctx, shoeCart("cys", map[string]string{"customer": "cy", "till": "t-7"})))
+			w.must(w.client.HoldOrder(ctx, shoeCart(ctx, w.client, "cys", map[string]string{"customer": "cy", "till": "t-7"})))
 
 			w.followIndex()
 			w.store.Clock.Advance(72 * time.Hour)
@@ -319,7 +321,7 @@ func TestSizeOfAnOrderWithoutABenefit(t *testing.T) {
 	d := newOrderDesk(t, storetest.New(t))
 	uuid := func(n int) string { return fmt.Sprintf("%036d", n) }
 
-	o, err := d.api.HoldOrder(t.Context(), shoeCart(uuid(1), map[string]string{"customer": uuid(2), "address": "203.0.113.17"}))
+	o, err := d.api.HoldOrder(t.Context(), shoeCart(t.Context(), d.api, uuid(1), map[string]string{"customer": uuid(2), "address": "203.0.113.17"}))
 	d.check(err)
 	payment := paymentOf(o)
 	payment.PaymentId = uuid(3)

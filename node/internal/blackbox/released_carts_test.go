@@ -60,7 +60,7 @@ func (w release) finishPlans() {
 func (w release) holdStory(order string, revision uint64, coupon, card int64) error {
 	req := cartWithCodes(revision, codeBenefit("coupon", storyShared, coupon))
 	if card > 0 {
-		req.Benefits = append(req.Benefits, codeBenefit("card", storyCard, card))
+		req.Benefits = append(req.Benefits, cardBenefit("card", storyCard, card))
 	}
 	req.OrderId, req.Attributes["customer"], req.Ttl = order, order, durationpb.New(48*time.Hour)
 	return lastError(w.client.HoldOrder(w.Context(), req))

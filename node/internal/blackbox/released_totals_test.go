@@ -77,7 +77,7 @@ var pricedHistories = []struct {
 	{
 		name: "total-registered",
 		before: func(o pricedOrder) {
-			o.pay(o.paymentID("p-1"), o.id, func(r *cofferv1.StartPaymentRequest) { r.AmountMinor = 40 })
+			o.pay(o.paymentID("p-1"), o.id, func(r *cofferv1.StartPaymentRequest) { r.Revision, r.AmountMinor = 1, 40 })
 			o.report(o.paymentID("p-1"), "", succeeded)
 			o.refundPart()
 		},
@@ -173,15 +173,18 @@ func (o pricedOrder) hold(revision uint64, total int64) {
 		Attributes: map[string]string{"customer": o.id},
 		Benefits: []*cofferv1.CartBenefit{
 			{BenefitKey: "coupon", Budget: "TOTALS", AmountMinor: 10},
-			codeBenefit("gift", pricedCard, 50),
+			cardBenefit("gift", pricedCard, 50),
 		},
 	}))
 }
 
 func (o pricedOrder) commit(payment string, amount int64) *cofferv1.Order {
 	o.Helper()
+	current, err := o.client.GetOrder(o.Context(), &cofferv1.GetOrderRequest{OrderId: o.id})
+	o.must(nil, err)
+
 	res, err := o.client.CommitOrder(o.Context(), &cofferv1.CommitOrderRequest{
-		OrderId: o.id, PaymentId: o.paymentID(payment), Paid: true, AmountMinor: &amount,
+		OrderId: o.id, Revision: current.GetOrder().GetRevision(), PaymentId: o.paymentID(payment), Paid: true, AmountMinor: &amount,
 	})
 	o.must(nil, err)
 	return res

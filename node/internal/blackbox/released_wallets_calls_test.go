@@ -221,7 +221,7 @@ func (w storyWallet) extendCard(day string) {
 // holdOrder sends a cart that the wallet's gift card pays.
 func (w storyWallet) holdOrder(order string, revision uint64, amount int64) {
 	w.Helper()
-	cart := cartWithCodes(revision, codeBenefit("card", w.cardCode(), amount))
+	cart := cartWithCodes(revision, cardBenefit("card", w.cardCode(), amount))
 	cart.OrderId, cart.Ttl = w.id(order), durationpb.New(storyHold)
 	w.accepted(w.client.HoldOrder(w.Context(), cart))
 }

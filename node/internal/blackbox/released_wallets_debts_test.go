@@ -128,7 +128,7 @@ var debtHistories = []walletHistory{
 			w.grant("pack", 100, storyGrant{})
 			w.charge("a", 10)
 			w.void(&cofferv1.VoidGrantRequest{Grant: w.id("trial"), KeepSpent: true})
-			w.void(&cofferv1.VoidGrantRequest{Grant: w.id("bonus"), AmountMinor: 15})
+			w.void(&cofferv1.VoidGrantRequest{Grant: w.id("bonus"), AmountMinor: new(int64(15))})
 		},
 		april: func(w storyWallet) {
 			w.charge("b", 20)

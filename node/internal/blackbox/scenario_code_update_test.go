@@ -203,7 +203,7 @@ func TestCheckCodeOffersOnlyWhatAPausedCardHolds(t *testing.T) {
 		answered(w.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "w", Currency: "BRL"}))(w)
 		answered(w.client.Grant(ctx, &cofferv1.GrantRequest{Wallet: "w", AmountMinor: 500, Currency: "BRL", IdempotencyKey: "g"}))(w)
 		w.offerCode(&cofferv1.CreateCodeRequest{Budget: "w", Code: secretCode})
-		answered(w.client.HoldOrder(ctx, cartWithCodes(1, codeBenefit("a", secretCode, 100))))(w)
+		answered(w.client.HoldOrder(ctx, cartWithCodes(1, cardBenefit("a", secretCode, 100))))(w)
 		for _, want := range []int64{500, 100} {
 			req := &cofferv1.CheckCodeRequest{Code: secretCode, OrderId: "o", Attributes: map[string]string{"customer": "c"}}
 			if res := answered(w.client.CheckCode(ctx, req))(w); res.GetBalanceMinor() != want {

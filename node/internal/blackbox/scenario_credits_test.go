@@ -148,7 +148,7 @@ func TestStatementHasOneLinePerJob(t *testing.T) {
 		w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "metered", AmountMinor: new(int64(42))}))
 		w.ok(w.client.Charge(ctx, charge("late", 30)))
 		w.ok(w.client.Hold(ctx, holdJob("cached", 100)))
-		w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "cached"}))
+		w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "cached", AmountMinor: new(int64)}))
 		w.refused(lastError(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "cached"})), ledger.JobDelivered)
 		w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "late"}))
 		w.ok(w.client.Hold(ctx, holdJob("running", 100)))
@@ -158,7 +158,7 @@ func TestStatementHasOneLinePerJob(t *testing.T) {
 
 		w.expire(2 * time.Hour)
 		from := timestamppb.New(w.store.Now())
-		w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "running"})) // after the hold expired
+		w.ok(w.client.Settle(ctx, &cofferv1.SettleRequest{JobId: "running", AmountMinor: new(int64)})) // after the hold expired
 		w.ok(w.client.Refund(ctx, &cofferv1.RefundRequest{JobId: "metered", RefundId: "goodwill", AmountMinor: 2}))
 		w.statementIs(&cofferv1.StatementRequest{ByJob: true, FromTime: from}, "REFUND metered 2 = 430", "closing 430")
 	})

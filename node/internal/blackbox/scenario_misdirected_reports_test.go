@@ -24,7 +24,7 @@ func TestMisdirectedReportOpensACase(t *testing.T) {
 			return err
 		}
 	}
-	paid := func(eu, _ *askingRegion) { eu.succeeds(nil, pay(1, nil)(eu)) }
+	paid := func(eu, _ *askingRegion) { eu.succeeds(nil, pay(1, new(int64(9900)))(eu)) }
 
 	for name, report := range map[string]struct {
 		before func(eu, us *askingRegion)
@@ -34,7 +34,7 @@ func TestMisdirectedReportOpensACase(t *testing.T) {
 		"payment of a misdirected empty cart": {func(eu, us *askingRegion) {
 			us.succeeds(us.client.HoldOrder(us.Context(), pricedCart(2)))
 			eu.succeeds(eu.client.HoldOrder(eu.Context(), pricedCart(2)))
-		}, pay(2, nil)},
+		}, pay(2, new(int64(10000)))},
 		"refund": {paid, func(r *askingRegion) error {
 			_, err := r.client.RefundOrder(r.Context(), &cofferv1.RefundOrderRequest{
 				OrderId: "o-1", RefundId: "r-1", PaymentId: "p-1", Everything: true,

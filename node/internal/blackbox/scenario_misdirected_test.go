@@ -118,7 +118,7 @@ func cartFrom(home string, revision uint64, benefits ...*cofferv1.CartBenefit) *
 var (
 	springCoupon = &cofferv1.CartBenefit{BenefitKey: "coupon", Budget: "SPRING", AmountMinor: 100}
 	cardByWallet = &cofferv1.CartBenefit{BenefitKey: "card", Wallet: "card", AmountMinor: 100}
-	cardByCode   = &cofferv1.CartBenefit{BenefitKey: "card", Code: foreignCard, AmountMinor: 100}
+	cardByCode   = &cofferv1.CartBenefit{BenefitKey: "card", Code: foreignCard, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 100}
 	paidCommit   = &cofferv1.CommitOrderRequest{OrderId: "o-1", Revision: 1, PaymentId: "p-1", Paid: true}
 )
 
@@ -297,9 +297,11 @@ func TestWalletOfAnotherRegion(t *testing.T) {
 	ctx := t.Context()
 	eu.succeeds(nil, eu.sell("sale"))
 
+	var revision uint64
 	for _, card := range []*cofferv1.CartBenefit{cardByWallet, cardByCode} {
 		for _, home := range []string{"eu", ""} {
-			_, err := us.client.HoldOrder(ctx, cartFrom(home, 0, card))
+			revision++
+			_, err := us.client.HoldOrder(ctx, cartFrom(home, revision, card))
 			us.wantRejection(err, ledger.WrongRegion, "eu")
 		}
 	}
@@ -329,14 +331,14 @@ func TestOrderIsNotSentAfterItsCard(t *testing.T) {
 	eu, us := askingRegions(t)
 	eu.succeeds(nil, eu.sell("sale"))
 
-	_, err := us.client.HoldOrder(t.Context(), cartFrom("us", 0, springCoupon, cardByCode))
+	_, err := us.client.HoldOrder(t.Context(), cartFrom("us", 1, springCoupon, cardByCode))
 	us.wantRejection(err, ledger.CodeRefused, "eu")
 	if strings.Contains(err.Error(), foreignCard) {
 		t.Errorf("the error reveals the code: %v", err)
 	}
 
-	us.succeeds(us.client.HoldOrder(t.Context(), cartFrom("us", 0, springCoupon)))
-	_, err = us.client.HoldOrder(t.Context(), cartFrom("", 0, cardByWallet))
+	us.succeeds(us.client.HoldOrder(t.Context(), cartFrom("us", 2, springCoupon)))
+	_, err = us.client.HoldOrder(t.Context(), cartFrom("", 3, cardByWallet))
 	us.wantRejection(err, ledger.BudgetNotFound, "eu")
 }
 

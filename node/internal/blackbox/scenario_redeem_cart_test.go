@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
@@ -27,8 +28,18 @@ func cartWithCodes(revision uint64, benefits ...*cofferv1.CartBenefit) *cofferv1
 	}
 }
 
+// nextRevision returns the first revision that an order has not used.
+func nextRevision(ctx context.Context, c *client.Client, order string) uint64 {
+	known, _ := c.GetOrder(ctx, &cofferv1.GetOrderRequest{OrderId: order}) // nil before the first hold
+	return known.GetLastRevision() + 1
+}
+
 func codeBenefit(key, code string, amount int64) *cofferv1.CartBenefit {
-	return &cofferv1.CartBenefit{BenefitKey: key, Code: code, AmountMinor: amount}
+	return &cofferv1.CartBenefit{BenefitKey: key, Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: amount}
+}
+
+func cardBenefit(key, code string, amount int64) *cofferv1.CartBenefit {
+	return &cofferv1.CartBenefit{BenefitKey: key, Code: code, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: amount}
 }
 
 func TestCartRedeemsCodes(t *testing.T) {

@@ -292,7 +292,7 @@ func TestRestoredRegionGivesUpWhatItGaveOfALimit(t *testing.T) {
 	us, backup := testRegions[1], openRegions(t, 1, "eu")[0]
 	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
 	backup.limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
-	us.limit(&cofferv1.Limit{Limit: "first-50"})
+	us.limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64)})
 	for range 2 {
 		testRegions[0].poll()
 		us.poll()

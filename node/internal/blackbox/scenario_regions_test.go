@@ -370,7 +370,7 @@ func (l *testRegion) limit(limit *cofferv1.Limit) {
 func TestEverybodysLimitIsShared(t *testing.T) {
 	testRegions := openRegions(t, 1000, "eu", "us")
 	testRegions[0].limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64(50))})
-	testRegions[1].limit(&cofferv1.Limit{Limit: "first-50"})
+	testRegions[1].limit(&cofferv1.Limit{Limit: "first-50", Max: new(int64)})
 	accepted := map[string]int{}
 	for round := range 8 {
 		for _, l := range testRegions {

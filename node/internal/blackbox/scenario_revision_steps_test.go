@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -138,6 +139,10 @@ func (s *storyStep) parseBenefit(word string) *cofferv1.CartBenefit {
 		b.Wallet = name
 	case b.GetCode() == "":
 		b.Budget = name
+	case strings.HasPrefix(strings.ToUpper(b.GetCode()), "GIFT"):
+		b.CodeType = cofferv1.CodeType_CODE_TYPE_GIFT_CARD
+	default:
+		b.CodeType = cofferv1.CodeType_CODE_TYPE_COUPON
 	}
 	if len(parts) > 1 {
 		b.Quote = &cofferv1.Quote{}
@@ -167,7 +172,7 @@ func describeOrder(o *cofferv1.Order, err error) (string, error) {
 }
 
 func (s *storyStep) holdOrder() (string, error) {
-	req := cartWithCodes(s.revision)
+	req := cartWithCodes(cmp.Or(s.revision, nextRevision(s.Context(), s.client, s.order)))
 	req.OrderId, req.Net, req.UpToTotalMinor = s.order, s.given("net"), s.amountOf("total")
 	if s.given("address") {
 		req.Attributes["address"] = s.options["address"]

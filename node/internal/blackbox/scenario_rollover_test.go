@@ -102,7 +102,7 @@ func TestUsagePageCountsSpentGrants(t *testing.T) {
 	w.showsUsage(250, 1300)
 
 	part := voiding("upgrade", false)
-	part.AmountMinor = 100
+	part.AmountMinor = new(int64(100))
 	w.succeeds(w.client.VoidGrant(w.Context(), part))
 	w.showsUsage(150, 1200)
 

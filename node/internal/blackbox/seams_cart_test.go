@@ -58,7 +58,7 @@ func (w *world) checkout(budget, script string) {
 		var err error
 		switch args = append(args, "", ""); args[0] {
 		case "hold":
-			req := &cofferv1.HoldOrderRequest{OrderId: "o", Currency: "BRL", Ttl: durationpb.New(15 * time.Minute)}
+			req := &cofferv1.HoldOrderRequest{OrderId: "o", Revision: nextRevision(ctx, w.client, "o"), Currency: "BRL", Ttl: durationpb.New(15 * time.Minute)}
 			for _, l := range lines {
 				req.Benefits = append(req.Benefits, &cofferv1.CartBenefit{BenefitKey: l.GetBenefitKey(), Budget: budget, AmountMinor: l.GetAmountMinor()})
 			}

@@ -107,7 +107,7 @@ func TestRegionAdoptsTheChangesOfAllLimitsTogether(t *testing.T) {
 	}
 	for _, l := range regions {
 		for _, name := range names {
-			limit := &cofferv1.Limit{Limit: name, By: []string{"customer"}, Exceptions: []*cofferv1.LimitException{ending}}
+			limit := &cofferv1.Limit{Limit: name, By: []string{"customer"}, Max: new(int64), Exceptions: []*cofferv1.LimitException{ending}}
 			if _, err := l.client.CreateLimit(t.Context(), limit); err != nil {
 				t.Fatal(err)
 			}

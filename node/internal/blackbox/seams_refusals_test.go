@@ -77,7 +77,7 @@ func TestRefusalsCarryApprovalAddressAndLimits(t *testing.T) {
 		}
 		o.refused(lastError(o.as("shop").GetShares(t.Context(), &cofferv1.GetSharesRequest{Budget: "shared", SyncRegion: "us"})), ledger.PermissionDenied)
 
-		o.limited("limited", 1, &cofferv1.Limit{Limit: "none"})
+		o.limited("limited", 1, &cofferv1.Limit{Limit: "none", Max: new(int64)})
 		e = clientError(t, lastError(o.client.Reserve(t.Context(), reserveFor("limited", "o3", 1))))
 		got = o.postRefused(token, "Reserve", `{"order_id":"o4","benefit_key":"b","budget":"limited","amount_minor":1,"currency":"BRL","ttl":"60s"}`)
 		if len(e.Limits()) != 1 || len(got.Limits) != 1 || got.Limits[0].Limit != "none" || got.Limits[0].Left != "0" {

@@ -241,6 +241,8 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 		out["customer"] = "c-1"
 	case "ReversePayment":
 		out["reversal_id"], out["wallets"] = "back", "REVERSAL_WALLETS_KEEP"
+	case "HoldOrder":
+		out["revision"] = 2 // HoldCart has made the first
 	case "RefundOrder":
 		out["everything"] = true
 	case "ImportCodes":

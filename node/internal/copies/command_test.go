@@ -142,6 +142,8 @@ var usedBy = map[string][]ledger.Op{
 	"Order.Benefits.BudgetGuessed": ops("HOLD_ORDER"),
 	"Order.Benefits.Terms":         ops("HOLD_ORDER"),
 	"Order.RenewsLazily":           ops("HOLD_ORDER"),
+	"Order.PaysDue":                ops("COMMIT_ORDER"),
+	"Omitted":                      ops("HOLD_ORDER COMMIT_ORDER CHARGE SETTLE"),
 }
 
 // omission explains why a copy leaves out some fields.
@@ -189,6 +191,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget", ops("BREAKAGE"), "the command has no receipt"},
 			{"Correlation By Term CallerKey NeedsLive", nil, "a retry may come from another sender"},
 			{guesses, nil, "they describe a routing hint"},
+			{"Omitted Order.PaysDue", nil, "they only decide whether a new command is accepted"},
 			{"Step " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Amount TTL UpTo", ops("ADJUST"), "a step is fenced instead of compared"},
 			{codes, nil, "a code may be a secret, so CodeID stands for it"},
@@ -213,6 +216,7 @@ var commandCopies = map[string]commandCopy{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
 			{"Order.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
+			{"Omitted Order.PaysDue", nil, "only a repair waits for approval, and it has neither"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -227,6 +231,7 @@ var commandCopies = map[string]commandCopy{
 			{"Budget Term NeedsLive " + progress + " " + ofCarts, nil, "they belong to one sending of the command, not to the change"},
 			{"Order.Benefits.BudgetGuessed", nil, "the guess was verified"},
 			{"Order.Benefits.CodeType", nil, "it was checked"},
+			{"Omitted Order.PaysDue", nil, "they were checked"},
 			{"By.Proposes", nil, "a change is approved before it starts"},
 			{"Order.Refund Order.Channel Order.Repair", nil, "the order's history has them"},
 			{"Order.Benefits.Code", nil, "a code may be a secret, so CodeID stands for it"},
@@ -243,6 +248,7 @@ var commandCopies = map[string]commandCopy{
 			{"Term NeedsLive Step CodeID Order.Benefits.CodeID " + progress + " " + ofCarts, nil, "they are internal, and not part of the request"},
 			{"Budget", ops("ORDERS"), "it is a routing hint"},
 			{guesses, nil, "they describe a routing hint"},
+			{"Omitted Order.PaysDue", nil, "the step sets them itself"},
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
 			{"By.Resent", nil, "a saga runs only once the store is live, and its lost steps are resent as calls"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},

@@ -137,7 +137,10 @@ func cartFlags(c ledger.Command) (flags string) {
 
 // benefitText returns the value of --benefit. A quote's file is named after its lines, each of amount 1.
 func benefitText(b ledger.CartBenefit) string {
-	text := b.Key + ",code=" + b.Code
+	text := b.Key + ",code=" + b.Code + ",type=coupon"
+	if strings.HasPrefix(strings.ToUpper(b.Code), "GIFT") {
+		text = b.Key + ",code=" + b.Code + ",type=gift-card"
+	}
 	if b.Code == "" {
 		text = b.Key + ",budget=" + b.Budget.Key
 	}

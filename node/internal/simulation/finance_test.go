@@ -119,7 +119,7 @@ func loseAndMergeCard(s *solo) {
 	approved(s.agent, (*api).Reverse, s.refundRequest("undone", 30))
 	approved(s.agent, (*api).Reinstate, s.reinstateRequest("undone"))
 	s.received[card] = 330
-	must(s.agent, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("part"), Grant: s.key("sale"), AmountMinor: 50})
+	must(s.agent, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("part"), Grant: s.key("sale"), AmountMinor: new(int64(50))})
 	s.expectCredits(wallet, 620, map[string]int64{"sale": 620})
 	s.expectFunds(card, 0, 0)
 }

@@ -28,8 +28,11 @@ type source struct{ campaign, wallet, code string }
 func (f source) name() string { return f.campaign + f.wallet }
 
 func (f source) benefit(amount int64) *cofferv1.CartBenefit {
+	if f.code != "" && f.wallet != "" {
+		return &cofferv1.CartBenefit{BenefitKey: "coupon", Code: f.code, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: amount, UpTo: true}
+	}
 	if f.code != "" {
-		return &cofferv1.CartBenefit{BenefitKey: "coupon", Code: f.code, AmountMinor: amount, UpTo: f.wallet != ""}
+		return &cofferv1.CartBenefit{BenefitKey: "coupon", Code: f.code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: amount}
 	}
 	return &cofferv1.CartBenefit{BenefitKey: "coupon", Budget: f.campaign, Wallet: f.wallet, AmountMinor: amount}
 }
@@ -82,33 +85,36 @@ func (s *solo) withCode(f source, terms *cofferv1.CodeTerms) source {
 
 // routes are the ways to spend 600 of a source. A route returns no calls for a source that it cannot use.
 var routes = map[string]func(*solo, source) []keptCall{
-	"paid": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptPayment(1)} },
+	"paid": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptPayment(600)} },
 	"cart": (*solo).keptCart,
 	"raised": func(s *solo, f source) []keptCall {
-		commit := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id}
+		commit := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id, AmountMinor: new(int64(1400))}
 		return []keptCall{s.keptHold(f, 1, 200), s.keptHold(f, 2, 600), keep((*api).CommitOrder, commit)}
 	},
 	"edited": func(s *solo, f source) []keptCall {
 		hold := func(revision uint64, amount int64) keptCall {
 			return keep((*api).HoldOrder, s.cartRequest(revision, longHold, f.benefit(amount)))
 		}
+		first := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: s.id, Paid: true}
 		second := &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, PaymentId: s.id + "-2", Paid: true}
-		return []keptCall{hold(1, 200), s.keptPayment(1), hold(2, 600), keep((*api).CommitOrder, second)}
+		return []keptCall{hold(1, 200), keep((*api).CommitOrder, first), hold(2, 600), keep((*api).CommitOrder, second)}
 	},
 	"returned": func(s *solo, f source) []keptCall {
 		hat := &cofferv1.RefundOrderRequest{OrderId: s.id, RefundId: "r", Lines: []*cofferv1.RefundLine{{LineId: "hat", Quantity: 1}}}
-		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(1), keep((*api).RefundOrder, hat)}
+		return []keptCall{s.keptHold(f, 1, 800), s.keptPayment(800), keep((*api).RefundOrder, hat)}
 	},
-	"fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptHold(f, 1, 600), s.keptFact()} },
+	"fact": func(s *solo, f source) []keptCall {
+		return []keptCall{s.keptHold(f, 1, 600), s.keptFact(1, new(int64(1400)))}
+	},
 	"registered": func(s *solo, f source) []keptCall {
-		return append([]keptCall{s.keptHold(f, 1, 600)}, s.keptRegistration()...)
+		return append([]keptCall{s.keptHold(f, 1, 600)}, s.keptRegistration(1)...)
 	},
 	"single": func(s *solo, f source) []keptCall {
 		return []keptCall{s.keptReserve(f, 500), keep((*api).Commit, s.commitRequest(s.id, 600))}
 	},
-	"single-fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptReserve(f, 600), s.keptFact()} },
+	"single-fact": func(s *solo, f source) []keptCall { return []keptCall{s.keptReserve(f, 600), s.keptFact(0, nil)} },
 	"single-registered": func(s *solo, f source) []keptCall {
-		return append([]keptCall{s.keptReserve(f, 600)}, s.keptRegistration()...)
+		return append([]keptCall{s.keptReserve(f, 600)}, s.keptRegistration(0)...)
 	},
 	"metered": func(s *solo, f source) []keptCall {
 		if f.wallet == "" {
@@ -156,8 +162,9 @@ func (s *solo) keptCart(f source) []keptCall {
 	return []keptCall{tab(600), tab(700), func(a *agent) { must(a, (*api).CommitOrder, paymentOf(pages[600])) }}
 }
 
-func (s *solo) keptPayment(revision uint64) keptCall {
-	return keep((*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: revision, PaymentId: s.id, Paid: true})
+// keptPayment pays what the first keptHold leaves due, given the amount of its benefit.
+func (s *solo) keptPayment(benefit int64) keptCall {
+	return keep((*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: s.id, AmountMinor: new(2000 - benefit), Paid: true})
 }
 
 func (s *solo) keptReserve(f source, amount int64) keptCall {
@@ -167,15 +174,16 @@ func (s *solo) keptReserve(f source, amount int64) keptCall {
 	return keep((*api).Reserve, request)
 }
 
-func (s *solo) keptFact() keptCall {
+func (s *solo) keptFact(revision uint64, amount *int64) keptCall {
 	return keep(submitFact, &cofferv1.NewFact{
 		Source: "shop", EventId: s.id, Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: s.id, ReferenceId: s.id,
+		Revision: revision, AmountMinor: amount,
 	})
 }
 
-func (s *solo) keptRegistration() []keptCall {
+func (s *solo) keptRegistration(revision uint64) []keptCall {
 	return []keptCall{
-		keep((*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: s.id, OrderId: s.id, AmountMinor: 1400, Currency: currency, Channel: channelName}),
+		keep((*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: s.id, OrderId: s.id, Revision: revision, AmountMinor: 1400, Currency: currency, Channel: channelName}),
 		keep((*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: s.id, Result: succeeded}),
 	}
 }

@@ -225,11 +225,11 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 
 				if tc.hasRival { // the first cart was abandoned, so its resent hold must not take the card again
 					rival := s.another("rival")
-					a.resend(roleOperator, s.keptHold(card, 1, 600), rival.keptHold(card, 1, 1000), rival.keptPayment(1))
+					a.resend(roleOperator, s.keptHold(card, 1, 600), rival.keptHold(card, 1, 1000), rival.keptPayment(1000))
 					a.expectVerdict(rival.id, ships)
 				}
 				if tc.overtaken {
-					a.sendAll(s.keptPayment(1))
+					a.sendAll(s.keptPayment(600))
 					a.expectVerdict(s.id, isShort)
 				}
 				if tc.live {
@@ -239,11 +239,11 @@ func TestResentPaymentAfterItsHoldExpired(t *testing.T) {
 				events := a.eventsDuring(func() {
 					switch {
 					case tc.unmarked:
-						a.sendAll(s.keptPayment(1))
+						a.sendAll(s.keptPayment(600))
 					case tc.withoutRole:
-						a.resend(roleShop, s.keptPayment(1))
+						a.resend(roleShop, s.keptPayment(600))
 					default:
-						a.resend(roleOperator, s.keptPayment(1))
+						a.resend(roleOperator, s.keptPayment(600))
 					}
 				})
 				a.expectVerdict(s.id, tc.want)

@@ -52,11 +52,11 @@ func (a *agent) expectVerdict(order string, want cofferv1.OrderVerdict) {
 
 // payTotal pays for order "o" with a coupon of 1000, any other benefits, and the payment "p" of the rest.
 func (a *agent) payTotal(others ...*cofferv1.CartBenefit) {
-	must(a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
+	held := must(a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
 		OrderId: "o", Revision: 1, Currency: currency, Ttl: durationpb.New(longHold), TotalMinor: new(int64(10000)),
 		Benefits: append(others, benefit("coupon", couponBudget, 1000)),
 	})
-	must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", Revision: 1, PaymentId: "p", Paid: true})
+	must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", Revision: 1, PaymentId: "p", AmountMinor: held.DueMinor, Paid: true})
 }
 
 func (a *agent) chargeBack() {

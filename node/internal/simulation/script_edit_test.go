@@ -10,6 +10,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 
 	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/ledger"
 )
 
 // Steps of a story about order "o", whose coupon is edited from 1000 to 1500.
@@ -37,8 +38,10 @@ var editSteps = map[string]func(*agent){
 }
 
 func (a *agent) reviseCoupon(amount int64, ttl time.Duration) {
+	known, _ := send(a, (*api).GetOrder, &cofferv1.GetOrderRequest{OrderId: "o"}, ledger.ReservationNotFound)
 	must(a, (*api).HoldOrder, &cofferv1.HoldOrderRequest{
-		OrderId: "o", Currency: currency, Ttl: durationpb.New(ttl), Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: couponBudget, AmountMinor: amount}},
+		OrderId: "o", Revision: known.GetLastRevision() + 1, Currency: currency, Ttl: durationpb.New(ttl),
+		Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Budget: couponBudget, AmountMinor: amount}},
 	})
 }
 

@@ -35,7 +35,7 @@ func loseWebhooks(s *solo) {
 	s.repairUntilAgreed(line)
 
 	payment := s.id + "-p"
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: payment, Paid: true})
+	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: payment, AmountMinor: new(int64(400)), Paid: true})
 	s.expectFunds(budget, 900, 0)
 	s.expectFunds(wallet, 0, 0)
 

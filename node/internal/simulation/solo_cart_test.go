@@ -82,7 +82,7 @@ func reviseCodeAndCredit(s *solo) {
 		credit int64
 	}{{dropped, 200}, {dropped, 500}, {kept, 400}, {kept, 100}} {
 		must(s.agent, (*api).HoldOrder, s.cartRequest(uint64(i+1), longHold,
-			&cofferv1.CartBenefit{BenefitKey: s.benefit, Code: step.code, AmountMinor: 300},
+			&cofferv1.CartBenefit{BenefitKey: s.benefit, Code: step.code, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 300},
 			&cofferv1.CartBenefit{BenefitKey: "credit", Wallet: wallet, AmountMinor: step.credit}))
 		s.expectCredits(wallet, 600-step.credit, map[string]int64{"first": max(0, 300-step.credit), "second": min(300, 600-step.credit)})
 	}

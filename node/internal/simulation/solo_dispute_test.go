@@ -21,7 +21,7 @@ func winDisputes(s *solo) {
 	s.received[wallet] = 130
 
 	must(s.agent, (*api).VoidGrant, &cofferv1.VoidGrantRequest{
-		Wallet: wallet, IdempotencyKey: s.key("half"), Grant: pack, AmountMinor: 100, IntoDebt: true,
+		Wallet: wallet, IdempotencyKey: s.key("half"), Grant: pack, AmountMinor: new(int64(100)), IntoDebt: true,
 	})
 	s.expectCredits(wallet, -30, nil)
 	s.expectCredits(team, 0, nil)
@@ -35,7 +35,7 @@ func winDisputes(s *solo) {
 	mustFail(s.agent, (*api).UndoVoid, twice, ledger.GrantIllegalState)
 	s.expectCredits(wallet, 20, map[string]int64{"gift": 20})
 
-	must(s.agent, (*api).UndoVoid, &cofferv1.UndoVoidRequest{Wallet: wallet, IdempotencyKey: s.key("half won"), Grant: pack, AmountMinor: 100})
+	must(s.agent, (*api).UndoVoid, &cofferv1.UndoVoidRequest{Wallet: wallet, IdempotencyKey: s.key("half won"), Grant: pack, AmountMinor: new(int64(100))})
 	s.expectCredits(wallet, 80, map[string]int64{"gift": 50, "pack": 30})
 	s.expectCredits(team, 40, map[string]int64{"pack": 40})
 }

@@ -20,7 +20,7 @@ func (s *solo) budgetsWithinLimit() (first, second string) {
 	invited := s.topic + "-invited"
 	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{Limit: s.topic, Currency: currency, Max: new(int64(soloAllowance))})
 	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{
-		Limit: invited, Currency: currency, By: []string{"customer"},
+		Limit: invited, Currency: currency, By: []string{"customer"}, Max: new(int64),
 		Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"customer": s.id}, Max: new(int64(2 * soloAllowance))}},
 	})
 	first = s.ownBudget("first", plenty, &cofferv1.CreateBudgetRequest{Limits: []string{s.topic, invited}})

@@ -10,14 +10,15 @@ import (
 // customer is erased.
 func keepPlainOrder(s *solo) {
 	budget := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{})
+	due := map[string]*int64{}
 	hold := func(id string, revision uint64, benefits ...*cofferv1.CartBenefit) {
 		cart := s.cartRequest(revision, longHold, benefits...)
 		cart.OrderId, cart.Lines = id, []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(600))}}
 		cart.Attributes = map[string]string{"customer": id}
-		must(s.agent, (*api).HoldOrder, cart)
+		due[id] = must(s.agent, (*api).HoldOrder, cart).DueMinor
 	}
 	pay := func(id string, revision uint64) {
-		must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: id, Revision: revision, PaymentId: id + "-p", Paid: true})
+		must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: id, Revision: revision, PaymentId: id + "-p", AmountMinor: due[id], Paid: true})
 	}
 
 	hold(s.id, 1, benefit(s.benefit, budget, 100))

@@ -34,7 +34,7 @@ func refundRedemption(s *solo) {
 	s.expectCredits(wallet, 150, map[string]int64{"code": 150})
 
 	approved(s.agent, (*api).Reverse, &cofferv1.ReverseRequest{OrderId: order, BenefitKey: "credits", RefundId: "part", AmountMinor: 30})
-	must(s.operator, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("void"), Grant: s.key("code"), AmountMinor: 30})
+	must(s.operator, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: wallet, IdempotencyKey: s.key("void"), Grant: s.key("code"), AmountMinor: new(int64(30))})
 	paid.received[campaign] = 170
 	s.expectFunds(campaign, 830, 0)
 	s.expectCredits(wallet, 120, map[string]int64{"code": 120})

@@ -15,7 +15,7 @@ func payOutReturn(s *solo) {
 	s.received[budget], s.received[wallet] = 60, 300
 
 	payment := s.id + "-p"
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: payment, Paid: true})
+	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 1, PaymentId: payment, AmountMinor: new(int64(400)), Paid: true})
 
 	refund := func(request *cofferv1.RefundOrderRequest, owed int64) {
 		request.OrderId = s.id
@@ -36,7 +36,7 @@ func payOutReturn(s *solo) {
 	exchange := s.cartRequest(2, longHold)
 	exchange.Lines = []*cofferv1.PricedLine{coat, {LineId: "cap", PriceMinor: new(int64(50))}}
 	must(s.agent, (*api).HoldOrder, exchange)
-	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2})
+	must(s.agent, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: s.id, Revision: 2, AmountMinor: new(int64)})
 	s.expectOwed(30)
 
 	refund(&cofferv1.RefundOrderRequest{RefundId: "re_2", PaymentId: payment, PaymentAmountMinor: new(int64(30))}, 0)

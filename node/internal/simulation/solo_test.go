@@ -87,6 +87,7 @@ var solos = map[string]func(*solo){
 	"promotions sold out":    sellOutPromotions,
 	"unpaid gift cards":      unpaySoldCards,
 	"written-off rests":      writeOffRest,
+	"zero or absent fields":  leaveOutFields,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The

@@ -77,7 +77,7 @@ func failToPay(w *wallet) {
 	must(w.agent, (*api).UpdateWallet, &cofferv1.UpdateWalletRequest{Wallet: w.name, IdempotencyKey: key + " terms", OverdraftMinor: proto.Int64(w.between(0, 50))})
 	free := w.newJob(0)
 	must(w.agent, (*api).Hold, &cofferv1.HoldRequest{JobId: free.id, Wallet: w.name, AmountMinor: 200, Currency: w.unit, Ttl: durationpb.New(longHold)})
-	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: free.id})
+	must(w.agent, (*api).Settle, &cofferv1.SettleRequest{JobId: free.id, AmountMinor: new(int64)})
 	j := w.holdAndSettle(w.between(1, 5) * 100)
 	must(w.agent, (*api).UpdateGrant, &cofferv1.UpdateGrantRequest{Wallet: w.name, IdempotencyKey: key + " extend", Grant: key, NeverExpires: true})
 	must(w.agent, (*api).VoidGrant, &cofferv1.VoidGrantRequest{Wallet: w.name, IdempotencyKey: key + " void", Grant: key, KeepSpent: keepSpent})

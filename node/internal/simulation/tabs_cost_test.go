@@ -26,7 +26,7 @@ func TestKeysOfHoldCart(t *testing.T) {
 		}
 		byShop := func(buyer *solo, wallet string) {
 			hold := buyer.cartRequest(1, longHold,
-				&cofferv1.CartBenefit{BenefitKey: "coupon", Code: "TENTH", AmountMinor: 100},
+				&cofferv1.CartBenefit{BenefitKey: "coupon", Code: "TENTH", CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 100},
 				&cofferv1.CartBenefit{BenefitKey: "wallet", Wallet: wallet, AmountMinor: 900, UpTo: true})
 			hold.Lines, hold.Attributes = []*cofferv1.PricedLine{{LineId: "coat", PriceMinor: new(int64(1000))}}, map[string]string{"customer": wallet}
 

@@ -418,9 +418,9 @@ components:
       properties:
         amount_minor:
           description: |-
-            The amount that your provider has charged. Required after HoldCart.
+            The amount that your provider has charged. Required if the order has a total.
 
-            After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+            A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -459,7 +459,7 @@ components:
           type: boolean
         payment_id:
           description: |-
-            Your provider's id for the payment, by which Coffer recognizes a repeat.
+            Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless amount_minor is 0.
 
             A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
           maxLength: 128
@@ -471,9 +471,9 @@ components:
           type: object
         revision:
           description: |-
-            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required after HoldCart.
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required if the order has a total.
 
-            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
+            Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
 
             If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit policy then decides whether the payment may spend the money that the revision had released. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
@@ -1235,7 +1235,7 @@ components:
           maxLength: 128
           type: string
         revision:
-          description: 'The version of the cart, which must increase with each change. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it arrives, and is not safe to repeat.'
+          description: The version of the cart, which must increase with each change. Required. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -2910,7 +2910,7 @@ paths:
       description: |-
         CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0. Without paid, the call spends the whole revision or is rejected.
+        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
 
@@ -2992,8 +2992,6 @@ paths:
     post:
       description: |-
         HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
-
-        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a delayed retry can replace a newer cart.
 
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 

@@ -1025,7 +1025,7 @@ components:
           maxLength: 128
           type: string
         code_type:
-          description: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift card pays the whole amount from its campaign.
+          description: What the code must be. Any other is rejected like an unknown code. Required if code is set.
           enum:
             - CODE_TYPE_UNSPECIFIED
             - CODE_TYPE_COUPON
@@ -1875,9 +1875,9 @@ components:
       properties:
         amount_minor:
           description: |-
-            The amount that your provider has charged. Required after HoldCart.
+            The amount that your provider has charged. Required if the order has a total.
 
-            After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+            A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1916,7 +1916,7 @@ components:
           type: boolean
         payment_id:
           description: |-
-            Your provider's id for the payment, by which Coffer recognizes a repeat.
+            Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless amount_minor is 0.
 
             A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
           maxLength: 128
@@ -1928,9 +1928,9 @@ components:
           type: object
         revision:
           description: |-
-            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required after HoldCart.
+            The revision that the customer has paid for. Take it from the payment, because the cart may have changed since. Required if the order has a total.
 
-            After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
+            Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an unfinished payment of that revision.
 
             If a later revision only adds to the paid revision, the addition stays held until it is paid or expires. If the later revision lowers or removes anything, the payment discards that revision. The campaign's late_commit policy then decides whether the payment may spend the money that the revision had released. With REJECT, an order from HoldOrder is then underpaid although no hold has expired.
 
@@ -4695,7 +4695,7 @@ components:
           maxLength: 128
           type: string
         revision:
-          description: 'The version of the cart, which must increase with each change. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it arrives, and is not safe to repeat.'
+          description: The version of the cart, which must increase with each change. Required. The same revision again is a retry, and a lower revision is rejected with STALE_REVISION.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -9999,7 +9999,7 @@ components:
           maxLength: 128
           type: string
         revision:
-          description: The revision of the order that the payment buys. 0 means the current one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
+          description: The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -10563,7 +10563,7 @@ components:
     UndoVoidRequest:
       properties:
         amount_minor:
-          description: If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole, and its partial voids stand.
+          description: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be void as a whole, and its partial voids stand.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10991,7 +10991,7 @@ components:
     VoidGrantRequest:
       properties:
         amount_minor:
-          description: If set, takes back only this much of the unspent credits, and the grant stays valid.
+          description: If set, takes back only this much of the unspent credits, and the grant stays valid. It must be positive.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -14859,7 +14859,7 @@ paths:
       description: |-
         CommitOrder reports an order's payment, and spends the discounts and gift cards that the order holds. Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0. Without paid, the call spends the whole revision or is rejected.
+        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
 
@@ -15069,8 +15069,6 @@ paths:
     post:
       description: |-
         HoldOrder sets aside discounts and gift cards whose amounts you have computed yourself. Use it to edit a paid order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision after each change. If the request has lines or a total, the response has the amount to charge.
-
-        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a delayed retry can replace a newer cart.
 
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 
@@ -15645,7 +15643,7 @@ paths:
 
         hold_order takes the fields of HoldOrder, with revision 1 by default, but no lines, total or codes, because a saga stores its inputs. Hold such a cart before the saga starts. The result has the sum in amount_minor, and each amount in benefits. reserve also takes wallet, up_to and zero_cost, but no code. A quote may come from an earlier step, as in ${price.quote}.
 
-        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of what was due, so do not report that payment again. Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships it.
+        commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is never rejected. If the order has a total, the step counts as the payment of what its revision had due, so do not report that payment again. It then requires revision, unless HoldOrder has made the order's only one. Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not respond, so no later step ships it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.
 
@@ -16065,7 +16063,7 @@ tags:
   - description: |-
       ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
 
-      Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives late.
+      Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart has no such key: each call replaces the cart, even if it arrives late.
 
       The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present, the payment, refund or operation id. A retry with the same key and values takes effect once, and returns the original outcome.
     name: ReservationService

@@ -64,9 +64,13 @@ func (d *Discount) charge(ctx context.Context, o Order, p Payment) error {
 }
 
 // Spend commits the discount. It does not set Paid, because the workflow undoes the payment if this is rejected.
-// The payment counts as what was due, which is what Take has charged.
 func (d *Discount) Spend(ctx context.Context, o Order) error {
-	_, err := d.Coffer.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: o.ID, Revision: revision, PaymentId: o.ID})
+	commit := &cofferv1.CommitOrderRequest{OrderId: o.ID, Revision: revision, PaymentId: o.ID}
+	if o.TotalMinor != nil {
+		commit.AmountMinor = new(*o.TotalMinor - o.DiscountMinor) // what Take has charged
+	}
+
+	_, err := d.Coffer.CommitOrder(ctx, commit)
 	return err
 }
 

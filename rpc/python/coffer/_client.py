@@ -20,7 +20,6 @@ class Client:
     A process that forks can keep using it: each child opens its own connections.
 
     Calls are retried unchanged, so a command takes effect once for its key. A retry returns the order as it is now.
-    Always give hold_order a revision, or each attempt becomes a new revision.
     A call that fails raises CofferError.
     """
 

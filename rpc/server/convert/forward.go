@@ -24,7 +24,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	c = c.WithoutGuesses() // the receiver would take them for the caller's
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
 	m.Person, m.Proposes, m.Resent = c.By.Person, c.By.Proposes, c.By.Resent
-	m.NeedsLive = c.NeedsLive
+	m.NeedsLive, m.Omitted = c.NeedsLive, c.Omitted
 	m.Grant = grantMessage(c.Grant)
 	forwardOrderFields(c, m)
 	switch c.Op {
@@ -35,7 +35,23 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 		m.CorrelationId = c.Correlation
 	}
 	m.Command = &cofferv1.ForwardedCommand_Client{Client: MessageOf(c)}
+	dropZeros(m.GetClient())
 	return m
+}
+
+// dropZeros unsets the prices and costs of 0, as release 0.9.0 does. A node could not otherwise reproduce its messages.
+func dropZeros(m *cofferv1.Command) {
+	if settle := m.GetSettle(); settle != nil && settle.GetAmountMinor() == 0 {
+		settle.AmountMinor = nil
+	}
+	if charge := m.GetCharge(); charge != nil && charge.GetAmountMinor() == 0 {
+		charge.AmountMinor = nil
+	}
+	for _, line := range m.GetHoldOrder().GetLines() {
+		if line.GetPriceMinor() == 0 {
+			line.PriceMinor = nil
+		}
+	}
 }
 
 // ReadCommand decodes a command that ForwardedOf encoded.
@@ -55,7 +71,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes(), Resent: m.GetResent()}
-	c.NeedsLive = m.GetNeedsLive()
+	c.NeedsLive, c.Omitted = m.GetNeedsLive(), m.GetOmitted()
 	readOrderFields(m, &c)
 	if r := readGrant(m.GetGrant(), &c); r != nil {
 		return c, r

@@ -13,7 +13,7 @@ func forwardOrderFields(c *ledger.Command, m *cofferv1.ForwardedCommand) {
 		m.Progress = &cofferv1.OrderProgress{
 			Resume: cart.Resume, Done: cart.Done, Errors: refusalMessages(cart.Refusals), Budget: c.Budget.String(), Via: cart.Via,
 			CodeIds: map[string]string{}, Outdated: c.RepairsOrder() && cart.Repair.Outdated,
-			RenewsLazily: cart.RenewsLazily, Terms: map[string]string{},
+			RenewsLazily: cart.RenewsLazily, PaysDue: cart.PaysDue, Terms: map[string]string{},
 		}
 		for _, id := range cart.Buckets {
 			bucket := &cofferv1.OrderBucket{Budget: id.Budget.String(), Index: uint32(id.Index)}
@@ -53,7 +53,7 @@ func readOrderFields(m *cofferv1.ForwardedCommand, c *ledger.Command) {
 	if p := m.GetProgress(); p != nil && c.Order != nil {
 		c.Budget = optionalBudget(m.GetTenant(), p.GetBudget())
 		c.Order.Resume, c.Order.Done, c.Order.Refusals, c.Order.Via = p.GetResume(), p.GetDone(), readRefusals(m.GetTenant(), p.GetErrors()), p.GetVia()
-		c.Order.RenewsLazily = p.GetRenewsLazily()
+		c.Order.RenewsLazily, c.Order.PaysDue = p.GetRenewsLazily(), p.GetPaysDue()
 		if c.RepairsOrder() {
 			c.Order.Repair.Outdated = p.GetOutdated()
 		}

@@ -1,11 +1,12 @@
 /**
  * A seeded shopper who reloads, keeps several tabs, types a wrong code or none, pauses and pays twice, on a bad network.
+ * Its shop also makes calls that lack a field.
  * Its checks of money read no order: only what the bank took, and the balances of its own campaign and gift card.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 
-import { type Coffer, LateCommit } from "@coffer-ledger/client";
+import { type Coffer, type CofferError, LateCommit } from "@coffer-ledger/client";
 
 import { type Dev, seed } from "../test/dev.js";
 import type { Fault, Traffic } from "./network.js";
@@ -51,6 +52,7 @@ export const incidents = [
   "a retry follows a lost response",
   "a cart is held and never answered",
   "the campaign runs out",
+  "a call lacks a field",
   "a restore loses a sale",
   "a restore loses a cart that is still open",
 ] as const;
@@ -227,6 +229,33 @@ export class Shopper {
         case "webhook":
           await this.deliverOne();
       }
+      await this.leaveOutField();
+    }
+  }
+
+  /** Sometimes makes a call that lacks a field. It must be refused by that name, and the later checks find no money moved. */
+  private async leaveOutField(): Promise<void> {
+    const { reservations } = this.dev.coffer;
+    const order = { orderId: this.id, currency: "BRL" };
+    const cart = { ...order, revision: 1000n, totalMinor: 4000n, ttl: { seconds: 900n } };
+    const payment = { ...order, revision: 1n, paymentId: "careless", amountMinor: 100_000n, paid: true };
+    const coupon = { benefitKey: "card", code: this.coupon, amountMinor: 4000n, upTo: true };
+
+    const calls: [string, () => Promise<unknown>][] = [
+      ["lines[0].price_minor", () => reservations.holdCart({ ...order, lines: [{ lineId: "tv", priceMinor: undefined }] })],
+      ["revision", () => reservations.holdOrder({ ...cart, revision: undefined })],
+      ["benefits[0].code_type", () => reservations.holdOrder({ ...cart, benefits: [coupon] })],
+      ["revision", () => reservations.commitOrder({ ...payment, revision: undefined })],
+      ["amount_minor", () => reservations.commitOrder({ ...payment, amountMinor: undefined })],
+      ["payment_id", () => reservations.commitOrder({ ...payment, paymentId: undefined })],
+    ];
+
+    // This draw is not one of `pick`, so that it does not change the shopper's other choices.
+    const chosen = calls[this.draw(`careless ${this.story.length}`) % (4 * calls.length)];
+    if (chosen) {
+      const [field, call] = chosen;
+      await assert.rejects(call, (error: CofferError) => error.reason === "INVALID_ARGUMENT" && error.detail.field === field, `a call lacks ${field}`);
+      this.met.add("a call lacks a field");
     }
   }
 
@@ -373,8 +402,9 @@ export class Shopper {
     return this.store.bankTook() + spent;
   }
 
-  private readonly pick: Pick = (choices) => {
-    const random = createHash("sha256").update(`${seed} ${this.id} ${this.draws++}`).digest().readUInt32BE();
-    return choices[random % choices.length]!;
-  };
+  private draw(name: string | number): number {
+    return createHash("sha256").update(`${seed} ${this.id} ${name}`).digest().readUInt32BE();
+  }
+
+  private readonly pick: Pick = (choices) => choices[this.draw(this.draws++) % choices.length]!;
 }

@@ -28,7 +28,7 @@ const noTimeout = 0;
 
 /**
  * Returns a transport that retries a call while that may help. Each attempt is the same request, so a command takes
- * effect once for its key. A HoldOrder without a revision has no key. A call's `timeoutMs` covers all its attempts.
+ * effect once for its key. A call's `timeoutMs` covers all its attempts.
  * An attempt that the throttle refuses is handled like the server's refusal.
  * Streams are not retried, because only the caller knows where to resume.
  */

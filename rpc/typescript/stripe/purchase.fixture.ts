@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 
-import { type CartLineInput, type Coffer, type HeldCart, LateCommit } from "@coffer-ledger/client";
+import { type CartLineInput, CodeType, type Coffer, type HeldCart, LateCommit } from "@coffer-ledger/client";
 import Stripe from "stripe";
 
 import { type Dev, seed } from "../test/dev.js";
@@ -251,7 +251,9 @@ export class Purchase {
     await this.checkout.settle(paymentIds[0]!);
 
     const revision = lastRevision + 1;
-    const benefits = this.lastHold!.benefits.map(({ benefitKey, budget, code }) => ({ benefitKey, budget, code, amountMinor: BigInt(code ? gift : coupon) }));
+    const benefits = this.lastHold!.benefits.map(({ benefitKey, budget, code }) => ({
+      benefitKey, budget, code, codeType: code ? CodeType.GIFT_CARD : undefined, amountMinor: BigInt(code ? gift : coupon),
+    }));
     const { order } = await coffer.reservations.holdOrder({
       orderId, currency, revision: BigInt(revision), ttl: { seconds: 3600n }, net: true,
       lines: lines.map(({ lineId, shipping, quantity = 1, priceMinor }) => ({ lineId, shipping, quantity: BigInt(quantity), priceMinor: BigInt(priceMinor) })),

@@ -4,7 +4,7 @@ import { after, afterEach, before, test } from "node:test";
 import { OrderService, RequestContextService } from "@vendure/core";
 
 import { Checkout } from "../src/checkout.js";
-import { Shop, type Shopper, shoes, socks } from "./shop.js";
+import { asHeld, Shop, type Shopper, shoes, socks } from "./shop.js";
 
 // The compiled test runs one folder deeper.
 const { Dev }: typeof import("../../typescript/dist/test/dev.js") = require("../../../typescript/dist/test/dev.js");
@@ -321,7 +321,7 @@ test("an order that was committed without a total, as by release 0.5.0, is place
   const { reservations } = shop.dev.coffer;
   const cart = { orderId: (await ann.view()).code, revision: 10n };
   const { order } = await reservations.getOrder(cart);
-  const benefits = order!.benefits.map(({ benefitKey, budget, amountMinor }) => ({ benefitKey, code: budget, amountMinor }));
+  const benefits = order!.benefits.map(asHeld);
   await reservations.holdOrder({ ...cart, benefits, currency: "USD", ttl: { seconds: 900n } });
   await reservations.commitOrder(cart);
 

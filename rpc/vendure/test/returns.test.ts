@@ -5,7 +5,7 @@ import { after, afterEach, before, test } from "node:test";
 import { ApprovalOperation, ApprovalState, OrderVerdict } from "@coffer-ledger/client";
 import { Payment, TransactionalConnection } from "@vendure/core";
 
-import { Shop, type Shopper, socks } from "./shop.js";
+import { asHeld, Shop, type Shopper, socks } from "./shop.js";
 
 // The compiled test runs one folder deeper.
 const { Dev, seed }: typeof import("../../typescript/dist/test/dev.js") = require("../../../typescript/dist/test/dev.js");
@@ -58,7 +58,7 @@ async function paid(options: Parameters<typeof paying>[0] = {}): Promise<Shopper
 async function holdWithoutLines(ann: Shopper) {
   const { order, lastRevision } = await ann.recorded();
   const cart = { orderId: order!.orderId, revision: lastRevision + 1n };
-  const benefits = order!.benefits.map(({ benefitKey, budget, amountMinor }) => ({ benefitKey, code: budget, amountMinor }));
+  const benefits = order!.benefits.map(asHeld);
   await shop.dev.coffer.reservations.holdOrder({ ...cart, benefits, totalMinor: 7699n, currency: "USD", ttl: { seconds: 900n } });
   return cart;
 }

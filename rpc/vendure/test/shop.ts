@@ -1,17 +1,24 @@
 /** A Vendure shop with the plugin, driven through its GraphQL APIs. */
 import assert from "node:assert/strict";
 
-import { OrderVerdict } from "@coffer-ledger/client";
+import { type BenefitState, CodeType, OrderVerdict } from "@coffer-ledger/client";
 import type { INestApplication } from "@nestjs/common";
 import { bootstrap, JobQueueService, LanguageCode, mergeConfig, PaymentMethodHandler, Populator } from "@vendure/core";
 import { SimpleGraphQLClient, testConfig } from "@vendure/testing";
 import { parse } from "graphql";
 
 import type { Dev } from "../../typescript/dist/test/dev.js";
+import { giftCardPrefix } from "../src/benefits.js";
 import { CofferPlugin, type CofferPluginOptions } from "../src/index.js";
 import { Jobs } from "./jobs.js";
 
 process.env.VENDURE_DISABLE_TELEMETRY = "true";
+
+/** Returns the benefit of a HoldOrder that keeps what an order holds. The tests name each code like its budget. */
+export function asHeld({ benefitKey, budget, amountMinor }: BenefitState) {
+  const codeType = benefitKey.startsWith(giftCardPrefix) ? CodeType.GIFT_CARD : CodeType.COUPON;
+  return { benefitKey, code: budget, codeType, amountMinor };
+}
 
 export interface OrderView {
   state: string;

@@ -44,8 +44,8 @@ func TestDryRunDoesNothing(t *testing.T) {
 	s.cli(t, "order", "commit", "refunded", "b")
 	s.cli(t, "order", "refund", "refunded", "b", "--refund", "r", "--amount", "4")
 	s.cli(t, "order", "release", "gone", "b")
-	s.cli(t, "order", "hold", "whole", "--total", "10", "--currency", "BRL", "--empty")
-	s.cli(t, "order", "commit", "whole", "--paid", "--payment", "p")
+	s.cli(t, "order", "hold", "whole", "--revision", "1", "--total", "10", "--currency", "BRL", "--empty")
+	s.cli(t, "order", "commit", "whole", "--revision", "1", "--paid", "--payment", "p", "--payment-amount", "10")
 	s.cli(t, "charge", "create", "charged", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "charge", "hold", "held", "--wallet", "acme", "--amount", "30")
 	s.cli(t, "wallet", "grant", "acme", "--amount", "40", "--key", "welcome", "--expires-in", "720h")
@@ -85,18 +85,18 @@ func TestDryRunDoesNothing(t *testing.T) {
 		"campaign reshard SPRING 4":                       "after",
 		"campaign update SPRING --late-commit case":       "late commit CASE",
 
-		"order hold cart --benefit b,budget=SPRING,amount=20": "20.00",
-		"wallet grant acme --amount 7":                        "97",
-		"wallet defund acme --amount 7 --forfeit":             "83",
-		"wallet void acme welcome":                            "50",
-		"wallet undo-void firm disputed":                      "intern", // the other wallet that changes
-		"wallet extend acme welcome --forever":                "after",
-		"wallet plan set acme extra --amount 5 --every day":   "after",
-		"wallet transfer gift acme --amount 2":                "after",
-		"wallet merge gift acme":                              "CLOSED",
-		"card extend gift --forever":                          "after",
-		"wallet plan end acme pro":                            "after",
-		"wallet update acme --overdraft 20":                   "after",
+		"order hold cart --revision 1 --benefit b,budget=SPRING,amount=20": "20.00",
+		"wallet grant acme --amount 7":                                     "97",
+		"wallet defund acme --amount 7 --forfeit":                          "83",
+		"wallet void acme welcome":                                         "50",
+		"wallet undo-void firm disputed":                                   "intern", // the other wallet that changes
+		"wallet extend acme welcome --forever":                             "after",
+		"wallet plan set acme extra --amount 5 --every day":                "after",
+		"wallet transfer gift acme --amount 2":                             "after",
+		"wallet merge gift acme":                                           "CLOSED",
+		"card extend gift --forever":                                       "after",
+		"wallet plan end acme pro":                                         "after",
+		"wallet update acme --overdraft 20":                                "after",
 
 		"order return whole --refund back --all":                                "REFUNDED",
 		"order payout whole --refund out --payment p --amount 1 --currency BRL": "total 9.00 BRL",

@@ -44,7 +44,7 @@ func TestCheckoutOnAFarCluster(t *testing.T) {
 	proxy.SetDistance(trip)
 	for _, second := range []*cofferv1.CartBenefit{
 		{BenefitKey: "wallet", Wallet: "card", AmountMinor: 1},
-		{BenefitKey: "gift-card", Code: gift, AmountMinor: 1},
+		{BenefitKey: "gift-card", Code: gift, CodeType: cofferv1.CodeType_CODE_TYPE_GIFT_CARD, AmountMinor: 1},
 		{BenefitKey: "second-budget", Budget: "shipping", AmountMinor: 1},
 	} {
 		for i := range 3 {
@@ -60,7 +60,7 @@ func TestCheckoutOnAFarCluster(t *testing.T) {
 			check := trips(c.CheckCode(ctx, &cofferv1.CheckCodeRequest{Code: code, OrderId: id, Attributes: customer}))
 			hold := trips(c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 				OrderId: id, Revision: 1, Currency: "BRL", Ttl: durationpb.New(time.Minute), Attributes: customer,
-				Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: shared, AmountMinor: 1}, second},
+				Benefits: []*cofferv1.CartBenefit{{BenefitKey: "coupon", Code: shared, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: 1}, second},
 			}))
 			commit := trips(c.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: id, Revision: 1, PaymentId: id}))
 			t.Logf("%s: check %.1f, hold %.1f, commit %.1f", id, check, hold, commit)

@@ -106,7 +106,7 @@ func (o *checkoutOrder) hold(revision uint64, amount int64) checkoutCall {
 		res, err := c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{
 			OrderId: o.id, Revision: revision, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: o.attributes(),
 			Benefits: []*cofferv1.CartBenefit{
-				{BenefitKey: "code", Code: checkoutCode, AmountMinor: amount},
+				{BenefitKey: "code", Code: checkoutCode, CodeType: cofferv1.CodeType_CODE_TYPE_COUPON, AmountMinor: amount},
 				{BenefitKey: "credit", Wallet: o.wallet, AmountMinor: amount},
 			},
 		})

@@ -65,7 +65,7 @@ func TestSuggestedCommandsQuoteTheCase(t *testing.T) {
 	s := serve(t, t.TempDir())
 	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "10.00", "--key", "f")
-	s.cli(t, "order", "hold", "o", "--benefit", "coupon,budget=SPRING,amount=5.00")
+	s.cli(t, "order", "hold", "o", "--revision", "1", "--benefit", "coupon,budget=SPRING,amount=5.00")
 	s.cli(t, "order", "release", "o")
 	s.cli(t, "order", "commit", "o", "--paid", "--payment", "p", "--revision", "1")
 	id := regexp.MustCompile(`FACT_EXCEPTION/\$[^"]+`).FindString(s.cli(t, "case", "list", "--json"))

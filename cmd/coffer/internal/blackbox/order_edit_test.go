@@ -10,7 +10,7 @@ func TestRepeatedCommitWarnsOfAHeldEdit(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, line := range []string{
 		"campaign create B --currency BRL", "campaign fund B --amount 100 --key k",
-		"order hold o --benefit c,budget=B,amount=5", "order commit o --payment P", "order hold o --benefit c,budget=B,amount=6",
+		"order hold o --revision 1 --benefit c,budget=B,amount=5", "order commit o --payment P", "order hold o --revision 2 --benefit c,budget=B,amount=6",
 	} {
 		s.cli(t, strings.Fields(line)...)
 	}
@@ -27,7 +27,7 @@ func TestPaidCommitWarnsOfWhatIsMissing(t *testing.T) {
 	s := serve(t, t.TempDir())
 	for _, line := range []string{
 		"campaign create B --currency BRL", "campaign fund B --amount 100 --key k",
-		"order hold o --benefit c,budget=B,amount=5", "order hold o --benefit c,budget=B,amount=3",
+		"order hold o --revision 1 --benefit c,budget=B,amount=5", "order hold o --revision 2 --benefit c,budget=B,amount=3",
 	} {
 		s.cli(t, strings.Fields(line)...)
 	}

@@ -17,7 +17,7 @@ wallet grant w --amount 50 --key bought
 wallet grant w --amount 5 --key trial --expires-in 24h
 wallet get w => "permanent_minor":"5000" & "expiring_minor":"500"
 order get o => RESERVATION_NOT_FOUND
-order hold o --benefit gift,wallet=w,amount=20 --benefit coupon,budget=B,amount=10,quote=`+quote+`
+order hold o --revision 1 --benefit gift,wallet=w,amount=20 --benefit coupon,budget=B,amount=10,quote=`+quote+`
 payment start p --order o --amount 70 --currency EUR --channel bank
 payment report p --result succeeded
 order refund o --refund r => say what to refund
@@ -50,7 +50,7 @@ func TestRefundOrderNeedsOneApproval(t *testing.T) {
 	run("campaign create B --currency BRL --buckets 4")
 	run("campaign fund B --amount 1000 --key k")
 	run("approval policy set refund --above 100 --currency BRL")
-	run("order hold o --benefit a,budget=B,amount=200 --benefit b,budget=B,amount=200")
+	run("order hold o --revision 1 --benefit a,budget=B,amount=200 --benefit b,budget=B,amount=200")
 	run("order commit o --payment p")
 	run("order refund o --refund small --benefit a=30")
 	for _, step := range []struct{ token, flags, before, after string }{
@@ -75,7 +75,7 @@ func TestFailedRefundUndoesRefundOrder(t *testing.T) {
 	t.Parallel()
 	serve(t, t.TempDir()).script(t, "shop", `wallet create w --currency EUR
 wallet grant w --amount 50 --key bought
-order hold o --benefit gift,wallet=w,amount=20
+order hold o --revision 1 --benefit gift,wallet=w,amount=20
 payment start p --order o --amount 70 --currency EUR --channel bank
 payment report p --result succeeded
 payment refund p --refund late --amount 10

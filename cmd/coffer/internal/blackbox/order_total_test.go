@@ -14,7 +14,7 @@ func TestCheckoutRolePreviewsOnlyWhatItMaySend(t *testing.T) {
 	s.may(t, operator, strings.Fields("campaign create B --currency BRL")...)
 	s.may(t, operator, strings.Fields("campaign fund B --amount 1234.56 --key k")...)
 
-	out := s.may(t, web, strings.Fields("order hold o --total 100 --benefit a,budget=B,amount=10,currency=BRL --dry-run --json")...)
+	out := s.may(t, web, strings.Fields("order hold o --revision 1 --total 100 --benefit a,budget=B,amount=10,currency=BRL --dry-run --json")...)
 	contains(t, out, `"due_minor":"9000"`)
 	if strings.Contains(out, "123456") {
 		t.Errorf("the preview shows the campaign's funds: %s", out)
@@ -34,8 +34,8 @@ func TestReversalWaitsForApproval(t *testing.T) {
 	run("campaign create B --currency BRL")
 	run("campaign fund B --amount 1000 --key k")
 	run("approval policy set refund --above 100 --currency BRL")
-	contains(t, run("order hold o --total 230 --benefit a,budget=B,amount=200"), "total 230.00 BRL, due 30.00 BRL")
-	contains(t, run("order commit o --paid --payment p --payment-amount 32"), "verdict: OVERPAID by 2.00 BRL, revision 1")
+	contains(t, run("order hold o --revision 1 --total 230 --benefit a,budget=B,amount=200"), "total 230.00 BRL, due 30.00 BRL")
+	contains(t, run("order commit o --revision 1 --paid --payment p --payment-amount 32"), "verdict: OVERPAID by 2.00 BRL, revision 1")
 
 	code, _, errs := s.as(t, operator, strings.Fields("order reverse-payment o --reversal yen --payment p --amount 32 --currency JPY --wallets keep")...)
 	if code == exitOK {

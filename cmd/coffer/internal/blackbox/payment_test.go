@@ -57,7 +57,7 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 
 	run("campaign create A --currency USD")
 	run("campaign fund A --amount 10 --key f")
-	run("order hold o --benefit a,budget=A,amount=10")
+	run("order hold o --revision 1 --benefit a,budget=A,amount=10")
 	run("order release o")
 	run("order commit o --paid --payment p")
 

@@ -28,7 +28,7 @@ func TestOrderFileMayIncludeGiftCards(t *testing.T) {
 	run("wallet grant CARD --amount 100 --key g")
 	for _, order := range []string{"first", "last"} {
 		run("order hold " + order + " --revision 1 --total 90 --benefit card,wallet=CARD,amount=50")
-		run("order commit " + order + " --paid --payment-amount 40 --payment " + order)
+		run("order commit " + order + " --revision 1 --paid --payment-amount 40 --payment " + order)
 	}
 
 	// The two orders are compared in different calls.

@@ -54,7 +54,7 @@ func (w *walletVoid) Run(c *cli.Context) error {
 		}
 
 		done := " voided, "
-		if amount != 0 {
+		if amount != nil {
 			done = " reduced, "
 		}
 
@@ -81,25 +81,25 @@ func balanceChange(amount int64, currency, verb string) string {
 	return terminal.Money(amount, currency) + " " + verb
 }
 
-// partOfGrant parses --amount in the wallet's currency. It returns 0, the whole grant, only if the flag is not set.
-func partOfGrant(ctx context.Context, s *cli.Server, wallet, text string) (int64, error) {
+// partOfGrant parses --amount in the wallet's currency. It returns nil, the whole grant, only if the flag is not set.
+func partOfGrant(ctx context.Context, s *cli.Server, wallet, text string) (*int64, error) {
 	if text == "" {
-		return 0, nil
+		return nil, nil
 	}
 
 	current, err := currentWallet(ctx, s, wallet)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 
 	amount, err := terminal.ParseMajor("--amount", text, current.GetCurrency())
 	switch {
 	case err != nil:
-		return 0, cli.Usage(err)
+		return nil, cli.Usage(err)
 	case amount == 0:
-		return 0, cli.Usagef("--amount is 0 (allowed: more than 0)")
+		return nil, cli.Usagef("--amount is 0 (allowed: more than 0)")
 	}
-	return amount, nil
+	return &amount, nil
 }
 
 type walletUndoVoid struct {

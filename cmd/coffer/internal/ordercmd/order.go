@@ -178,7 +178,7 @@ type orderCommit struct {
 	Increase            bool              `help:"Add the amount to a benefit that is already committed, without counting another use. Requires --payment." xor:"mode"`
 	Payment             string            `help:"Payment ID that distinguishes a reservation's commits. Each ID commits once." placeholder:"ID"`
 	Paid                bool              `help:"For the whole order: the customer has already paid, so spend what can be spent and open a case for the rest." xor:"quotes"`
-	PaymentAmount       string            `help:"For the whole order: the amount of the payment (default: what was due)." placeholder:"12.34"`
+	PaymentAmount       string            `help:"For the whole order: the amount of the payment. Required if the order has a total." placeholder:"12.34"`
 	Currency            string            `help:"Currency of that amount (default: that of the order's total)." placeholder:"BRL"`
 	Channel             string            `help:"For the whole order: the channel whose statements must list the payment. Requires --payment." placeholder:"NAME"`
 	CollectBy           string            `help:"For the whole order: ship now, and collect the rest by this day (in UTC) or time, or within a period such as 14d. Requires --revision." placeholder:"DATE"`
@@ -190,7 +190,8 @@ type orderCommit struct {
 
 func (orderCommit) Help() string {
 	return `Without a benefit, one revision of the order is spent, entirely or not at all. An older
---revision is rejected, unless --paid reports that the customer has paid for it.
+--revision is rejected, unless --paid reports that the customer has paid for it. An order
+with a total requires --revision, --payment-amount and, unless that is 0, --payment.
 
 With a benefit and no amount, its whole hold is spent. With an amount and without --partial,
 the rest returns to the budget.

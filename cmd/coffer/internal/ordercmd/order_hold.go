@@ -24,7 +24,7 @@ type orderHold struct {
 	Order               string        `arg:"" help:"Order ID."`
 	Benefit             []string      `help:"A benefit of the cart; repeatable, up to 16." placeholder:"KEY,budget=BUDGET,amount=12.34" sep:"none" xor:"cart"`
 	Empty               bool          `help:"The cart has no benefits; remove all that the order holds." xor:"cart"`
-	Revision            uint64        `help:"Version of the cart; must increase with each change (default: the next one)." placeholder:"N" range:"1 or more"`
+	Revision            uint64        `help:"Version of the cart; must increase with each change. Required." placeholder:"N" range:"1 or more"`
 	Item                []string      `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none"`
 	Shipping            []string      `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
 	GiftCardLine        []string      `help:"A line that is a gift card; repeatable." placeholder:"LINE" sep:"none"`
@@ -41,8 +41,7 @@ type orderHold struct {
 func (orderHold) Help() string {
 	return `List the whole cart each time. Afterwards the order holds exactly these benefits or, if one
 is rejected, exactly what it held before. What a payment in flight needs stays held as well.
-Repeating a revision has no effect, and a lower revision is rejected. Without --revision, each
-call makes a new revision.
+Repeating a revision has no effect, and a lower revision is rejected.
 
 On a paid order, an amount includes what is paid and excludes what was refunded.
 
@@ -51,7 +50,7 @@ A benefit is its key, followed by options that are separated by commas:
   budget=NAME or wallet=NAME   who pays
   code=CODE                    a coupon code or gift card, which implies who pays; with
                                budget or wallet, any other payer's code is refused
-  type=coupon or gift-card     what the code must be; any other is refused
+  type=coupon or gift-card     what the code must be; required with code
   amount=12.34 or minor=1234   the amount, in major or minor units
   up-to=12.34                  as much of the amount as is available
   zero-cost                    no money, but one use in limits
@@ -73,7 +72,7 @@ Examples:
     --shipping post=5.00 --benefit coupon:SPRING,budget=SPRING,amount=12.50
   coffer order hold o-1001 --revision 2 --attribute customer=c-17 \
     --benefit coupon:SPRING,budget=SPRING,amount=8.00 --benefit credit,wallet=c-17,up-to=70.00
-  coffer order hold o-1002 --up-to-total 70.00 \
+  coffer order hold o-1002 --revision 1 --up-to-total 70.00 \
     --benefit card,wallet=gift-1,up-to=70.00 --benefit credit,wallet=c-17,up-to=70.00`
 }
 
@@ -283,7 +282,7 @@ type orderOrBenefitArgs struct {
 	Order    string `arg:"" help:"Order ID."`
 	Benefit  string `arg:"" optional:"" help:"Benefit key, such as coupon:SPRING (default: the whole order)."`
 	Attempt  uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
-	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one)." placeholder:"N" range:"1 or more"`
+	Revision uint64 `help:"Revision that the whole order is expected to have (default: its current one). The commit of an order with a total requires it." placeholder:"N" range:"1 or more"`
 }
 
 func (a orderOrBenefitArgs) benefit() benefitArgs {

@@ -33,7 +33,7 @@ type factSubmit struct {
 	Kind                string   `arg:"" help:"payment-succeeded, payment-declined, payment-failed, payment-reversed, order-completed, order-cancelled, refund-succeeded, refund-cancelled, job-succeeded or job-failed." enum:"payment-succeeded,payment-declined,payment-failed,payment-reversed,order-completed,order-cancelled,refund-succeeded,refund-cancelled,job-succeeded,job-failed"`
 	Order               string   `arg:"" help:"Order or job ID."`
 	Reference           string   `help:"Payment, refund or reversal ID; required for refunds and reversals." placeholder:"ID"`
-	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported)." placeholder:"N" range:"1 or more"`
+	Revision            uint64   `help:"Revision of the order that the payment is for (default: the current one when the payment was first reported). For an order with a total, a success requires it, --amount and --reference." placeholder:"N" range:"1 or more"`
 	Attempt             uint32   `help:"Attempt number of the benefits or the job." default:"1" range:"1 to 16"`
 	Benefit             []string `help:"Affected benefit, as BENEFIT or BENEFIT=AMOUNT (3.00 with --currency, or 300 in minor units); repeatable. Defaults to all of the order's benefits." sep:"none" placeholder:"BENEFIT=AMOUNT"`
 	Amount              string   `help:"Amount of a successful payment, or what a refund or reversal gives back of one. Requires --currency." placeholder:"12.34"`

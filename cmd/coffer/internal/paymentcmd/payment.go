@@ -39,7 +39,7 @@ type paymentStart struct {
 	cli.RequiredAmount  `embed:""`
 	Currency            string `help:"Currency of the payment." required:"" placeholder:"BRL"`
 	Channel             string `help:"Payment channel." required:"" placeholder:"NAME"`
-	Revision            uint64 `help:"Revision of the order that the payment buys (default: its current one)." placeholder:"N" range:"1 or more"`
+	Revision            uint64 `help:"Revision of the order that the payment buys (default: its current one). Required if the order has a total." placeholder:"N" range:"1 or more"`
 	Attempt             uint32 `help:"Attempt number to commit, for the order's benefits that have such an attempt. Rarely required." default:"1" range:"1 to 16"`
 	Part                string `help:"Name of this part of a split payment, such as card." placeholder:"NAME"`
 	Parts               uint32 `help:"Number of parts in which the order is paid." default:"1" range:"1 to 16"`

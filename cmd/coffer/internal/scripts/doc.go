@@ -4,7 +4,7 @@
 // A script is a sequence of steps in the format of github.com/cockroachdb/datadriven: command lines, "----", the
 // expected result, and a blank line. The lines go through the real command line to the real API, on a store in memory.
 // Time starts at 2030-01-01T00:00:00Z, and passes only when the script says so. The caller is anonymous, unless
-// a line names a person.
+// a line names a person. A line with --resent stands for a call of an older release too, which may leave out more fields.
 //
 // # Results
 //

@@ -41,7 +41,7 @@ func wantError(t *testing.T, err error, text string) {
 var purchase = []string{
 	"campaign create A --currency USD",
 	"campaign fund A --amount 100 --key a",
-	"order hold o --benefit a,budget=A,amount=10",
+	"order hold o --revision 1 --benefit a,budget=A,amount=10",
 	"order commit o --payment p",
 }
 

@@ -90,12 +90,14 @@ func (n *node) send(args []string) (exchange, error) {
 
 	others := slices.Delete(calls, i, i+1)
 	standsAlone := !slices.ContainsFunc(others, func(o exchange) bool { return !o.isLookup() })
-	canResend := standsAlone && n.person == "" && x.spec.StreamType == connect.StreamTypeUnary
+	canResend := standsAlone && n.person == "" && !isResent(args) && x.spec.StreamType == connect.StreamTypeUnary
 	if n == n.script.nodes[0] && canResend {
 		n.script.sent[key] = x
 	}
 	return x, nil
 }
+
+func isResent(args []string) bool { return slices.Contains(args, "--resent") }
 
 // mainCall returns the index of the last call that can change anything, or else of the last that is no lookup.
 func mainCall(calls []exchange) int {
@@ -175,7 +177,7 @@ func (n *node) runCommandLine(ctx context.Context, args []string) error {
 	return parsed.Run(&cli.Context{
 		Ctx: ctx, Args: args, Flags: cli.FlagsOf(parsed), Globals: cli.Globals{JSON: n.output == nil},
 		Screen:      terminal.Screen{Out: cmp.Or(n.output, io.Discard), Err: io.Discard, Quiet: true},
-		ServerFlags: cli.ServerFlags{Server: "http://localhost", Timeout: time.Hour},
+		ServerFlags: cli.ServerFlags{Server: "http://localhost", Timeout: time.Hour, Resent: isResent(args)},
 		ClientOptions: []client.Option{
 			client.WithHTTPClient(&http.Client{Transport: n.services}), client.WithoutBatching(), client.WithMaxAttempts(1),
 		},

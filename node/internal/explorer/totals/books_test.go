@@ -247,7 +247,7 @@ func (b *books) completePayment(e event) (_ event, possible bool) {
 	if e.kind == commits || e.foreign || p.succeeded && e.via == byRegistration {
 		e.via = byCall
 	}
-	if e.via == byRegistration {
+	if isNew := p.revision == 0; isNew || e.via == byRegistration { // only a repeat may state no amount
 		e.amount = cmp.Or(e.amount, due)
 	}
 

@@ -87,10 +87,11 @@ func (p *product) drain(taken amounts) {
 
 		rival := "rival-" + keys[k]
 		hold := &cofferv1.HoldOrderRequest{
-			OrderId: rival, Currency: currency, Ttl: durationpb.New(ttl),
-			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "all", Code: codes[k], AmountMinor: int64(amount)}},
+			OrderId: rival, Revision: 1, Currency: currency, Ttl: durationpb.New(ttl),
+			Benefits: []*cofferv1.CartBenefit{{BenefitKey: "all", Code: codes[k], CodeType: codeTypes[k], AmountMinor: int64(amount)}},
 		}
-		call(p, p.orders.HoldOrder, hold, "order hold", rival, fmt.Sprintf("--benefit all,code=%s,amount=%d", codes[k], amount))
+		call(p, p.orders.HoldOrder, hold, "order hold", rival,
+			fmt.Sprintf("--revision 1 --benefit all,code=%s,type=%s,amount=%d", codes[k], typeNames[k], amount))
 		call(p, p.orders.CommitOrder, &cofferv1.CommitOrderRequest{OrderId: rival}, "order commit", rival)
 	}
 }

@@ -9,6 +9,8 @@
 //   - by a model of the rules, which imports nothing of the product (model_test.go);
 //   - by following the verdict's advice, which must settle the difference.
 //
+// Some calls are first sent without one of their fields, and must then be refused (careless_test.go).
+//
 // A second search loses one message of each history, and checks that reconciliation finds it (losses_test.go).
 // The same histories get split captures and overlapping statements (statements_test.go).
 // A third gives the cart priced lines, and has its own books, checks and model (priced_*_test.go).

@@ -66,8 +66,11 @@ func (p *product) pay(e event) {
 			OrderId: orderID, PaymentId: id, Revision: uint64(e.revision), Paid: e.kind == pays, AmountMinor: e.stated(),
 			Currency: when(e.foreign, "KRW"),
 		}
+		if id == "" && e.amount == 0 { // nothing was charged
+			request.AmountMinor = new(int64)
+		}
 		call(p, p.orders.CommitOrder, request, "order commit o", when(id != "", "--payment", id), "--revision", e.revision,
-			when(e.kind == pays, "--paid"), when(e.amount != 0, "--payment-amount", e.amount), when(e.foreign, "--currency KRW"))
+			when(e.kind == pays, "--paid"), when(request.AmountMinor != nil, "--payment-amount", e.amount), when(e.foreign, "--currency KRW"))
 	}
 }
 

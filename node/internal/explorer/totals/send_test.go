@@ -23,6 +23,7 @@ func call[Q, R any](p *product, method func(context.Context, Q) (R, error), requ
 		return response
 	}
 	p.print(line...)
+	sendCarelessly(p, method, request)
 
 	response, err := method(p.callContext(), request)
 	p.at.got = answer{refusal: reasonOf(err)}

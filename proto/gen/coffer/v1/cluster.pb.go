@@ -114,7 +114,9 @@ type ForwardedCommand struct {
 	// True if a restored store must refuse the command until it is live.
 	NeedsLive bool `protobuf:"varint,12,opt,name=needs_live,json=needsLive,proto3" json:"needs_live,omitempty"`
 	// True if the caller has marked the command as resent after a restore.
-	Resent        bool `protobuf:"varint,13,opt,name=resent,proto3" json:"resent,omitempty"`
+	Resent bool `protobuf:"varint,13,opt,name=resent,proto3" json:"resent,omitempty"`
+	// A field that the caller has left out although it has no safe default. The command can then only repeat an earlier one.
+	Omitted       string `protobuf:"bytes,14,opt,name=omitted,proto3" json:"omitted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -251,6 +253,13 @@ func (x *ForwardedCommand) GetResent() bool {
 	return false
 }
 
+func (x *ForwardedCommand) GetOmitted() string {
+	if x != nil {
+		return x.Omitted
+	}
+	return ""
+}
+
 type isForwardedCommand_Command interface {
 	isForwardedCommand_Command()
 }
@@ -288,6 +297,8 @@ type OrderProgress struct {
 	RenewsLazily bool `protobuf:"varint,8,opt,name=renews_lazily,json=renewsLazily,proto3" json:"renews_lazily,omitempty"`
 	// The terms by which the sender has priced a code without checking it, by benefit key.
 	Terms map[string]string `protobuf:"bytes,9,rep,name=terms,proto3" json:"terms,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// True for the commit of a saga, which pays what its revision had due.
+	PaysDue bool `protobuf:"varint,10,opt,name=pays_due,json=paysDue,proto3" json:"pays_due,omitempty"`
 	// The buckets of the order's benefits, if the sender has looked them up. The command runs on the first.
 	Buckets       []*OrderBucket `protobuf:"bytes,15,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -385,6 +396,13 @@ func (x *OrderProgress) GetTerms() map[string]string {
 		return x.Terms
 	}
 	return nil
+}
+
+func (x *OrderProgress) GetPaysDue() bool {
+	if x != nil {
+		return x.PaysDue
+	}
+	return false
 }
 
 func (x *OrderProgress) GetBuckets() []*OrderBucket {
@@ -857,7 +875,7 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x16ForwardCommandsRequest\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x15\n" +
 	"\x06to_run\x18\x02 \x01(\x04R\x05toRun\x127\n" +
-	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\xe6\x03\n" +
+	"\bcommands\x18\x03 \x03(\v2\x1b.coffer.v1.ForwardedCommandR\bcommands\"\x80\x04\n" +
 	"\x10ForwardedCommand\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12,\n" +
 	"\x06client\x18\x02 \x01(\v2\x12.coffer.v1.CommandH\x00R\x06client\x123\n" +
@@ -873,8 +891,9 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\x05grant\x18\v \x01(\v2\x17.coffer.v1.GrantRequestR\x05grant\x12\x1d\n" +
 	"\n" +
 	"needs_live\x18\f \x01(\bR\tneedsLive\x12\x16\n" +
-	"\x06resent\x18\r \x01(\bR\x06resentB\t\n" +
-	"\acommand\"\xfc\x03\n" +
+	"\x06resent\x18\r \x01(\bR\x06resent\x12\x18\n" +
+	"\aomitted\x18\x0e \x01(\tR\aomittedB\t\n" +
+	"\acommand\"\x97\x04\n" +
 	"\rOrderProgress\x12\x16\n" +
 	"\x06resume\x18\x01 \x01(\bR\x06resume\x12\x12\n" +
 	"\x04done\x18\x02 \x01(\x04R\x04done\x12/\n" +
@@ -884,7 +903,9 @@ const file_coffer_v1_cluster_proto_rawDesc = "" +
 	"\bcode_ids\x18\x06 \x03(\v2%.coffer.v1.OrderProgress.CodeIdsEntryR\acodeIds\x12\x1a\n" +
 	"\boutdated\x18\a \x01(\bR\boutdated\x12#\n" +
 	"\rrenews_lazily\x18\b \x01(\bR\frenewsLazily\x129\n" +
-	"\x05terms\x18\t \x03(\v2#.coffer.v1.OrderProgress.TermsEntryR\x05terms\x120\n" +
+	"\x05terms\x18\t \x03(\v2#.coffer.v1.OrderProgress.TermsEntryR\x05terms\x12\x19\n" +
+	"\bpays_due\x18\n" +
+	" \x01(\bR\apaysDue\x120\n" +
 	"\abuckets\x18\x0f \x03(\v2\x16.coffer.v1.OrderBucketR\abuckets\x1a:\n" +
 	"\fCodeIdsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +

@@ -1443,8 +1443,8 @@ type VoidGrantRequest struct {
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
 	// If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
 	KeepSpent bool `protobuf:"varint,4,opt,name=keep_spent,json=keepSpent,proto3" json:"keep_spent,omitempty"`
-	// If set, takes back only this much of the unspent credits, and the grant stays valid.
-	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// If set, takes back only this much of the unspent credits, and the grant stays valid. It must be positive.
+	AmountMinor *int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
 	// credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but reaches
 	// what a void with keep_spent has left.
@@ -1515,8 +1515,8 @@ func (x *VoidGrantRequest) GetKeepSpent() bool {
 }
 
 func (x *VoidGrantRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -1613,9 +1613,9 @@ type UndoVoidRequest struct {
 	IdempotencyKey string `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
 	// The grant that was voided; see VoidGrantRequest.grant.
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
-	// If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole, and its
-	// partial voids stand.
-	AmountMinor int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be
+	// void as a whole, and its partial voids stand.
+	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
 	UpTo          bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1674,8 +1674,8 @@ func (x *UndoVoidRequest) GetGrant() string {
 }
 
 func (x *UndoVoidRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -5572,7 +5572,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\x8a\x02\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xa0\x02\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5581,24 +5581,26 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05grant\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12\x1d\n" +
 	"\n" +
-	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\x12*\n" +
-	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x1b\n" +
+	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\x12/\n" +
+	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x1b\n" +
 	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\x12\x13\n" +
-	"\x05up_to\x18\a \x01(\bR\x04upTo\"\xa4\x01\n" +
+	"\x05up_to\x18\a \x01(\bR\x04upToB\x0f\n" +
+	"\r_amount_minor\"\xa4\x01\n" +
 	"\x11VoidGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
 	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
-	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xcd\x01\n" +
+	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xe3\x01\n" +
 	"\x0fUndoVoidRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
 	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\x12 \n" +
 	"\x05grant\x18\x03 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12*\n" +
-	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x13\n" +
-	"\x05up_to\x18\x05 \x01(\bR\x04upTo\"\xa5\x01\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12/\n" +
+	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x13\n" +
+	"\x05up_to\x18\x05 \x01(\bR\x04upToB\x0f\n" +
+	"\r_amount_minor\"\xa5\x01\n" +
 	"\x10UndoVoidResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12%\n" +
@@ -6294,6 +6296,8 @@ func file_coffer_v1_credit_proto_init() {
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_credit_proto_msgTypes[8].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[10].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[12].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[16].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[20].OneofWrappers = []any{}
 	file_coffer_v1_credit_proto_msgTypes[28].OneofWrappers = []any{}

@@ -30,6 +30,8 @@ const (
 	// Spends the revision that the payment bought; see NewFact.revision. For an order without revisions, it commits the
 	// held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the remainder held
 	// for other payments. Released and expired holds follow the budget's late_commit policy.
+	//
+	// If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
 	FactKind_FACT_KIND_PAYMENT_SUCCEEDED FactKind = 1
 	// The payment has failed for good. Releases the holds of its revision, unless another payment covers them or has paid
 	// part of them; a later revision stays held. For an order without revisions, a fact without lines affects only holds

@@ -396,8 +396,9 @@ type StartPaymentRequest struct {
 	Supersedes string `protobuf:"bytes,9,opt,name=supersedes,proto3" json:"supersedes,omitempty"`
 	// True if the payment is not being sent yet because the customer must act first.
 	NotSent bool `protobuf:"varint,10,opt,name=not_sent,json=notSent,proto3" json:"not_sent,omitempty"`
-	// The revision of the order that the payment buys. 0 means the current one, or the first if there is none yet. A
-	// revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
+	// The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current
+	// one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is
+	// rejected with STALE_REVISION.
 	Revision uint64 `protobuf:"varint,11,opt,name=revision,proto3" json:"revision,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`

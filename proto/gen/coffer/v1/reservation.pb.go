@@ -489,9 +489,8 @@ type HoldOrderRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Your own id for the order.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
-	// The version of the cart, which must increase with each change. The same revision again is a retry, and a lower
-	// revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it
-	// arrives, and is not safe to repeat.
+	// The version of the cart, which must increase with each change. Required. The same revision again is a retry, and a
+	// lower revision is rejected with STALE_REVISION.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
 	//
@@ -782,8 +781,7 @@ type CartBenefit struct {
 	// The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the benefit; it
 	// counts as one use. A different code replaces the hold.
 	Code string `protobuf:"bytes,9,opt,name=code,proto3" json:"code,omitempty"`
-	// What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift
-	// card pays the whole amount from its campaign.
+	// What the code must be. Any other is rejected like an unknown code. Required if code is set.
 	CodeType CodeType `protobuf:"varint,10,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
 	// The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such
 	// benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the
@@ -949,9 +947,9 @@ type CommitOrderRequest struct {
 	// Your own id for the order.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
-	// Required after HoldCart.
+	// Required if the order has a total.
 	//
-	// After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without
+	// Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without
 	// paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
 	// unfinished payment of that revision.
 	//
@@ -964,7 +962,8 @@ type CommitOrderRequest struct {
 	// revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and opens a case
 	// after facts.deadline.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Your provider's id for the payment, by which Coffer recognizes a repeat.
+	// Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless
+	// amount_minor is 0.
 	//
 	// A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order
 	// and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
@@ -978,10 +977,10 @@ type CommitOrderRequest struct {
 	// late_commit policy decides whether the call may still spend that amount.
 	// If anything is missing, a case opens, and Order.note says why. The request must have no quotes.
 	Paid bool `protobuf:"varint,5,opt,name=paid,proto3" json:"paid,omitempty"`
-	// The amount that your provider has charged. Required after HoldCart.
+	// The amount that your provider has charged. Required if the order has a total.
 	//
-	// After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
-	// replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+	// A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with
+	// PAYMENT_TOO_LOW.
 	AmountMinor *int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
 	Currency string `protobuf:"bytes,7,opt,name=currency,proto3" json:"currency,omitempty"`

@@ -661,7 +661,8 @@ class CreditService(AsyncService):
         keep_spent: If true, only the unspent credits are removed. The grant must have an expiry, a start, a
         priority or kinds.
 
-        amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid.
+        amount_minor: If set, takes back only this much of the unspent credits, and the grant stays valid. It must
+        be positive.
 
         into_debt: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first,
         then expired credits, then forfeited credits, and then spent credits, which become debt. It excludes
@@ -701,8 +702,8 @@ class CreditService(AsyncService):
 
         grant: The grant that was voided; see VoidGrantRequest.grant.
 
-        amount_minor: If set, gives back this much of what partial voids have taken. Otherwise the grant must be
-        void as a whole, and its partial voids stand.
+        amount_minor: If set, gives back this much of what partial voids have taken. It must be positive. Without
+        it, the grant must be void as a whole, and its partial voids stand.
 
         up_to: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be
         nothing.
@@ -1706,8 +1707,7 @@ class ReservationService(AsyncService):
 
     Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id.
     The repeat moves no more money, and returns the order's current state, which may differ from the first response.
-    HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives
-    late.
+    HoldCart has no such key: each call replaces the cart, even if it arrives late.
 
     The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present,
     the payment, refund or operation id. A retry with the same key and values takes effect once, and returns the
@@ -1828,9 +1828,6 @@ class ReservationService(AsyncService):
         higher revision after each change. If the request has lines or a total, the response has the amount to
         charge.
 
-        A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
-        delayed retry can replace a newer cart.
-
         If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that
         failed. A rejected revision stays rejected even if its budget is funded later, so try again with a higher
         revision.
@@ -1848,9 +1845,8 @@ class ReservationService(AsyncService):
 
         order_id: Your own id for the order.
 
-        revision: The version of the cart, which must increase with each change. The same revision again is a retry,
-        and a lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next
-        revision whenever it arrives, and is not safe to repeat.
+        revision: The version of the cart, which must increase with each change. Required. The same revision again
+        is a retry, and a lower revision is rejected with STALE_REVISION.
 
         benefits: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only
         once.
@@ -1935,8 +1931,9 @@ class ReservationService(AsyncService):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
-        0. Without paid, the call spends the whole revision or is rejected.
+        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
+        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
+        or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -1948,9 +1945,9 @@ class ReservationService(AsyncService):
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required after HoldCart.
+        changed since. Required if the order has a total.
 
-        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -1963,7 +1960,8 @@ class ReservationService(AsyncService):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
+        has a total, unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -1979,10 +1977,10 @@ class ReservationService(AsyncService):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required after HoldCart.
+        amount_minor: The amount that your provider has charged. Required if the order has a total.
 
-        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
-        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+        A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
+        with PAYMENT_TOO_LOW.
 
         currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
         verdict REVIEW.
@@ -3136,9 +3134,9 @@ class PaymentService(AsyncService):
 
         not_sent: True if the payment is not being sent yet because the customer must act first.
 
-        revision: The revision of the order that the payment buys. 0 means the current one, or the first if there is
-        none yet. A revision below the payment's, or an earlier one that is no longer held, is rejected with
-        STALE_REVISION.
+        revision: The revision of the order that the payment buys. Required if the order has a total. Otherwise 0
+        means the current one, or the first if there is none yet. A revision below the payment's, or an earlier one
+        that is no longer held, is rejected with STALE_REVISION.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -4968,9 +4966,10 @@ class SagaService(AsyncService):
         from an earlier step, as in ${price.quote}.
 
         commit_order takes revision. With paid, commit_order or the confirm of hold_order reports a payment, and is
-        never rejected. A step cannot state an amount. If the order has a total, the step counts as the payment of
-        what was due, so do not report that payment again. Its cancel reverses the payment. While the order is
-        underpaid, commit_order counts as a step that does not respond, so no later step ships it.
+        never rejected. If the order has a total, the step counts as the payment of what its revision had due, so do
+        not report that payment again. It then requires revision, unless HoldOrder has made the order's only one.
+        Its cancel reverses the payment. While the order is underpaid, commit_order counts as a step that does not
+        respond, so no later step ships it.
 
         If a step is rejected, running steps finish before earlier steps are cancelled. A step that never responds
         is cancelled too. If that step is final, the other steps are cancelled, and the saga is STUCK.

@@ -1906,8 +1906,7 @@ class CartBenefit(TypedDict, total=False):
     #: The coupon code or gift card to redeem, as in ReserveRequest. Send it with every revision that keeps the
     #: benefit; it counts as one use. A different code replaces the hold.
     code: str
-    #: What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a
-    #: gift card pays the whole amount from its campaign.
+    #: What the code must be. Any other is rejected like an unknown code. Required if code is set.
     code_type: CodeType
     #: The priced lines that the benefit pays for. They must have room for amount_minor, unless up_to is set: such
     #: benefits share what the others leave of their lines, in the order listed. By default, a discount pays for the
@@ -1937,9 +1936,8 @@ class PricedLine(TypedDict, total=False):
 class HoldOrderRequest(TypedDict, total=False):
     #: Your own id for the order.
     order_id: str
-    #: The version of the cart, which must increase with each change. The same revision again is a retry, and a
-    #: lower revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision
-    #: whenever it arrives, and is not safe to repeat.
+    #: The version of the cart, which must increase with each change. Required. The same revision again is a retry,
+    #: and a lower revision is rejected with STALE_REVISION.
     revision: int
     #: All benefits of the cart. Any other benefit is removed, unless it is paid. A code may appear only once.
     #:
@@ -2739,9 +2737,9 @@ class CommitOrderRequest(TypedDict, total=False):
     #: Your own id for the order.
     order_id: str
     #: The revision that the customer has paid for. Take it from the payment, because the cart may have changed
-    #: since. Required after HoldCart.
+    #: since. Required if the order has a total.
     #:
-    #: After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+    #: Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
     #: Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
     #: an unfinished payment of that revision.
     #:
@@ -2754,7 +2752,8 @@ class CommitOrderRequest(TypedDict, total=False):
     #: skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
     #: opens a case after facts.deadline.
     revision: int
-    #: Your provider's id for the payment, by which Coffer recognizes a repeat.
+    #: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total,
+    #: unless amount_minor is 0.
     #:
     #: A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
     #: order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set
@@ -2769,10 +2768,10 @@ class CommitOrderRequest(TypedDict, total=False):
     #: late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
     #: opens, and Order.note says why. The request must have no quotes.
     paid: bool
-    #: The amount that your provider has charged. Required after HoldCart.
+    #: The amount that your provider has charged. Required if the order has a total.
     #:
-    #: After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
-    #: replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+    #: A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
+    #: with PAYMENT_TOO_LOW.
     amount_minor: int
     #: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the verdict REVIEW.
     currency: str
@@ -3153,7 +3152,7 @@ class VoidGrantRequest(TypedDict, total=False):
     grant: str
     #: If true, only the unspent credits are removed. The grant must have an expiry, a start, a priority or kinds.
     keep_spent: bool
-    #: If set, takes back only this much of the unspent credits, and the grant stays valid.
+    #: If set, takes back only this much of the unspent credits, and the grant stays valid. It must be positive.
     amount_minor: int
     #: Lets amount_minor reach all that a whole void would take, in any wallet: unspent credits first, then expired
     #: credits, then forfeited credits, and then spent credits, which become debt. It excludes keep_spent, but
@@ -3283,8 +3282,8 @@ class UndoVoidRequest(TypedDict, total=False):
     idempotency_key: str
     #: The grant that was voided; see VoidGrantRequest.grant.
     grant: str
-    #: If set, gives back this much of what partial voids have taken. Otherwise the grant must be void as a whole,
-    #: and its partial voids stand.
+    #: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant
+    #: must be void as a whole, and its partial voids stand.
     amount_minor: int
     #: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
     up_to: bool
@@ -3573,6 +3572,8 @@ FactKind = Literal[
     # Spends the revision that the payment bought; see NewFact.revision. For an order without revisions, it commits
     # the held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the
     # remainder held for other payments. Released and expired holds follow the budget's late_commit policy.
+    #
+    # If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
     "FACT_KIND_PAYMENT_SUCCEEDED",
     # The payment has failed for good. Releases the holds of its revision, unless another payment covers them or has
     # paid part of them; a later revision stays held. For an order without revisions, a fact without lines affects

@@ -161,8 +161,9 @@ class Orders(Service):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
-        0. Without paid, the call spends the whole revision or is rejected.
+        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
+        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
+        or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -174,9 +175,9 @@ class Orders(Service):
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required after HoldCart.
+        changed since. Required if the order has a total.
 
-        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -189,7 +190,8 @@ class Orders(Service):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
+        has a total, unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -205,10 +207,10 @@ class Orders(Service):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required after HoldCart.
+        amount_minor: The amount that your provider has charged. Required if the order has a total.
 
-        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
-        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+        A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
+        with PAYMENT_TOO_LOW.
 
         currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
         verdict REVIEW.
@@ -604,8 +606,9 @@ class AsyncOrders(AsyncService):
         Call it when your provider confirms the payment. The call succeeds even if the customer has paid too little,
         so ship only if the response's verdict is ORDER_VERDICT_SHIP.
 
-        After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is
-        0. Without paid, the call spends the whole revision or is rejected.
+        If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount
+        is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision
+        or is rejected.
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
@@ -617,9 +620,9 @@ class AsyncOrders(AsyncService):
         order_id: Your own id for the order.
 
         revision: The revision that the customer has paid for. Take it from the payment, because the cart may have
-        changed since. Required after HoldCart.
+        changed since. Required if the order has a total.
 
-        After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision.
+        Without a total, 0 means the revision that the payment is already bound to, or else the current revision.
         Without paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as
         an unfinished payment of that revision.
 
@@ -632,7 +635,8 @@ class AsyncOrders(AsyncService):
         skipped revision spends nothing and opens a case. A payment for a revision that has yet to arrive waits, and
         opens a case after facts.deadline.
 
-        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat.
+        payment_id: Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order
+        has a total, unless amount_minor is 0.
 
         A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid
         order and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid
@@ -648,10 +652,10 @@ class AsyncOrders(AsyncService):
         late_commit policy decides whether the call may still spend that amount. If anything is missing, a case
         opens, and Order.note says why. The request must have no quotes.
 
-        amount_minor: The amount that your provider has charged. Required after HoldCart.
+        amount_minor: The amount that your provider has charged. Required if the order has a total.
 
-        After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same
-        payment replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+        A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected
+        with PAYMENT_TOO_LOW.
 
         currency: The currency of amount_minor. Defaults to the order's currency. Any other currency gives the
         verdict REVIEW.

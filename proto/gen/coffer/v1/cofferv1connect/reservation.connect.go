@@ -296,9 +296,6 @@ type ReservationServiceClient interface {
 	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
 	// after each change. If the request has lines or a total, the response has the amount to charge.
 	//
-	// A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
-	// delayed retry can replace a newer cart.
-	//
 	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
 	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 	//
@@ -316,8 +313,8 @@ type ReservationServiceClient interface {
 	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
 	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
-	// Without paid, the call spends the whole revision or is rejected.
+	// If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+	// After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 	//
 	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
 	// only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is
@@ -463,9 +460,6 @@ type ReservationServiceHandler interface {
 	// order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
 	// after each change. If the request has lines or a total, the response has the amount to charge.
 	//
-	// A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
-	// delayed retry can replace a newer cart.
-	//
 	// If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
 	// rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
 	//
@@ -483,8 +477,8 @@ type ReservationServiceHandler interface {
 	// your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
 	// response's verdict is ORDER_VERDICT_SHIP.
 	//
-	// After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
-	// Without paid, the call spends the whole revision or is rejected.
+	// If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+	// After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 	//
 	// If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
 	// only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is

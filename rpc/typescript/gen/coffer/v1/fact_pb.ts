@@ -547,6 +547,8 @@ export enum FactKind {
    * held benefits; see NewFact.attempt. If the fact has lines, it commits their amounts and leaves the remainder held
    * for other payments. Released and expired holds follow the budget's late_commit policy.
    *
+   * If the order has a total, a fact without lines must have revision, amount_minor and reference_id.
+   *
    * @generated from enum value: FACT_KIND_PAYMENT_SUCCEEDED = 1;
    */
   PAYMENT_SUCCEEDED = 1,

@@ -100,8 +100,9 @@ export type StartPaymentRequest = Message<"coffer.v1.StartPaymentRequest"> & {
   notSent: boolean;
 
   /**
-   * The revision of the order that the payment buys. 0 means the current one, or the first if there is none yet. A
-   * revision below the payment's, or an earlier one that is no longer held, is rejected with STALE_REVISION.
+   * The revision of the order that the payment buys. Required if the order has a total. Otherwise 0 means the current
+   * one, or the first if there is none yet. A revision below the payment's, or an earlier one that is no longer held, is
+   * rejected with STALE_REVISION.
    *
    * @generated from field: uint64 revision = 11;
    */

@@ -136,9 +136,8 @@ export type HoldOrderRequest = Message<"coffer.v1.HoldOrderRequest"> & {
   orderId: string;
 
   /**
-   * The version of the cart, which must increase with each change. The same revision again is a retry, and a lower
-   * revision is rejected with STALE_REVISION. Always set it: with 0, the request becomes the next revision whenever it
-   * arrives, and is not safe to repeat.
+   * The version of the cart, which must increase with each change. Required. The same revision again is a retry, and a
+   * lower revision is rejected with STALE_REVISION.
    *
    * @generated from field: uint64 revision = 2;
    */
@@ -384,8 +383,7 @@ export type CartBenefit = Message<"coffer.v1.CartBenefit"> & {
   code: string;
 
   /**
-   * What the code must be. Any other is rejected like an unknown code. Without it, a coupon that is typed as a gift
-   * card pays the whole amount from its campaign.
+   * What the code must be. Any other is rejected like an unknown code. Required if code is set.
    *
    * @generated from field: coffer.v1.CodeType code_type = 10;
    */
@@ -438,9 +436,9 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
 
   /**
    * The revision that the customer has paid for. Take it from the payment, because the cart may have changed since.
-   * Required after HoldCart.
+   * Required if the order has a total.
    *
-   * After HoldOrder, 0 means the revision that the payment is already bound to, or else the current revision. Without
+   * Without a total, 0 means the revision that the payment is already bound to, or else the current revision. Without
    * paid, an older revision is rejected with STALE_REVISION, unless Coffer already knows this payment as an
    * unfinished payment of that revision.
    *
@@ -458,7 +456,8 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   revision: bigint;
 
   /**
-   * Your provider's id for the payment, by which Coffer recognizes a repeat.
+   * Your provider's id for the payment, by which Coffer recognizes a repeat. Required if the order has a total, unless
+   * amount_minor is 0.
    *
    * A payment buys one revision, so a repeated commit spends nothing that was added since. If you edit a paid order
    * and its payment also covers the edit, call CommitOrder again with the edit's revision and with paid set to false.
@@ -487,10 +486,10 @@ export type CommitOrderRequest = Message<"coffer.v1.CommitOrderRequest"> & {
   paid: boolean;
 
   /**
-   * The amount that your provider has charged. Required after HoldCart.
+   * The amount that your provider has charged. Required if the order has a total.
    *
-   * After HoldOrder, it defaults to what was due when the revision was held. A higher amount for the same payment
-   * replaces the earlier amount. Without paid, less than is due is rejected with PAYMENT_TOO_LOW.
+   * A higher amount for the same payment replaces the earlier amount. Without paid, less than is due is rejected with
+   * PAYMENT_TOO_LOW.
    *
    * @generated from field: optional int64 amount_minor = 6;
    */
@@ -3820,7 +3819,7 @@ export const RowStatusSchema: GenEnum<RowStatus> = /*@__PURE__*/
  *
  * Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The
  * repeat moves no more money, and returns the order's current state, which may differ from the first response.
- * HoldCart, and HoldOrder without a revision, have no such key: each call replaces the cart, even if it arrives late.
+ * HoldCart has no such key: each call replaces the cart, even if it arrives late.
  *
  * The key of a command on one benefit consists of the tenant, order, benefit, attempt, operation and, if present, the
  * payment, refund or operation id. A retry with the same key and values takes effect once, and returns the original
@@ -3855,9 +3854,6 @@ export const ReservationService: GenService<{
    * order, or in place of HoldCart if you price codes yourself. Send all benefits of the cart, with a higher revision
    * after each change. If the request has lines or a total, the response has the amount to charge.
    *
-   * A retry is safe only if the request has a revision. Without a revision, each call makes a new revision, so a
-   * delayed retry can replace a newer cart.
-   *
    * If any benefit is rejected, the order keeps what it held before, and the error lists each benefit that failed. A
    * rejected revision stays rejected even if its budget is funded later, so try again with a higher revision.
    *
@@ -3883,8 +3879,8 @@ export const ReservationService: GenService<{
    * your provider confirms the payment. The call succeeds even if the customer has paid too little, so ship only if the
    * response's verdict is ORDER_VERDICT_SHIP.
    *
-   * After HoldCart, the request must have revision and amount_minor. It must also set paid, unless the amount is 0.
-   * Without paid, the call spends the whole revision or is rejected.
+   * If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0.
+   * After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
    *
    * If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart,
    * only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is

@@ -1,0 +1,147 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// Some fields have no safe default. Only the node that gets a call looks for them, so a command that an older node forwards
+// keeps its meaning. So does a call that is resent after a restore, because it has been accepted once. An absent amount
+// differs from 0 only from store format 10 on.
+
+// markOmitted sets c.Omitted for the request m, from which c was converted. The ledger then refuses c, unless it is a repeat.
+func markOmitted(ctx context.Context, st *store.Store, m proto.Message, c *ledger.Command) {
+	if callerFrom(ctx).Resent || c.RepairsOrder() {
+		return
+	}
+
+	c.Omitted = omittedField(m, c)
+	if c.Omitted == "" && hasFormat10Defaults(st) {
+		c.Omitted = omittedAmount(m)
+	}
+}
+
+// markOmittedInCommand is markOmitted for an item of a batch.
+func markOmittedInCommand(ctx context.Context, st *store.Store, m *cofferv1.Command, c *ledger.Command) {
+	switch m := m.GetCommand().(type) {
+	case *cofferv1.Command_CommitOrder:
+		markOmitted(ctx, st, m.CommitOrder, c)
+	case *cofferv1.Command_HoldOrder:
+		markOmitted(ctx, st, m.HoldOrder, c)
+	case *cofferv1.Command_Settle:
+		markOmitted(ctx, st, m.Settle, c)
+	case *cofferv1.Command_Charge:
+		markOmitted(ctx, st, m.Charge, c)
+	}
+}
+
+// omittedField returns the first field that a request lacks, of those that every client can state.
+func omittedField(m proto.Message, c *ledger.Command) string {
+	switch m := m.(type) {
+	case *cofferv1.CommitOrderRequest:
+		return ledger.OmittedOfPayment(c.Order.Revision, c.Order.Amount, c.ID)
+	case *cofferv1.HoldOrderRequest:
+		if m.GetRevision() == 0 {
+			return ledger.OmitsRevision
+		}
+
+		lacksType := func(b *cofferv1.CartBenefit) bool { return b.GetCode() != "" && b.GetCodeType() == 0 }
+		return firstOf("benefits", m.GetBenefits(), ledger.OmitsCodeType, lacksType)
+	}
+	return ""
+}
+
+// omittedAmount returns the first amount that a request lacks, of those that a client of release 0.9.0 drops if they are 0.
+func omittedAmount(m proto.Message) string {
+	var cost *int64
+	switch m := m.(type) {
+	case *cofferv1.HoldOrderRequest:
+		return firstOf("lines", m.GetLines(), ledger.OmitsPrice, func(l *cofferv1.PricedLine) bool { return l.PriceMinor == nil })
+	case *cofferv1.SettleRequest:
+		cost = m.AmountMinor
+	case *cofferv1.ChargeRequest:
+		cost = m.AmountMinor
+	default:
+		return ""
+	}
+
+	if cost == nil {
+		return ledger.OmitsAmount
+	}
+	return ""
+}
+
+// checkAmounts rejects a request that is no command on an order or a charge, if it confuses an absent amount with 0.
+func checkAmounts(ctx context.Context, st *store.Store, m proto.Message) *ledger.Rejection {
+	if callerFrom(ctx).Resent || !hasFormat10Defaults(st) {
+		return nil
+	}
+
+	switch m := m.(type) {
+	case *cofferv1.HoldCartRequest:
+		lacksPrice := func(l *cofferv1.CartLine) bool { return l.PriceMinor == nil }
+		if field := firstOf("lines", m.GetLines(), ledger.OmitsPrice, lacksPrice); field != "" {
+			return ledger.PriceRequired(field)
+		}
+
+	// An update without the balance would empty a gift card of 50.
+	case *cofferv1.BalanceRecord:
+		if m != nil && m.BalanceMinor == nil {
+			return ledger.Required("balance_minor", "what is left to spend, or 0", "send the record again with its balance")
+		}
+
+	case *cofferv1.Limit:
+		if m != nil && m.Max == nil {
+			return maxRequired("limit.max")
+		}
+		return refuseExceptions("limit.exceptions", m.GetExceptions())
+	case *cofferv1.UpdateLimitRequest:
+		return refuseExceptions("exceptions", m.GetExceptions())
+	case *cofferv1.UpdateCodeRequest:
+		return refuseExceptions("exceptions", m.GetExceptions())
+
+	// Here an absent amount means all. A refund whose share of a pack of 1,000 rounds to 0 must not void the whole pack.
+	case *cofferv1.VoidGrantRequest:
+		if m != nil && m.AmountMinor != nil && m.GetAmountMinor() == 0 {
+			return zeroIsNotAll()
+		}
+	case *cofferv1.UndoVoidRequest:
+		if m != nil && m.AmountMinor != nil && m.GetAmountMinor() == 0 {
+			return zeroIsNotAll()
+		}
+	}
+	return nil
+}
+
+// refuseExceptions rejects an exception without a maximum, which would block its subject.
+func refuseExceptions(list string, all []*cofferv1.LimitException) *ledger.Rejection {
+	if field := firstOf(list, all, ".max", func(e *cofferv1.LimitException) bool { return e.Max == nil }); field != "" {
+		return maxRequired(field)
+	}
+	return nil
+}
+
+func maxRequired(field string) *ledger.Rejection {
+	return ledger.Required(field, "the maximum, or 0 to allow nothing", "send the call again with the maximum")
+}
+
+func zeroIsNotAll() *ledger.Rejection {
+	r := ledger.Invalid("amount_minor", "0", "a positive amount, or none for the whole grant", "moves no credits")
+	r.Instead = "skip the call, or leave the amount out if you mean the whole grant"
+	return r
+}
+
+// firstOf returns the path of a field in the first item of a list that lacks it, such as "lines[2].price_minor", or "".
+func firstOf[Item any](list string, items []Item, field string, lacks func(Item) bool) string {
+	if i := slices.IndexFunc(items, lacks); i >= 0 {
+		return fmt.Sprintf("%s[%d]%s", list, i, field)
+	}
+	return ""
+}

@@ -1,0 +1,205 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/shard"
+)
+
+// withWork returns a server in the given format. Its wallet w has the grant "pack" of 100, and holds 50 for the job j.
+func withWork(t *testing.T, format uint64) (*testEnv, *storetest.Store) {
+	t.Helper()
+	st := storetest.NewAtFormat(t, format)
+	exec, err := shard.New(shard.DefaultConfig(), st.Store)
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := newEnvWithDeps(t, func(d *Deps) { *d = BareDeps(st.Store, exec) })
+
+	ctx, c := t.Context(), w.client(t)
+	err = errors.Join(
+		onlyError(c.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "w", Currency: "BRL"})),
+		onlyError(c.Grant(ctx, &cofferv1.GrantRequest{Wallet: "w", AmountMinor: 100, Currency: "BRL", IdempotencyKey: "pack"})),
+		onlyError(c.Hold(ctx, &cofferv1.HoldRequest{JobId: "j", Wallet: "w", AmountMinor: 50, Currency: "BRL", Ttl: durationpb.New(time.Hour)})),
+		onlyError(c.CreateLimit(ctx, &cofferv1.Limit{Limit: "each", By: []string{"customer"}, Max: new(int64(1))})),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w, st
+}
+
+func onlyError[Result any](_ Result, err error) error { return err }
+
+func detailError(d *cofferv1.ErrorDetail, err error) error {
+	if d != nil {
+		return &client.Error{Detail: d}
+	}
+	return err
+}
+
+// callWithAmount sends an amount that may be absent.
+type callWithAmount struct {
+	field string
+	send  func(ctx context.Context, c *client.Client, amount *int64) error
+}
+
+var callsWithAmount = map[string]callWithAmount{
+	"HoldCart": {"lines[1].price_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		lines := []*cofferv1.CartLine{{LineId: "cable", PriceMinor: new(int64(500))}, {LineId: "tv", PriceMinor: amount}}
+		return onlyError(c.HoldCart(ctx, &cofferv1.HoldCartRequest{OrderId: "o", Currency: "BRL", Lines: lines}))
+	}},
+	"HoldOrder": {"lines[1].price_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		lines := []*cofferv1.PricedLine{{LineId: "cable", PriceMinor: new(int64(500))}, {LineId: "tv", PriceMinor: amount}}
+		return onlyError(c.HoldOrder(ctx, &cofferv1.HoldOrderRequest{OrderId: "o", Revision: 1, Currency: "BRL", Lines: lines}))
+	}},
+	"Settle": {"amount_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		return onlyError(c.Settle(ctx, &cofferv1.SettleRequest{JobId: "j", AmountMinor: amount}))
+	}},
+	"Charge": {"amount_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		return onlyError(c.Charge(ctx, &cofferv1.ChargeRequest{JobId: "k", Wallet: "w", Currency: "BRL", AmountMinor: amount, Delivered: true}))
+	}},
+	"Execute": {"amount_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		results, err := c.Execute(ctx, []*cofferv1.Command{settlement(amount)})
+		if err != nil {
+			return err
+		}
+		return detailError(results[0].GetError().GetDetail(), nil)
+	}},
+	"Preview": {"amount_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		res, err := c.Preview(ctx, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Command{Command: settlement(amount)}})
+		return detailError(res.GetResult().GetError().GetDetail(), err)
+	}},
+	"ImportRecords": {"balance_minor", func(ctx context.Context, c *client.Client, amount *int64) error {
+		balance := &cofferv1.ImportRecord_Balance{Balance: &cofferv1.BalanceRecord{Wallet: "ann", Currency: "BRL", BalanceMinor: amount}}
+		res, err := c.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{{Record: balance}}})
+		if err != nil {
+			return err
+		}
+		return detailError(res.GetResults()[0].GetError(), nil)
+	}},
+	"CreateLimit": {"limit.max", func(ctx context.Context, c *client.Client, amount *int64) error {
+		return onlyError(c.CreateLimit(ctx, &cofferv1.Limit{Limit: "all", Max: amount}))
+	}},
+	"UpdateLimit": {"exceptions[0].max", func(ctx context.Context, c *client.Client, amount *int64) error {
+		exception := &cofferv1.LimitException{Attributes: map[string]string{"customer": "ann"}, Max: amount}
+		return onlyError(c.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "each", Exceptions: []*cofferv1.LimitException{exception}}))
+	}},
+}
+
+func settlement(amount *int64) *cofferv1.Command {
+	return &cofferv1.Command{Command: &cofferv1.Command_Settle{Settle: &cofferv1.SettleRequest{JobId: "j", AmountMinor: amount}}}
+}
+
+func wantFieldRefused(t *testing.T, err error, field string) {
+	t.Helper()
+	d := refusal(t, err).Detail
+	if d.GetReason() != string(ledger.InvalidArgument) {
+		t.Errorf("reason = %s, want %s", d.GetReason(), ledger.InvalidArgument)
+	}
+	if !strings.HasSuffix(d.GetField(), field) {
+		t.Errorf("field = %q, want %q", d.GetField(), field)
+	}
+}
+
+func TestAbsentAmountIsNotZero(t *testing.T) {
+	t.Parallel()
+	for name, call := range callsWithAmount {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w, _ := withWork(t, schema.Format10)
+
+			wantFieldRefused(t, call.send(t.Context(), w.client(t), nil), call.field)
+			if err := call.send(t.Context(), w.client(t), new(int64(0))); err != nil {
+				t.Errorf("a stated 0: %v", err)
+			}
+		})
+	}
+}
+
+// A client of release 0.9.0 drops a stated 0.
+func TestAbsentAmountIsZeroBeforeTheRaiseAndIfResent(t *testing.T) {
+	t.Parallel()
+	for name, call := range callsWithAmount {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			old, _ := withWork(t, schema.Format10-1)
+			if err := call.send(t.Context(), old.client(t), nil); err != nil {
+				t.Errorf("before the raise: %v", err)
+			}
+
+			restored, _ := withWork(t, schema.Format10)
+			if err := call.send(t.Context(), restored.client(t, client.WithResent()), nil); err != nil {
+				t.Errorf("resent: %v", err)
+			}
+		})
+	}
+}
+
+func TestAnsweredCommandIsRepeatedAfterTheRaise(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"HoldOrder", "Settle", "Charge"} {
+		w, st := withWork(t, schema.Format10-1)
+		send := func() error { return callsWithAmount[name].send(t.Context(), w.client(t), nil) }
+
+		first := send()
+		st.RaiseFormat()
+		if raised, err := st.Cluster.AtLeast(t.Context(), schema.Format10); !raised {
+			t.Fatalf("the server has not seen the raise: %v", err)
+		}
+
+		if err := errors.Join(first, send()); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestVoidOfZeroIsNotTheWholeGrant(t *testing.T) {
+	t.Parallel()
+	w, _ := withWork(t, schema.Format10)
+	ctx, c, zero := t.Context(), w.client(t), new(int64(0))
+
+	_, err := c.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "w", Grant: "pack", IdempotencyKey: "void", AmountMinor: zero})
+	wantFieldRefused(t, err, "amount_minor")
+
+	_, err = c.UndoVoid(ctx, &cofferv1.UndoVoidRequest{Wallet: "w", Grant: "pack", IdempotencyKey: "undo", AmountMinor: zero})
+	wantFieldRefused(t, err, "amount_minor")
+}
+
+// A node of release 0.9.0 forwards no 0, and marks no omission.
+func TestForwardedZeroIsAbsent(t *testing.T) {
+	t.Parallel()
+	key := ledger.OrderKey{Tenant: "shop", Order: "o"}
+	free := &ledger.OrderCommand{Total: new(int64(0)), Currency: "BRL", Lines: []ledger.PricedLine{{ID: "sample", Quantity: 1}}}
+
+	for _, c := range []ledger.Command{
+		{Op: ledger.OpSettle, Key: ledger.ChargeKey("shop", "j")},
+		{Op: ledger.OpCharge, Key: ledger.ChargeKey("shop", "j"), Delivered: true},
+		{Op: ledger.OpHoldOrder, Key: key, Order: free},
+	} {
+		m := convert.ForwardedOf(&c)
+		if text := m.String(); strings.Contains(text, "amount_minor") || strings.Contains(text, "price_minor") {
+			t.Errorf("%s is forwarded as %s", c.Op, text)
+		}
+
+		got, err := convert.ReadCommand(m)
+		if err != nil {
+			t.Errorf("%s: %v", c.Op, err)
+		}
+		if got.Omitted != "" {
+			t.Errorf("%s omits %s", c.Op, got.Omitted)
+		}
+	}
+}
