@@ -29,7 +29,8 @@ type Policy struct {
 	// Overdraft is how many minor units a new charge may take a wallet's available balance below zero. DebtCap is the
 	// same limit for work that was already delivered; see [Policy.Debt].
 	Overdraft, DebtCap int64
-	// RefundGrace is how long credits refunded to an expired grant remain valid. With 0 they expire immediately.
+	// RefundGrace is how long credits refunded to an expired grant remain valid. With 0 they expire immediately,
+	// except for money that an order returns, which gets 30 days.
 	RefundGrace time.Duration
 	// DisplayName is a human-readable name. It does not affect decisions.
 	DisplayName string

@@ -121,7 +121,12 @@ func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) 
 func (w *walletTx) giveBack(c *Command, a *Attempt, en *Entry) (expired int64) {
 	amount := en.Delta.Available
 	w.adoptPayers(a, amount)
-	record, expired := w.lots.Return(w.home.name, a.Charge, amount)
+
+	giveBack := w.lots.Return
+	if c.Op == OpReverse {
+		giveBack = w.lots.RefundPurchase
+	}
+	record, expired := giveBack(w.home.name, a.Charge, amount)
 
 	// Nothing undoes a partial refund of a charge, or takes what a final commit has left of its hold.
 	final := c.partialRefund() || en.Type == EntryCommit || en.Type == EntrySettle

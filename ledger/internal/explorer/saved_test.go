@@ -81,12 +81,28 @@ func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 
 func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	state := model.New(s.Policies[0], s.Policies[1])
+	state.InFormat4 = true
 	for _, e := range s.Before {
 		state, _ = state.Apply(e)
 	}
+	state.InFormat4 = false
 
 	st := storetest.LoadSaved(t, storetest.ReadSaved(t, path))
 	return &walk{product: &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}, state: state}
+}
+
+// departsFromSaved reports whether e refunds an order to an ended lot, which now gets a grace. The saved events after it
+// name lots by numbers that no longer hold.
+func (w *walk) departsFromSaved(e model.Event) bool {
+	if e.Kind != model.Refund {
+		return false
+	}
+
+	old := *w.state
+	old.InFormat4 = true
+	then, _ := old.Apply(e)
+	now, _ := w.state.Apply(e)
+	return len(now.Lots) != len(then.Lots)
 }
 
 func (p *product) describeHoldings() string { return fmt.Sprint(p.holdings(0), "; ", p.holdings(1)) }
@@ -105,12 +121,16 @@ func TestWalksContinueAfterTheRaise(t *testing.T) {
 		w.RaiseFormat()
 
 		for i, e := range saved.After {
+			isLast := w.departsFromSaved(e)
 			next, err := w.step(w.state, e)
-			if err == nil && (i+1)%checkEvery == 0 {
+			if err == nil && (isLast || (i+1)%checkEvery == 0) {
 				err = cmp.Or(w.compareJournal(next), w.auditWithReports())
 			}
 			if err != nil {
 				w.t.Fatalf("event %d after the raise, %+v: %v", i, e, err)
+			}
+			if isLast {
+				return
 			}
 			w.state = next
 		}
@@ -140,6 +160,7 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 		}
 	}
 
+	w.state.InFormat4 = true // the saved events name its lots
 	for i, e := range saved.After {
 		if i == raisedAt {
 			audit("before the raise")
@@ -147,8 +168,14 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 			audit("after the raise")
 		}
 
-		rejection := w.suggest(e)
-		if got, want := rejection+w.describeHoldings(), saved.Results[i]; got != want {
+		refundsOrder := e.Kind == model.Refund && w.state.Charges[e.Charge].Order
+		got, want := w.suggest(e)+w.describeHoldings(), saved.Results[i]
+
+		// The saved results know no grace for such a refund, so the walk ends with it.
+		if got != want && refundsOrder {
+			break
+		}
+		if got != want {
 			w.t.Fatalf("event %d, %+v, gives %q, want %q", i, e, got, want)
 		}
 	}

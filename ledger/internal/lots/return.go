@@ -1,6 +1,13 @@
 package lots
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// purchaseGrace is how long the refund of a purchase stays valid in an ended lot, unless its wallet has a refund grace.
+const purchaseGrace = 30 * 24 * time.Hour
 
 // maxPath bounds the debts and voids that a unit passes through, which only a damaged row could make endless.
 const maxPath = 1024
@@ -8,9 +15,18 @@ const maxPath = 1024
 // Return is rule 3: a refund or release cancels its charge's debt first, and then returns its allocations, the last
 // one first. It returns the record for [Charge.Remember], and how much came back expired.
 func (t *Tx) Return(wallet string, c *Charge, amount int64) (r Return, expired int64) {
+	return t.returnUnits(wallet, c, amount, false)
+}
+
+// RefundPurchase is like Return for the refund of an order's benefit.
+func (t *Tx) RefundPurchase(wallet string, c *Charge, amount int64) (r Return, expired int64) {
+	return t.returnUnits(wallet, c, amount, t.owner(wallet).InMoney)
+}
+
+func (t *Tx) returnUnits(wallet string, c *Charge, amount int64, paidForGoods bool) (r Return, expired int64) {
 	w := t.owner(wallet)
 	r.DebtBefore = w.Debt()
-	u := unwinding{Tx: t, wallet: w, order: w.tick()}
+	u := unwinding{Tx: t, wallet: w, order: w.tick(), paidForGoods: paidForGoods}
 
 	amount -= u.release(&c.Allocations, amount)
 	if amount > 0 {
@@ -29,6 +45,8 @@ type unwinding struct {
 	order  uint64
 	// debtsOnly leaves the units that lead to lots where they are.
 	debtsOnly bool
+	// paidForGoods is set if the units are money that has paid for an order.
+	paidForGoods bool
 
 	parts   []Part
 	expired int64
@@ -99,15 +117,28 @@ func (u *unwinding) followLot(path []Allocation, amount int64) int64 {
 	return amount
 }
 
-// giveBack is rule 4: what returns to an ended lot expires, unless it rolls over or the wallet has a refund grace. A
-// unit gets grace once, or else holding and releasing it would keep it valid for ever.
+// graceFor returns how long the units that return to an ended lot stay valid.
+func (u *unwinding) graceFor(l *Lot) time.Duration {
+	switch {
+	case l.Void:
+		return 0
+	case u.paidForGoods && !l.OfPlan:
+		// A card has paid 50 and expired, so its owner would have neither the goods nor the 50. A plan has its rollover instead.
+		return cmp.Or(u.wallet.Grace, purchaseGrace)
+	case l.Graced: // or else holding and releasing a unit would keep it valid for ever
+		return 0
+	default:
+		return u.wallet.Grace
+	}
+}
+
+// giveBack is rule 4: what returns to an ended lot expires, unless it rolls over or gets a grace period.
 func (u *unwinding) giveBack(l *Lot, path []Allocation, amount int64) {
 	period := path[len(path)-1].Period
 	late := amount - u.surviving(l, period, amount)
 
-	getsGrace := u.wallet.Grace > 0 && !l.Graced && !l.Void
-	graced := int64(0)
-	if getsGrace {
+	grace, graced := u.graceFor(l), int64(0)
+	if grace > 0 {
 		graced = late
 	}
 
@@ -119,7 +150,7 @@ func (u *unwinding) giveBack(l *Lot, path []Allocation, amount int64) {
 	}
 
 	child := u.addChild(u.wallet, l, graced)
-	child.Graced, child.Expires = true, u.now.Add(u.wallet.Grace)
+	child.Graced, child.Expires = true, u.now.Add(grace)
 	l.Allocated -= graced
 	u.credit(child, graced)
 	u.add(Part{Path: path, Amount: graced, Grace: child.ID})

@@ -101,21 +101,17 @@ func (w release) finishWallets(version string) {
 	_, isEarly := earlyHistories[version]
 
 	for _, h := range histories {
-		h.later(storyWallet{w, h.name, isEarly})
+		h.later(storyWallet{w, h.name, isEarly, version != ""})
 	}
 	w.audit()
 
 	w.passTo("06-15")
 	for _, h := range histories {
-		storyWallet{w, h.name, isEarly}.shows(h.inJune)
+		storyWallet{w, h.name, isEarly, version != ""}.shows(h.inJune)
 	}
 
-	var want []string
-	if hasCards := !isEarly; hasCards {
-		want = []string{"REFUND_UNUSABLE ended-a/r-2"} // it went to an expired card
-	}
-	if open := w.openCases(); !slices.Equal(open, want) {
-		w.Errorf("the open cases are %q, want %q", open, want)
+	if open := w.openCases(); len(open) > 0 {
+		w.Errorf("the open cases are %q, want none", open)
 	}
 	w.audit()
 }

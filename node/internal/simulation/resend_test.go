@@ -117,8 +117,8 @@ func resendSales(a *agent) {
 		s.check(available[s.id], events)
 	}
 
-	// These wallets have expired during the outage, so their customers cannot spend what has come back.
-	want := []string{"REFUND_UNUSABLE/returned-card/r", "REFUND_UNUSABLE/returned-grant/r", "REFUND_UNUSABLE/returned-plan/r"}
+	// The plan's period has ended during the outage, so its customer cannot spend what has come back.
+	want := []string{"REFUND_UNUSABLE/returned-plan/r"}
 	if open := caseIDs(a.openCases()); !slices.Equal(open, want) {
 		a.abort("the cases %v are open, want %v", open, want)
 	}
@@ -146,6 +146,11 @@ func (s *lostSale) check(available int64, events []*cofferv1.Event) {
 	b := s.balances(s.name())
 	if spent := b.GetCommittedMinor() - b.GetReversedMinor(); spent != 600 {
 		s.fail(s.id, "%d are spent, want 600", spent)
+	}
+
+	// What returns to an expired card or grant is spendable for 30 days.
+	if s.id == "returned-card" || s.id == "returned-grant" {
+		available += 200
 	}
 	if s.wallet != "" && b.GetAvailableMinor() != available {
 		s.fail(s.id, "the wallet has %d, want %d: the credits that have expired pay", b.GetAvailableMinor(), available)

@@ -45,7 +45,7 @@ type walletCreate struct {
 	LateSettle  string        `help:"How to handle a settlement after the hold expires: reject, reclaim (take the credits again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reclaim"`
 	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
 	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
-	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable, once for each credit (default: they expire immediately)." placeholder:"72h" range:"0s to 9600h"`
+	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable (default: 30 days for money that an order returns, and otherwise not at all)." placeholder:"72h" range:"0s to 9600h"`
 	AlertBelow  string        `help:"Emit an event when the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
 
 	SettleIntoDebt bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft."`

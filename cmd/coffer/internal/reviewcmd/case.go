@@ -48,7 +48,7 @@ Kinds of differences:
   ORDER_UNCLEAR          The order's verdict is REVIEW.
   REFUND_OWED            A return has no payout after facts.payout_deadline.
   COLLECTION_OVERDUE     Money was not collected by its date. Resolving the case writes it off.
-  REFUND_UNUSABLE        A refund went to an expired or blocked card or wallet.
+  REFUND_UNUSABLE        A refund went to a blocked card or wallet, or to expired credits.
   SOLD_CARD_UNPAID       The price of a gift card has gone back to its buyer.
   LATE_COMMIT            A commit came after its hold had expired.
   PAID_TWICE             Two payments have paid for a cart without a total.

@@ -45,7 +45,7 @@ func (s *State) settle(e Event) bool {
 	case late:
 		return (excess <= 0 || intoDebt) && s.undo(c, 0, e.Amount)
 	case excess <= 0:
-		s.giveBack(c, -excess)
+		s.giveBack(c, -excess, false)
 		return true
 	case intoDebt:
 		return s.spendWithin(c, excess, s.debtLimit(c))
@@ -62,7 +62,7 @@ func (s *State) returnAll(e Event) bool {
 		c.Phase = Failed
 	}
 
-	c.Returns = []Return{s.giveBack(c, len(c.Units))}
+	c.Returns = []Return{s.giveBack(c, len(c.Units), false)}
 	return true
 }
 
@@ -98,7 +98,7 @@ func (s *State) afterRefusal(e Event) *State {
 
 func (s *State) refund(e Event) bool {
 	c := &s.Charges[e.Charge]
-	r := s.giveBack(c, e.Amount)
+	r := s.giveBack(c, e.Amount, c.Order && !s.InFormat4)
 	c.Refunds++
 	r.Refund = c.Refunds
 

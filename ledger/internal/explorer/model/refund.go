@@ -1,6 +1,12 @@
 package model
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
+
+// purchaseGraceDays is the grace that the refund of an order gets by default, and as often as it is refunded.
+const purchaseGraceDays = 30
 
 // Return is what one refund or release gave back.
 type Return struct {
@@ -57,17 +63,18 @@ func (s *State) pathToLot(units []Unit) []Unit {
 }
 
 // giveBack is rule 3: the charge's debt is cancelled first, and then its credits return, the last one first.
-func (s *State) giveBack(c *Charge, amount int) Return {
+// ofPurchase is set for the refund of an order.
+func (s *State) giveBack(c *Charge, amount int, ofPurchase bool) Return {
 	r := Return{Owed: s.Owed(s.owner(c.Wallet)), Repayments: s.Repayments, Voids: s.Voids}
 	graces := map[int]int{}
 	for range amount {
-		r.Parts = append(r.Parts, s.returnUnit(&c.Units, graces))
+		r.Parts = append(r.Parts, s.returnUnit(&c.Units, graces, ofPurchase))
 	}
 	return r
 }
 
 // returnUnit returns one unit of a list.
-func (s *State) returnUnit(units *[]Unit, graces map[int]int) Part {
+func (s *State) returnUnit(units *[]Unit, graces map[int]int, ofPurchase bool) Part {
 	p := Part{Path: s.pathToDebt(*units)}
 	if p.Path == nil {
 		p.Path = s.pathToLot(*units)
@@ -77,7 +84,7 @@ func (s *State) returnUnit(units *[]Unit, graces map[int]int) Part {
 	if debt := p.last().Debt; debt != 0 {
 		s.debt(debt).Open--
 	} else {
-		s.receive(&p, graces)
+		s.receive(&p, graces, ofPurchase)
 	}
 	return p
 }
@@ -95,13 +102,20 @@ func (s *State) detach(list *[]Unit, path []Unit) {
 	}
 }
 
-// receive is rule 4: what returns to an expired lot expires, unless it rolls over or gets its one grace. graces holds
+// receive is rule 4: what returns to an expired lot expires, unless it rolls over or gets a grace. graces holds
 // the children that this return has made, with their parents. Successive units of one lot share a child.
-func (s *State) receive(p *Part, graces map[int]int) {
+func (s *State) receive(p *Part, graces map[int]int, ofPurchase bool) {
 	u := p.last()
 	l := s.lot(u.Lot)
 	grace := s.Wallets[l.Owner].Grace
-	if s.survives(u) || grace == 0 || l.Graced || l.Voided {
+	switch {
+	case ofPurchase && !l.OfPlan:
+		grace = cmp.Or(grace, purchaseGraceDays)
+	case l.Graced:
+		grace = 0
+	}
+
+	if s.survives(u) || grace == 0 || l.Voided {
 		p.Into = u.Lot
 		s.putBack(u)
 		return

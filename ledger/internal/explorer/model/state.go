@@ -23,6 +23,8 @@ type State struct {
 	Voids int
 	// SoldAhead is the price of all grants that were scheduled, and have not started.
 	SoldAhead int
+	// InFormat4 is set while the events of a saved store are replayed, for which the refund of an order was like any other.
+	InFormat4 bool
 }
 
 // Policy is the settings of a wallet.

@@ -152,7 +152,7 @@ func (s *State) restore(lots []int, amount int, claimOf func(*Lot) *Claim) int {
 			return false
 		}
 		c.Amount--
-		s.returnUnit(&s.lot(n).Owing, graces)
+		s.returnUnit(&s.lot(n).Owing, graces, false)
 		return true
 	}
 	expired := func(n int, c *Claim) bool { return c.Expired > 0 && s.unremove(n, c, 1) }

@@ -64,7 +64,7 @@ func TestOnlyBoughtCreditsOutliveTheirRefunds(t *testing.T) {
 				try(on(ledger.OpReverse, id, "last", paid[id]))
 			}
 			w.Audit()
-			w.Clock.Advance(time.Hour)
+			w.Clock.Advance(30 * 24 * time.Hour) // for which refunds to expired grants stay valid
 			var gained int64
 			for _, name := range []string{"old", "new"} {
 				v, err := w.Wallet(t.Context(), budgetID(name))

@@ -77,7 +77,7 @@ func (s *State) Possible(e Event) bool {
 		b := &s.benefits[e.Key]
 		requoted := b.held == 0 && s.revisions[s.Current].standing != released && s.requotes(s.Current)
 		priced := (e.Line != 0) == (b.lines != 0) && (e.Line == 0 || !s.blurred)
-		return b.spent > 0 && priced && !requoted && (b.source == Card || !s.anyPayment(Paid))
+		return b.spent > 0 && priced && !requoted && !s.getsGrace(b.source) && (b.source == Card || !s.anyPayment(Paid))
 	case RefundPayment:
 		return p.status == Paid && e.Cart == s.Refundable()
 	case Chargeback:
@@ -92,12 +92,15 @@ func (s *State) Possible(e Event) bool {
 	case Take:
 		return s.rival[e.Source] == 0
 	case Return:
-		return s.rival[e.Source] > 0
+		return s.rival[e.Source] > 0 && !s.getsGrace(e.Source)
 	case Repair:
 		return s.View().Cases != Cases{}
 	}
 	return true
 }
+
+// getsGrace reports whether a refund to a source would be spendable for 30 days, which the wallet explorer models.
+func (s *State) getsGrace(source Source) bool { return source == Card && s.grantExpired }
 
 // Disputed reports whether a registered payment has failed although a commit or a fact said that it was paid. With
 // further payments, the model does not predict which benefits the reconciler then suspects.
