@@ -63,7 +63,7 @@ var opNames = [...]string{
 	OpTransferCredits: "TRANSFER_CREDITS", OpUndoVoid: "UNDO_VOID",
 	OpHoldOrder: "HOLD_ORDER", OpCommitOrder: "COMMIT_ORDER", OpReleaseOrder: "RELEASE_ORDER", OpAdjust: "ADJUST",
 	OpRefundOrder: "REFUND_ORDER", OpUndoRefund: "UNDO_REFUND",
-	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT",
+	OpLimit: "LIMIT", OpChannel: "CHANNEL", OpSettlePayment: "SETTLE_PAYMENT", OpWaive: "WAIVE",
 }
 
 func (o Op) String() string {

@@ -22,11 +22,12 @@ const (
 	OpLimit         Op = iota + 64 // create, update or delete a limit
 	OpChannel                      // set or remove the settings of a payment channel
 	OpSettlePayment                // set the outcome of a payment manually
+	OpWaive                        // write off what an order has to collect, or accept its shortfall (store format 10)
 )
 
 // Administrative reports whether o is an administrative operation, which runs outside the ledger, rather than a
 // command.
-func (o Op) Administrative() bool { return o >= OpLimit && o <= OpSettlePayment }
+func (o Op) Administrative() bool { return o >= OpLimit && o <= OpWaive }
 
 // Approvable reports whether a policy can require approval for o. That covers refunds, manual movements of money,
 // changes to a budget or its spending rules, and acknowledging a corrupt ledger. Checkout commands and protective

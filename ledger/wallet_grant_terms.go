@@ -76,7 +76,7 @@ func (o Op) ApprovedAs() Op {
 		return OpFund
 	case OpVoidGrant, OpTransferCredits:
 		return OpDefund
-	case OpRefundOrder:
+	case OpRefundOrder, OpWaive:
 		return OpReverse
 	case OpUndoRefund:
 		return OpReinstate

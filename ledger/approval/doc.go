@@ -32,6 +32,7 @@
 //     safe from a change of its proposer's name, or of the claim that names people.
 //   - Rules apply to cumulative amounts, so splitting an amount does not evade them. A refund is added to the
 //     benefit's earlier refunds. A fund or defund is added to the user's other ones within the rule's validity period.
+//   - A write-off and the acceptance of a shortfall count as refunds of their order.
 //   - Rules on FUND apply to every command that creates value, as [ledger.CreatedValue] computes it.
 //   - An action that is not a ledger command, such as a change to a limit, is checked in the transaction that would
 //     write it. The request holds the encoded new value, which is shown to approvers with any secrets removed.

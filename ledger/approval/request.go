@@ -89,6 +89,9 @@ const (
 	ActExecuted // the request took effect
 )
 
+// Proposes reports whether the action begins a version of its request.
+func (a Act) Proposes() bool { return a == ActSubmitted || a == ActChanged }
+
 // Line is an entry in a request's history.
 type Line struct {
 	At     time.Time
@@ -179,6 +182,16 @@ func (r *Request) Approvers() (people []string) {
 		}
 	}
 	return nil
+}
+
+// Reason returns the reason with which the current version was proposed, or "".
+func (r *Request) Reason() string {
+	for _, l := range slices.Backward(r.Story) {
+		if l.Act.Proposes() {
+			return l.Text
+		}
+	}
+	return ""
 }
 
 // Cases returns the review case that shows an open request to operators. It returns nil if the request's stored state

@@ -121,9 +121,9 @@ func (t orderTransaction) Admit(c *ledger.Command, shares []ledger.BenefitAmount
 	o := t.rows.Order(c.Key)
 
 	var returned ledger.BenefitAmount
-	if c.Op == ledger.OpRefundOrder && o.History.HasLines() {
-		a := o.History.Standing(o.Benefits).Account
-		returned = ledger.BenefitAmount{Currency: a.Price.Currency, Amount: a.Returns.InMoney}
+	if c.Op == ledger.OpRefundOrder && o.History.Funding().HasAccount() {
+		s := o.History.Standing(o.Benefits)
+		returned = ledger.BenefitAmount{Currency: s.Account.Price.Currency, Amount: s.GivenUp()}
 	}
 
 	if c.Op == ledger.OpUndoRefund && o.History.Funding().HasAccount() {

@@ -52,6 +52,8 @@ func approvalSummary(r *cofferv1.Approval) string {
 		return "Change the discount of " + r.GetBudget()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
 		return capitalize(operation) + " " + cmp.Or(r.GetBudget(), r.GetId())
+	case waiverOf(r) != "":
+		return capitalize(waiverOf(r)) + " of order " + r.GetOrderId()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
 		return "Refund charge " + r.GetOrderId()
 	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM && r.GetBenefitKey() == "":
@@ -159,6 +161,16 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 	return form, r, nil
 }
 
+// waiverOf returns what a request does if it writes money off or accepts a shortfall, and otherwise "".
+func waiverOf(r *cofferv1.Approval) string {
+	for _, value := range r.GetValues() {
+		if value.GetField() == "waiver" {
+			return value.GetValue()
+		}
+	}
+	return ""
+}
+
 // reviewedVersion returns the version of the approval request that the user saw before choosing the action.
 func (v *visit) reviewedVersion() uint64 {
 	n, _ := strconv.ParseUint(v.arg("seen"), 10, 64) // on error n is 0, which the server rejects
@@ -178,6 +190,10 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 		cofferv1.ApprovalOperation_APPROVAL_OPERATION_CHANNEL, cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT:
 		return form, nil // no balance changes, so there is no preview
 	}
+	if waiverOf(r) != "" {
+		return form, nil
+	}
+
 	var reservation *cofferv1.Reservation
 	if r.GetBenefitKey() != "" {
 		if reservation, err = v.reservationOf(r.GetOrderId(), r.GetBenefitKey(), strconv.FormatUint(uint64(r.GetAttempt()), 10)); err != nil {

@@ -38,6 +38,7 @@ func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approva
 			ledger.OpLimit:         redoLimitOrCode(deps.Store.Limits, deps.Store.Coupons),
 			ledger.OpChannel:       deps.Store.Due.RedoChannel,
 			ledger.OpSettlePayment: deps.Payments.Redo,
+			ledger.OpWaive:         deps.Store.Due.RedoWaiver,
 		},
 		sharing: sharing{deps.Sharing},
 	}

@@ -93,7 +93,7 @@ func (s *factService) RetryFact(ctx context.Context, m *cofferv1.RetryFactReques
 }
 
 func (s *factService) ResolveFact(ctx context.Context, m *cofferv1.ResolveFactRequest) (*cofferv1.ResolveFactResponse, error) {
-	row, replayed, err := s.facts.Resolve(ctx, factIDOf(ctx, m), m.GetReason())
+	row, replayed, err := s.facts.Resolve(withActor(ctx), factIDOf(ctx, m), m.GetReason())
 	if err != nil {
 		return nil, err
 	}

@@ -110,6 +110,15 @@ func AcceptGap(s Standing) {
 	h.Case.Accepted, h.Case.Reported = s.OpenGap, account.Gap{}
 }
 
+// GivenUp returns the money that the order has let go of so far: that of its returns and goodwill, and the shortfalls that
+// a person has accepted or written off. No benefit has a receipt for it.
+func (s Standing) GivenUp() int64 {
+	if !s.history.HasLines() {
+		return max(0, -s.history.Case.Accepted.Amount)
+	}
+	return s.Account.Returns.InMoney + max(0, s.Account.Returns.Waived)
+}
+
 // ForgetAccepted ends the acceptance of a gap that has changed, so that it does not cover a later one of the same size.
 // Neither may what is to collect.
 func ForgetAccepted(s Standing) {

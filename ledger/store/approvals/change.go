@@ -19,7 +19,7 @@ func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attem
 		if err != nil || proposed == nil {
 			return err
 		}
-		if rejection, err = s.checkApproval(tx, proposed); err != nil || rejection != nil {
+		if rejection, err = s.Admit(tx, proposed, ""); err != nil || rejection != nil {
 			return err
 		}
 		return write()
@@ -30,8 +30,9 @@ func (s *Approvals) Change(ctx context.Context, decide func(tx kv.Tx, a kv.Attem
 	return err
 }
 
-// checkApproval stores any update to the request and returns a rejection if the change cannot proceed yet.
-func (s *Approvals) checkApproval(tx kv.Tx, proposed *approval.Request) (*ledger.Rejection, error) {
+// Admit stores any update to the request and returns a rejection if the change cannot proceed yet. The caller must commit
+// tx even then. A new or changed request keeps reason in its history, where an erasure finds it.
+func (s *Approvals) Admit(tx kv.Tx, proposed *approval.Request, reason string) (*ledger.Rejection, error) {
 	now, policyRead, requestRead := s.db.Now(), tx.Get(s.keys.ApprovalPolicy(proposed.Tenant)), tx.Get(s.keys.Approval(proposed.Tenant, proposed.ID))
 	p, err := AwaitPolicy(policyRead, proposed.Tenant)
 	if err != nil {
@@ -42,6 +43,9 @@ func (s *Approvals) checkApproval(tx kv.Tx, proposed *approval.Request) (*ledger
 		return nil, err
 	}
 	next, rejection := approval.Admit(now, p, cur, *proposed)
+	if next != nil && next.State == approval.Open {
+		next.Story[len(next.Story)-1].Text = ledger.Truncate(reason, approval.MaxReason)
+	}
 	if next != nil {
 		err = s.Put(tx, now, cur, next)
 	}

@@ -38,7 +38,7 @@ type (
 
 // New returns a Store backed by d.
 func New(d *db.DB, c *cases.Cases, a *approvals.Approvals, limits queues.Limits) *Store {
-	s := &Store{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c)}
+	s := &Store{db: d, keys: &d.Keys, resume: new(sync.Map), Limits: limits, factStore: facts.New(d, c, a)}
 	s.queueStore = queues.New(d, c, s.factStore, &s.Limits)
 	s.paymentStore = payments.New(d, c, a, s.factStore, s.queueStore)
 	s.sagaStore = sagas.New(d, c, s.queueStore)

@@ -1,12 +1,8 @@
 package facts
 
 import (
-	"time"
-
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
-	"github.com/coffer-ledger/coffer/ledger/kv"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 )
 
 // planCollection returns the changes after which an order has one open fact for what is to collect, or none.
@@ -33,17 +29,4 @@ func (s *Store) planCollection(o Unbalanced, stored []fact.Row) (changes []factC
 		v.Facts = append(v.Facts, next)
 	}
 	return s.planReports(v, len(open), true)
-}
-
-// writeOff tells an order that a person has resolved the fact f, if that reports what is to collect.
-func (s *Store) writeOff(tx kv.Tx, now time.Time, f *fact.Fact) error {
-	if f.Kind != fact.OrderToCollect {
-		return nil
-	}
-
-	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
-	if err := o.Wait(); err != nil {
-		return err
-	}
-	return o.WriteOff(tx, now)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/approvals"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -20,17 +21,18 @@ import (
 
 // Store stores facts. It is safe for concurrent use.
 type Store struct {
-	db      *db.DB
-	keys    *schema.Keys
-	cases   *cases.Cases
-	archive Archive
+	db        *db.DB
+	keys      *schema.Keys
+	cases     *cases.Cases
+	approvals *approvals.Approvals
+	archive   Archive
 	// schedule is the retry policy of the facts that the ledger generates, or nil for the default.
 	schedule atomic.Pointer[fact.Schedule]
 }
 
 // New returns a Store backed by d.
-func New(d *db.DB, c *cases.Cases) *Store {
-	return &Store{db: d, keys: &d.Keys, cases: c}
+func New(d *db.DB, c *cases.Cases, a *approvals.Approvals) *Store {
+	return &Store{db: d, keys: &d.Keys, cases: c, approvals: a}
 }
 
 // Submitted is the result of SubmitFacts for one fact.
@@ -223,11 +225,14 @@ func (s *Store) markFacts(ctx context.Context, order string, verdicts []fact.Ver
 	return changed, err
 }
 
-// ResolveFact records an operator's resolution of a fact in state EXCEPTION. It is idempotent.
+// ResolveFact records an operator's resolution of a fact in state EXCEPTION. It is idempotent. A write-off or the
+// acceptance of a shortfall may require approval; [db.WithActor] names its proposer.
 func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row fact.Row, replayed bool, err error) {
 	now := s.db.Now()
 	wrote := false // an earlier attempt of the transaction resolved the fact
+	var waits *ledger.Rejection
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
+		waits = nil
 		cur, err := s.findFact(tx, id)
 		if err != nil {
 			return err
@@ -244,13 +249,10 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		if duplicate {
 			return nil
 		}
-		if err := s.acceptGap(tx, now, &cur.Fact); err != nil {
+		if waits, err = s.waive(tx, now, &cur.Fact, db.Actor(ctx), reason); waits != nil || err != nil {
 			return err
 		}
 		if err := s.settleDebt(tx, now, &cur.Fact); err != nil {
-			return err
-		}
-		if err := s.writeOff(tx, now, &cur.Fact); err != nil {
 			return err
 		}
 		if err := s.unblockReversal(tx, now, &cur.Fact); err != nil {
@@ -259,6 +261,9 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		wrote = true
 		return s.putFact(tx, cur, &next)
 	})
+	if err == nil && waits != nil {
+		return fact.Row{}, false, waits
+	}
 	return row, replayed, err
 }
 

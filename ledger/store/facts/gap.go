@@ -110,19 +110,6 @@ func (s *Store) planReports(v *fact.View, stored int, decidesNew bool) (changes 
 	return changes
 }
 
-// acceptGap tells an order that a person has resolved the fact f, if that reports its gap.
-func (s *Store) acceptGap(tx kv.Tx, now time.Time, f *fact.Fact) error {
-	if f.Kind != fact.OrderUnbalanced {
-		return nil
-	}
-
-	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
-	if err := o.Wait(); err != nil {
-		return err
-	}
-	return o.AcceptGap(tx, now)
-}
-
 // unblockReversal tells an order that a person has resolved the fact f, if that reports a reversal whose benefits may
 // not return. The order would otherwise stay in review without a case.
 func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact) error {

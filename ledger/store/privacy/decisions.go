@@ -89,7 +89,7 @@ func (r *run) readDecisions(rd kv.Reader, order string) (d decisions, _ error) {
 		}
 	}
 	for i := range requests {
-		if request := &requests[i]; slices.ContainsFunc(request.Story, isReasonedVote) {
+		if request := &requests[i]; slices.ContainsFunc(request.Story, hasPersonsReason) {
 			d.approvals, d.ids = append(d.approvals, schema.Approvals.Key(r.keys, request)), append(d.ids, request.ID)
 		}
 	}
@@ -149,16 +149,16 @@ func settlementReasons(p *payment.Payment) (texts []*string) {
 
 func eraseVotes(_ *run, request *approval.Request) (f finding) {
 	for i, line := range request.Story {
-		if isReasonedVote(line) {
+		if hasPersonsReason(line) {
 			f.text += erase(&request.Story[i].Text)
 		}
 	}
 	return f
 }
 
-func isReasonedVote(line approval.Line) bool {
+func hasPersonsReason(line approval.Line) bool {
 	isVote := line.Act == approval.ActApproved || line.Act == approval.ActRejected
-	return isVote && line.Person != "" && line.Text != ""
+	return line.Text != "" && (isVote && line.Person != "" || line.Act.Proposes())
 }
 
 // erase replaces a text that is not empty or erased, and returns what it said.

@@ -18,7 +18,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 	staff.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_REFUND, AboveMinor: 1, Currency: "BRL"})
 	o, ctx := release{world: staff.world}, t.Context()
 
-	// Each customer pays too little, which a person accepts, and gets goodwill, which another approves. A person
+	// Each customer pays too little, which one person accepts, and gets goodwill. Another person approves both. A person
 	// also settles a further payment.
 	for _, customer := range []string{"ann", "bob"} {
 		id, text := "o-"+customer[:1], "lives in Road"+customer
@@ -31,7 +31,9 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		open, err := o.client.ListFacts(ctx, &cofferv1.ListFactsRequest{State: cofferv1.FactState_FACT_STATE_EXCEPTION})
 		o.must(nil, err)
 		gap := open.GetFacts()[0].GetFact()
-		o.must(o.client.ResolveFact(ctx, gap.GetSource(), gap.GetEventId(), text))
+		_, err = o.client.ResolveFact(ctx, gap.GetSource(), gap.GetEventId(), text)
+		waiver := staff.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
+		o.must(staff.as("carla").Approve(ctx, waiver.GetApprovalId(), waiver.GetVersion(), ""))
 
 		_, err = o.client.RefundOrder(ctx, &cofferv1.RefundOrderRequest{OrderId: id, RefundId: "r", GoodwillMinor: 5, Reason: text})
 		request := staff.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
@@ -52,7 +54,7 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		o.must(nil, err)
 	}
 
-	for text, want := range map[string]string{"Roadann": "", "Roadbob": "CFmvxxxz"} {
+	for text, want := range map[string]string{"Roadann": "", "Roadbob": "CFmvvxxxz"} {
 		tables := ""
 		for _, row := range o.store.Rows(schema.Key(o.store.Keys.Prefix).All()) {
 			if bytes.Contains(row.Value, []byte(text)) {

@@ -109,6 +109,8 @@ func proposedValues(r *approval.Request) (values []*cofferv1.ApprovalValue) {
 		if c, err := schema.DecodeChannel(r.Tenant, r.Command.ID, r.Change); err == nil {
 			proposed = ChannelMessage(&c)
 		}
+	case ledger.OpWaive:
+		return []*cofferv1.ApprovalValue{{Field: "waiver", Value: string(r.Change)}, {Field: "reason", Value: r.Reason()}}
 	case ledger.OpSettlePayment:
 		if verdict, err := schema.DecodeVerdict(r.Change); err == nil {
 			proposed = &cofferv1.SettlePaymentRequest{RefundId: verdict.Refund, Result: PaymentResults.To(verdict.Result), Reason: verdict.Text}
@@ -146,7 +148,7 @@ func ApprovalOf(now time.Time, r *approval.Request) *cofferv1.Approval {
 	if c.Op == ledger.OpCreate {
 		m.Budget = c.Budget.String()
 	}
-	if c.Op.OnOrder() {
+	if c.Op.OnOrder() || c.Op == ledger.OpWaive {
 		m.Operation, m.Attempt = approvalOperations.To(c.ApprovedAs()), 0
 	}
 	switch {

@@ -78,7 +78,7 @@ type operationArgs struct {
 
 type policySet struct {
 	operationArgs `embed:""`
-	Above         string        `help:"Largest amount that requires no approval, in major units. Refunds of one benefit are added together." type:"decimal" placeholder:"100.00" range:"0 or more"`
+	Above         string        `help:"Largest amount that requires no approval, in major units. An order's refunds, write-offs and accepted shortfalls are added together." type:"decimal" placeholder:"100.00" range:"0 or more"`
 	DailyCap      string        `help:"For fund: the most that one person may create without approval in 24 hours, over all budgets and wallets. It is the default of --above." type:"decimal" placeholder:"500.00" range:"0 or more"`
 	Ceiling       string        `help:"For fund: reject a command that creates more, whoever would approve it." type:"decimal" placeholder:"10000.00" range:"0 or more"`
 	Currency      string        `help:"Currency that the rules apply to (default: any)." placeholder:"BRL"`

@@ -3,6 +3,7 @@ package scripts
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -87,7 +88,9 @@ func (b *shopBooks) record(x exchange, order string) {
 		b.incomplete = b.incomplete || r.GetCommands()[0].GetRepairVersion() != 0
 
 	case *cofferv1.ApproveRequest:
-		b.incomplete = b.incomplete || x.response.(*cofferv1.ApproveResponse).GetApproval().GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM
+		approved := x.response.(*cofferv1.ApproveResponse).GetApproval()
+		resolvesFact := slices.ContainsFunc(approved.GetValues(), func(v *cofferv1.ApprovalValue) bool { return v.GetField() == "waiver" })
+		b.incomplete = b.incomplete || resolvesFact || approved.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM
 	}
 }
 

@@ -215,32 +215,6 @@ func (o *Order) Record(tx kv.Tx, now time.Time, m revision.Message) {
 	o.Store(tx, now, work)
 }
 
-// AcceptGap records that a person accepts what the customer has given.
-func (o *Order) AcceptGap(tx kv.Tx, now time.Time) error {
-	return o.concede(tx, now, revision.AcceptGap)
-}
-
-// WriteOff records that a person gives up what is to collect.
-func (o *Order) WriteOff(tx kv.Tx, now time.Time) error { return o.concede(tx, now, revision.WriteOff) }
-
-func (o *Order) concede(tx kv.Tx, now time.Time, decide func(revision.Standing)) error {
-	if o.Unsettled() { // the amount may be about to change
-		return ledger.OrderIsPending(o.rows.id)
-	}
-	if o.Overfull {
-		return nil
-	}
-
-	benefits, err := o.Benefits()
-	if err != nil {
-		return err
-	}
-
-	decide(o.History.Standing(benefits))
-	o.Store(tx, now, false)
-	return nil
-}
-
 // IsBlockedReversal reports whether r is a reversal that waits only because its benefits may not return.
 func (o *Order) IsBlockedReversal(r *revision.Refund) (bool, error) {
 	benefits, err := o.Benefits()

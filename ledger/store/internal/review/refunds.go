@@ -24,7 +24,7 @@ func (s *Desk) AdmitRefund(c *ledger.Command, benefits []*ledger.Reservation, sh
 				r.Amount = addCapped(r.Amount, other.Amount)
 			}
 		}
-		r.Total = addCapped(r.Amount, movedBefore(c, benefits, r.Currency))
+		r.Total = addCapped(r.Amount, MovedBefore(c, benefits, r.Currency))
 		if returned.Currency == r.Currency {
 			r.Total = addCapped(r.Total, returned.Amount)
 		}
@@ -49,8 +49,8 @@ func refundOf(undo *ledger.Command) *ledger.Command {
 	return &ledger.Command{Op: ledger.OpRefundOrder, Key: undo.Key, ID: undo.ID}
 }
 
-// movedBefore returns the total of an order's other refunds or, if c is an undo, of its other reinstatements.
-func movedBefore(c *ledger.Command, benefits []*ledger.Reservation, currency string) (total int64) {
+// MovedBefore returns the total of an order's other refunds or, if c is an undo, of its other reinstatements.
+func MovedBefore(c *ledger.Command, benefits []*ledger.Reservation, currency string) (total int64) {
 	for _, res := range benefits {
 		for i := range res.Attempts {
 			a := &res.Attempts[i]
