@@ -28,7 +28,7 @@ func accept(v *View, c *Command, ch change) Decision {
 	scratch.attempt = ch.attempt
 	a := &scratch.attempt
 
-	if r := checkReceiptLimit(v.Row, c, a); r != nil && !v.reclaiming { // collectUnpaid has its own limit
+	if r := checkReceiptLimit(v, c, a); r != nil && !v.reclaiming { // collectUnpaid has its own limit
 		return reject(r)
 	}
 
@@ -160,20 +160,28 @@ func (b Balances) largest() int64 {
 
 // checkReceiptLimit rejects a command if the attempt or its row already has too many receipts. The argument a is the
 // attempt as the command would leave it.
-func checkReceiptLimit(row *Reservation, c *Command, a *Attempt) *Rejection {
+func checkReceiptLimit(v *View, c *Command, a *Attempt) *Rejection {
 	if c.Op == OpAdjust { // consecutive adjustments share one receipt
 		return nil
 	}
 
+	inAttempt, inRow := len(a.Receipts), v.Row.receipts()
+	if v.HasFormat10 && v.Row.InCart {
+		if c.Op.movesRefund() {
+			return checkRefundReceipts(v.Row, c, a)
+		}
+		inAttempt, inRow = inAttempt-a.refundReceipts(), inRow-v.Row.refundReceipts()
+	}
+
 	limit, rowLimit := receiptLimits(c, a)
-	if len(a.Receipts) < limit && row.receipts() < rowLimit {
+	if inAttempt < limit && inRow < rowLimit {
 		return nil
 	}
 
 	return &Rejection{
 		Code: OperationLimit, Field: "operation", Value: c.Op.String(),
 		Limit: fmt.Sprintf("%d operations per attempt, %d per benefit", limit, rowLimit), State: a.State.String(), Attempt: a.Number,
-		Message: fmt.Sprintf("exceeds the limit of operations: %d are already recorded for attempt %d", len(a.Receipts), a.Number),
+		Message: fmt.Sprintf("exceeds the limit of operations: %d are already recorded for attempt %d", inAttempt, a.Number),
 	}
 }
 

@@ -36,7 +36,7 @@ func tombstone(v *View, c *Command, a *Attempt) Decision {
 	if a != nil {
 		n.Receipts = a.Receipts
 	}
-	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
+	if r := checkReceiptLimit(v, c, &n); r != nil {
 		return reject(r)
 	}
 

@@ -105,7 +105,7 @@ func voidTarget(v *View, c *Command, a *Attempt) Decision {
 	if r := checkRowSize(v.Row, c.Attempt); r != nil {
 		return reject(r)
 	}
-	if r := checkReceiptLimit(v.Row, c, &next); r != nil {
+	if r := checkReceiptLimit(v, c, &next); r != nil {
 		return reject(r)
 	}
 

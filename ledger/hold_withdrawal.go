@@ -39,7 +39,7 @@ func recordLateRelease(v *View, c *Command, a *Attempt, rejection Decision) Deci
 	}
 
 	recorded := a.receipt(OpRelease, withdrawalID) != nil
-	if recorded || checkReceiptLimit(v.Row, c, a) != nil {
+	if recorded || checkReceiptLimit(v, c, a) != nil {
 		return rejection
 	}
 

@@ -45,6 +45,8 @@ type OrderReturn struct {
 	Owed int64
 	// GoodwillLine is that of the request.
 	GoodwillLine string
+	// CardsTaken is the part of Price for which gift cards were taken back.
+	CardsTaken int64
 }
 
 // SellsGiftCard reports whether one of the cart's lines is a gift card. c may be nil.

@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,6 +27,8 @@ type RefundRequest struct {
 	Fee, Goodwill int64
 	// GoodwillLine, if set, is the only line that bears the goodwill.
 	GoodwillLine string
+	// Cards concerns the lines that are gift cards.
+	Cards ReturnedCards
 }
 
 // RefundState is the state of an order's refund.
@@ -94,12 +97,13 @@ func (r *RefundRequest) values() []string {
 	}
 }
 
-// addedValues returns the canonical fields that store formats 6 to 8 add, or nil.
+// addedValues returns the canonical fields that store formats 6 to 10 add, or nil.
 func (r *RefundRequest) addedValues() []string {
-	if r.PaymentAmount == nil && !r.Reversal && r.Fee+r.Goodwill == 0 {
+	if r.PaymentAmount == nil && !r.Reversal && r.Fee+r.Goodwill == 0 && !r.Cards.IsStated() {
 		return nil
 	}
-	return []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill), r.GoodwillLine}
+	values := []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill), r.GoodwillLine}
+	return append(values, r.Cards.values()...)
 }
 
 // Differing returns the names of the fields in which a retry differs from r.
@@ -114,6 +118,9 @@ func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 	d.Add("fee_minor", r.Fee == retry.Fee)
 	d.Add("goodwill_minor", r.Goodwill == retry.Goodwill)
 	d.Add("goodwill_line_id", r.GoodwillLine == retry.GoodwillLine)
+	d.Add("gift_card_wallets", slices.Equal(r.Cards.Wallets, retry.Cards.Wallets))
+	d.Add("gift_card_not_issued", r.Cards.NotIssued == retry.Cards.NotIssued)
+	d.Add("gift_card_override", r.Cards.Override == retry.Cards.Override)
 	d.Add("reversal", r.Reversal == retry.Reversal || r.KeepWallets && retry.KeepWallets) // both are a chargeback
 	return d
 }
@@ -156,7 +163,7 @@ func (c *Command) validateOrderRefund() *Rejection {
 		return r
 	}
 	request := c.refundRequest()
-	if r := request.checkReturn(); r != nil {
+	if r := cmp.Or(request.checkReturn(), request.checkCards(c.Key.Tenant)); r != nil {
 		return r
 	}
 
@@ -186,9 +193,9 @@ func (c *Command) validateOrderRefund() *Rejection {
 }
 
 // PriceRefund returns the amount that the Reverse step c would refund of a paid attempt, or the reason why it would be
-// rejected. allocation is the attempt's, or nil if it has no quote. returned is the refund's breakdown by line.
-func (r *Reservation) PriceRefund(c *Command, allocation *Allocation) (amount int64, returned []QuoteLine, _ *Rejection) {
-	next := *r.Attempt(c.Attempt)
+// rejected. v needs only Row, HasFormat10 and, with a quote, Allocation. returned is the refund's breakdown by line.
+func (v *View) PriceRefund(c *Command) (amount int64, returned []QuoteLine, _ *Rejection) {
+	next, allocation := *v.Row.Attempt(c.Attempt), v.Allocation
 	if rejection := next.checkRefundable(c.Amount); rejection != nil {
 		rejection.Currency = next.Leg.Currency
 		return 0, nil, rejection
@@ -207,5 +214,5 @@ func (r *Reservation) PriceRefund(c *Command, allocation *Allocation) (amount in
 		}
 	}
 	next.Leg.Reversed += amount
-	return amount, returned, checkReceiptLimit(r, c, &next)
+	return amount, returned, checkReceiptLimit(v, c, &next)
 }

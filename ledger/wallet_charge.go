@@ -163,7 +163,7 @@ func reclaimRefunded(v *View, c *Command, a *Attempt) Decision {
 // acceptWithoutEntry accepts a command that moves no money. It writes a receipt but no entry or event.
 func acceptWithoutEntry(v *View, c *Command, a *Attempt) Decision {
 	n := *a
-	if r := checkReceiptLimit(v.Row, c, &n); r != nil {
+	if r := checkReceiptLimit(v, c, &n); r != nil {
 		return reject(r)
 	}
 

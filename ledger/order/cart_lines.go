@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -68,7 +69,7 @@ func (c cart) checkLines() *ledger.Rejection {
 	case isEdit && c.Command.Order.Currency != paid.Price.Currency:
 		return revision.OtherCurrency(c.Command.Order.Currency, paid.Price)
 	}
-	return c.checkDivision()
+	return cmp.Or(c.checkCardsKept(), c.checkDivision())
 }
 
 // requestedPayers returns the benefits that pay for lines, before the cart is held. Unless added has its key, a benefit that

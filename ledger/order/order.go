@@ -26,6 +26,10 @@ type Transaction interface {
 	AreUnusable(attempts []*ledger.Attempt) ([]bool, error)
 	// AreWallets reports, for each of the budgets, whether it is a wallet.
 	AreWallets(budgets []ledger.BudgetID) ([]bool, error)
+	// SoldCards returns the sale of each gift card that c names, as far as the return c can take it back.
+	SoldCards(c *ledger.Command) ([]revision.SoldCard, error)
+	// MoveCards voids the given parts of gift cards for the return c, or restores them for its undo: all, or none.
+	MoveCards(c *ledger.Command, cards []revision.TakenCard) error
 	// AddBenefits gives the order of c an empty reservation for each new benefit of c.
 	AddBenefits(c *ledger.Command)
 	// Admit returns a rejection if c, which moves the given shares, lacks an approval.
@@ -49,6 +53,8 @@ type Order struct {
 	Milestones []event.Milestone
 	// Resent is set once a resent command has run on the order in this transaction.
 	Resent bool
+	// HasFormat10 is set if the store has format 10 or a later one.
+	HasFormat10 bool
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool

@@ -1,7 +1,6 @@
 package order
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -72,24 +71,6 @@ func (f refundIntake) record(c *ledger.Command) (replayed bool, err error) {
 	return false, err
 }
 
-// checkRoom rejects a new refund ID that the order cannot record. The last place is kept for a refund of everything.
-func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
-	if !f.exists() {
-		return errNotFound(f.ID)
-	}
-
-	free := MaxRefunds - len(f.History.Refunds)
-	everything := c.Op == ledger.OpRefundOrder && c.Order.Refund.Everything && c.Order.Refund.PaymentAmount == nil
-	if free > 1 || free == 1 && everything {
-		return nil
-	}
-	return &ledger.Rejection{
-		Code: ledger.OperationLimit, Field: "order_id", Value: ledger.Excerpt(f.ID),
-		Limit: fmt.Sprint(MaxRefunds, " refunds"), Message: "has too many refunds",
-		Instead: "refund everything, or single benefits",
-	}
-}
-
 // recordRepeat checks a repeated command, and has any steps that were rejected tried again.
 func (f refundIntake) recordRepeat(c *ledger.Command, r *revision.Refund) error {
 	requested := r.IsRequested()
@@ -142,6 +123,10 @@ func (f refundIntake) recordRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Order.Refund}
 	f.attribute(&r, c)
 
+	if r.Request.Cards.IsStated() && !f.HasFormat10 {
+		return ledger.CardsNeedUpgrade()
+	}
+
 	if c.RepairsOrder() {
 		r.Repair = revision.NewRepair(f.standing().Money, r.Request.Payment)
 	}
@@ -177,6 +162,9 @@ func (f refundIntake) recordUndo(c *ledger.Command, known *revision.Refund) erro
 	f.attributeUndo(&r, c)
 
 	if err := f.admitUndo(&r, c.By); err != nil {
+		return err
+	}
+	if err := f.moveCards(c, r.Return); err != nil {
 		return err
 	}
 

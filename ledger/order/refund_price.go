@@ -33,6 +33,9 @@ func (f refunder) price(r *revision.Refund, by ledger.Caller) error {
 	if err := d.recordCircumstances(); err != nil {
 		return err
 	}
+	if err := f.moveCards(f.command(r, by), d.goods); err != nil {
+		return err
+	}
 
 	r.Advance(revision.Fits)
 	r.Spare, r.Scope = d.spare, d.scope

@@ -11,7 +11,7 @@ import (
 // says that the money is back too.
 func (d *division) isReturn() bool {
 	request := &d.refund.Request
-	if request.Fee+request.Goodwill > 0 {
+	if request.Fee+request.Goodwill > 0 || len(request.Cards.Wallets) > 0 {
 		return true
 	}
 	return d.History.HasLines() && request.ReturnsLines() && d.refund.Repair == nil
@@ -46,6 +46,10 @@ func (d *division) planReturn() error {
 		return rejection
 	}
 	d.goods, d.matched, d.partial = plan.Return, revision.AllLines(request.Lines), !plan.LastGoods
+
+	if err := d.planCards(); err != nil {
+		return err
+	}
 
 	// The return of everything cancels the order, and with it every edit.
 	d.abandoned = lines.EditsWithout(request)
@@ -89,8 +93,11 @@ func (d *division) isOnOffer(edit *revision.Revision) bool {
 
 func errNoLines(request *ledger.RefundRequest) *ledger.Rejection {
 	field := "fee_minor"
-	if request.Goodwill > 0 {
+	switch {
+	case request.Goodwill > 0:
 		field = "goodwill_minor"
+	case request.Fee == 0:
+		field = "gift_card_wallets"
 	}
 
 	r := ledger.Invalid(field, "given", "none", "requires an order with priced lines")
@@ -105,6 +112,6 @@ func returnView(r *revision.Refund) *ledger.OrderReturn {
 	}
 	return &ledger.OrderReturn{
 		Lines: r.Return.All(), Price: r.Return.Price() + r.Request.Goodwill, Fee: r.Request.Fee, Owed: r.Return.Owed,
-		GoodwillLine: r.Request.GoodwillLine,
+		GoodwillLine: r.Request.GoodwillLine, CardsTaken: r.Return.CardsTaken(),
 	}
 }

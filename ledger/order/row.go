@@ -16,8 +16,10 @@ const (
 	ResumeAfter = 5 * time.Second
 	// MaxCommits is the number of completed commits that an order remembers in order to recognize their retries.
 	MaxCommits = 128
-	// MaxRefunds is the maximum number of refund IDs of one order.
+	// MaxRefunds is the maximum number of refund IDs of one order, apart from those of payouts and reversals.
 	MaxRefunds = revision.MaxRefunds
+	// MaxPayouts and MaxReversals are the numbers of those after which only one that leaves nothing open is accepted.
+	MaxPayouts, MaxReversals = revision.MaxPayouts, revision.MaxReversals
 )
 
 // Row is the stored state of an order. It exists once the order has received a HoldOrder, CommitOrder or ReleaseOrder.

@@ -167,6 +167,9 @@ func (b *batch) dispatch(c *ledger.Command, out *Applied) error {
 	}
 }
 
+// hasFormat10 reports whether the store has that format, which the batch has read with the incarnation.
+func (b *batch) hasFormat10() bool { return b.s.db.KnownFormat() >= schema.Format10 }
+
 // isPartlyApplied reports whether the overlay has only a part of the current command, so that it must not be flushed.
 func (b *batch) isPartlyApplied() bool { return b.applying || b.owesGrant }
 

@@ -86,7 +86,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 // resetView returns the batch's view, with only the reservation of a new command in it.
 func (b *batch) resetView(c *ledger.Command, row *rows.Row, fence uint64) (v *ledger.View, err error) {
 	v = &b.decideView
-	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch}
+	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch, HasFormat10: b.hasFormat10()}
 
 	v.BackupEnd, err = b.backupEnd(c)
 	if err != nil {

@@ -94,6 +94,7 @@ func (b *batch) openOrder(c *ledger.Command) (*rows.Order, error) {
 	}
 
 	o.Resent = o.Resent || c.By.Resent
+	o.HasFormat10 = b.hasFormat10()
 	return o, nil
 }
 

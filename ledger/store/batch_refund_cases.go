@@ -50,7 +50,7 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 	return found
 }
 
-// unpaidCards returns a case for the gift cards of each return, and one for those that a reversal has left unpaid. As with
+// unpaidCards returns a case for the gift cards that each return has left valid, and one for those that a reversal has left unpaid. As with
 // unusableRefunds, only the command that changes this list opens a case.
 func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
 	if b.dryRun {

@@ -22,6 +22,10 @@ const (
 	wholeOrder = "The whole order"
 
 	unitsField = "units"
+
+	cardsTakenBack = "Take their value back"
+	cardsNotIssued = "No other card was issued"
+	cardsOverride  = "Accept the return even if they are spent"
 )
 
 // HasLines reports whether the order has priced lines, even if all have come back.
@@ -140,7 +144,30 @@ func returnFields(s orderSummary) []field {
 		field{Name: "goodwill", Label: "Goodwill in " + currency, Optional: true, Max: 30},
 		field{Name: "line", Label: "Goodwill for", Options: ids},
 	)
-	return slices.Concat(fields, []field{fee}, goodwill)
+	return slices.Concat(fields, giftCardFields(s), []field{fee}, goodwill)
+}
+
+// giftCardFields asks for the gift cards that an order has sold, if any.
+func giftCardFields(s orderSummary) []field {
+	isCard := func(l *cofferv1.PricedLineShares) bool { return l.GetLine().GetGiftCard() }
+	if !slices.ContainsFunc(s.GetLines(), isCard) {
+		return nil
+	}
+
+	return []field{
+		{Name: "cards", Label: "Wallets of the gift cards that come back", Optional: true, Max: 2000, Hint: "As on each card's page, separated by commas"},
+		{Name: "card_rule", Label: "Gift cards", Options: []string{cardsTakenBack, cardsNotIssued, cardsOverride}},
+	}
+}
+
+// returnedCards returns the wallets that the form names.
+func (v *visit) returnedCards() (wallets []string) {
+	for name := range strings.SplitSeq(v.arg("cards"), ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			wallets = append(wallets, name)
+		}
+	}
+	return wallets
 }
 
 func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, error) {
@@ -168,6 +195,7 @@ func (v *visit) returnRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 	return &cofferv1.RefundOrderRequest{
 		OrderId: v.arg("id"), RefundId: "console-" + v.key, CorrelationId: reason,
 		Lines: lines, Everything: everything, FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: v.arg("line"),
+		GiftCardWallets: v.returnedCards(), GiftCardNotIssued: v.arg("card_rule") == cardsNotIssued, GiftCardOverride: v.arg("card_rule") == cardsOverride,
 	}, err
 }
 

@@ -75,6 +75,9 @@ func (s *reservationService) acceptCommands(
 			r = checkDuplicate(seen, c, position)
 		}
 		if r == nil {
+			r = s.checkReturnedCards(ctx, c, statedReason(request))
+		}
+		if r == nil {
 			r = s.keepReason(ctx, c, statedReason(request))
 		}
 

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -58,6 +60,9 @@ func (s *reservationService) RefundOrder(
 	ctx context.Context, m *cofferv1.RefundOrderRequest,
 ) (*cofferv1.RefundOrderResponse, error) {
 	c := convert.RefundOrderOf(tenantOf(ctx), m)
+	if r := s.checkReturnedCards(ctx, &c, m.GetReason()); r != nil {
+		return nil, r
+	}
 	if r := s.keepReason(ctx, &c, m.GetReason()); r != nil {
 		return nil, r
 	}
@@ -96,6 +101,31 @@ func (s *reservationService) runOrderCommand(ctx context.Context, c ledger.Comma
 		return nil, err
 	}
 	return convert.OrderOf(&result), nil
+}
+
+// checkReturnedCards checks what the order cannot, if c is a return that says something about gift cards.
+func (s *reservationService) checkReturnedCards(ctx context.Context, c *ledger.Command, reason string) *ledger.Rejection {
+	if c.Op != ledger.OpRefundOrder || !c.Order.Refund.Cards.IsStated() {
+		return nil
+	}
+
+	// The command may be forwarded to a node of the last release, which would drop these fields.
+	raised, err := s.store.Cluster.AtLeast(ctx, schema.Format10)
+	if err != nil {
+		return convert.RejectionOf(err)
+	}
+
+	const people = supportRole | proposerRole
+	hasReason := strings.TrimSpace(reason) != "" || strings.HasPrefix(c.Correlation, schema.ReasonPrefix) // as from the console
+	switch overrides := c.Order.Refund.Cards.Override; {
+	case !raised:
+		return ledger.CardsNeedUpgrade()
+	case overrides && !hasRoleOrIsOperator(ctx, people):
+		return roleDenied(ctx, "may not set gift_card_override, which is a person's decision", people|access.Operator)
+	case overrides && !hasReason:
+		return ledger.Invalid("reason", "unset", "why the customer may keep what is spent", "is required with gift_card_override")
+	}
+	return nil
 }
 
 // keepReason stores the reason of a refund or reversal, if it has one, where an erasure can reach it.

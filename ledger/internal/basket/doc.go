@@ -27,6 +27,11 @@
 //   - exchange: An edit uses what is owed, and leaves the paid lines their shares (Divide).
 //   - abandoned-edit: An edit that is no longer on offer blocks no return (package revision).
 //   - reconciled-return: A refund in a statement is a payout, and an order file is compared with the payouts (package difference).
-//   - sold-card: A gift card whose price has gone back gets a case (package revision).
+//   - many-returns: Returns, payouts and reversals each have their own limit, which fits every line (package order).
+//   - many-payouts: Returns use up no room for payouts and chargebacks (package order).
+//   - waiver-approval: A write-off and the acceptance of a shortfall need the approvals of a refund (package facts).
+//   - expired-card: Money that returns to an expired card or store credit is spendable for 30 days (package lots).
+//   - returned-card: A return takes back the gift cards that its lines have bought, or is refused (package revision).
+//   - sold-card: A gift card whose price has gone back all the same gets a case (package revision).
 //   - sold-card-format-8: An order from before store format 9 does not remember which lines are gift cards (package order).
 package basket

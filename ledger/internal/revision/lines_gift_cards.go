@@ -5,8 +5,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// A customer buys a gift card of 200, and gets the 200 back. Nothing in the order takes the card away, so a person must be
-// told. The order does not know the card, which may be spent by now.
+// A customer buys a gift card of 200, and the bank gives the 200 back. Unlike a return, that cannot be refused for a card
+// that is unknown or spent, so a person must be told.
 
 // UnpaidCards are gift cards that an order has sold, and whose price has gone back.
 type UnpaidCards struct {
@@ -19,15 +19,15 @@ type UnpaidCards struct {
 	Currency string
 }
 
-// UnpaidCards returns the gift cards of each return, and then those that the customer still has without paying for them.
+// UnpaidCards returns the gift cards that each return has left valid, and then those that the customer still has without paying for them.
 func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 	var kept UnpaidCards
 
 	for r := range each(h.Refunds) {
 		switch {
-		case r.isReturnInEffect() && r.Return.HasGiftCard():
+		case r.isReturnInEffect() && r.Return.CardsLeft(&r.Request) > 0:
 			cards := h.describeCards(r.Return.Listed.GiftCards(), r.Return.Revision)
-			cards.Cause, cards.IsReturn = r.ID, true
+			cards.Cause, cards.IsReturn, cards.Price = r.ID, true, r.Return.CardsLeft(&r.Request)
 			all = append(all, cards)
 
 		case r.reversesNow() || r.Whole():

@@ -20,6 +20,8 @@ type Return struct {
 	Fees []int64
 	// Owed and Unrelated are the results of [account.Account.OwedFor] and [account.Account.UnrelatedPayouts].
 	Owed, Unrelated int64
+	// Cards lists the gift cards that it has taken back. It is stored from format 10 on.
+	Cards []TakenCard
 }
 
 func (goods *Return) asListedBy(r *Revision) *basket.Table {

@@ -6,8 +6,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// MaxRefunds is the maximum number of refunds of one order. None is ever forgotten.
-const MaxRefunds = 128
+// Limits of an order's refunds. None is ever forgotten. Each kind has its own limit, so that returns leave room for their
+// payouts, and both for a chargeback.
+const (
+	// MaxRefunds is the maximum number of returns, goodwills and refunds of benefits. Every line can come back on its own.
+	MaxRefunds = ledger.MaxQuoteLines + 24
+	// MaxPayouts and MaxReversals are the numbers after which an order takes only a payout or a reversal that leaves
+	// nothing to pay out or to reverse. MaxLastReports is how many of those follow, which is two for each payment.
+	MaxPayouts, MaxReversals, MaxLastReports = 256, 128, 64
+	// MaxRecords is the maximum number of all kinds together.
+	MaxRecords = MaxRefunds + MaxPayouts + MaxReversals + 2*MaxLastReports
+)
 
 // Refund is the record of one refund ID. The receipts of the benefits say how much of it has been carried out.
 type Refund struct {

@@ -195,6 +195,7 @@ const (
 	approvalForfeit                 // Terms.Forfeit (format 8)
 	approvalDiscount                // Policy.Discount and Policy.Automatic (format 9)
 	approvalAmends                  // Terms.Amends and Terms.Cleared (format 10)
+	approvalCards                   // the gift cards of a return (format 10)
 )
 
 // EncodeApproval encodes an approval request.
@@ -281,6 +282,9 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.flag(terms.Amends)
 		e.uvarint(uint64(terms.Cleared))
 	})
+	if cart != nil && cart.Refund != nil {
+		e.namedCards(approvalCards, &cart.Refund.Cards)
+	}
 	return e
 }
 
@@ -351,6 +355,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	d.discount(approvalDiscount, &r.Command.Policy)
 	if terms := r.Command.Terms; terms != nil {
 		d.tagged(approvalAmends, func() { terms.Amends, terms.Cleared = d.flag(), ledger.PlanTerms(d.bounded(math.MaxUint8)) })
+	}
+	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
+		d.namedCards(approvalCards, &cart.Refund.Cards)
 	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)

@@ -219,7 +219,7 @@ func (d *dec) attempt(tenant string, a *ledger.Attempt) {
 		l.Currency = d.internedStr()
 		l.Amount, l.Held, l.Lapsed, l.Committed, l.Reversed = d.svarint(), d.svarint(), d.svarint(), d.svarint(), d.svarint()
 	}
-	n := d.bounded(ledger.MaxRowReceipts)
+	n := d.bounded(ledger.MaxRowReceipts + ledger.MaxRefundReceipts)
 	a.Receipts = slices.Grow(receipts, int(n))
 	for i := 0; i < int(n) && d.err == nil; i++ {
 		a.Receipts = a.Receipts[:i+1]

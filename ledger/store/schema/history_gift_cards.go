@@ -1,17 +1,60 @@
 package schema
 
 import (
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/order"
 )
 
-// This file holds the tagged fields that format 9 adds for the lines that are gift cards. Each has one flag for every line.
+// This file holds the tagged fields for the lines that are gift cards. Those of format 9 have one flag for every line.
 
 const (
 	revisionGiftCards tag = revisionDeferral + 1
 	refundGiftCards   tag = refundMade + 1
 )
+
+// Tags of what a return says about the gift cards that its lines have bought, and of what it has taken back (format 10).
+const refundNamedCards, refundTakenCards tag = refundGiftCards + 1, refundGiftCards + 2
+
+func (e *enc) namedCards(t tag, c *ledger.ReturnedCards) {
+	e.tagged(t, c.IsStated(), func() {
+		e.strs(c.Wallets)
+		e.flag(c.NotIssued)
+		e.flag(c.Override)
+	})
+}
+
+func (d *dec) namedCards(t tag, c *ledger.ReturnedCards) {
+	d.tagged(t, func() { c.Wallets, c.NotIssued, c.Override = d.strs(ledger.MaxReturnedCards), d.flag(), d.flag() })
+}
+
+// takenCards appends the cards of a return, which may be nil.
+func (e *enc) takenCards(goods *revision.Return) {
+	e.tagged(refundTakenCards, goods != nil && len(goods.Cards) > 0, func() {
+		e.uvarint(uint64(len(goods.Cards)))
+		for _, c := range goods.Cards {
+			e.str(c.Wallet)
+			e.str(c.Grant)
+			e.svarint(c.Value)
+			e.svarint(c.Voided)
+			e.svarint(c.Price)
+		}
+	})
+}
+
+func (d *dec) takenCards(goods *revision.Return) {
+	if goods == nil {
+		return
+	}
+
+	d.tagged(refundTakenCards, func() {
+		for range d.bounded(ledger.MaxReturnedCards) {
+			card := revision.TakenCard{Wallet: d.str(), Grant: d.str(), Value: d.svarint(), Voided: d.svarint(), Price: d.svarint()}
+			goods.Cards = append(goods.Cards, card)
+		}
+	})
+}
 
 func (e *enc) revisionGiftCards(r *revision.Revision) {
 	if r.Basket != nil {

@@ -47,8 +47,8 @@ func (d *dec) revisionLines(r *revision.Revision) {
 		t := d.lineTable()
 		r.Basket = &revision.Basket{Table: *t, Refunded: d.shares(t), Exchanged: d.svarint()}
 
-		for range d.bounded(revision.MaxRefunds) {
-			r.Basket.Returned = append(r.Basket.Returned, int(d.bounded(revision.MaxRefunds)))
+		for range d.bounded(revision.MaxRecords) {
+			r.Basket.Returned = append(r.Basket.Returned, int(d.bounded(revision.MaxRecords)))
 		}
 		if r.Price == nil {
 			d.fail(ErrValue)

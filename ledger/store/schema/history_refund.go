@@ -64,6 +64,8 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 		e.str(r.Made.Correlation)
 	})
 	e.refundGiftCards(r)
+	e.namedCards(refundNamedCards, &r.Request.Cards)
+	e.takenCards(r.Return)
 	return e
 }
 
@@ -92,6 +94,8 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.tagged(refundTime, func() { r.At = d.time() })
 	d.tagged(refundMade, func() { r.Made = &revision.Act{At: d.time(), By: d.str(), Correlation: d.str()} })
 	d.refundGiftCards(&r)
+	d.namedCards(refundNamedCards, &r.Request.Cards)
+	d.takenCards(r.Return)
 	return r, d.end()
 }
 

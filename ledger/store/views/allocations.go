@@ -15,7 +15,7 @@ import (
 
 // maxAllocations is the maximum number of allocation rows per reservation: one for each attempt plus one for each
 // receipt.
-const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts
+const maxAllocations = ledger.MaxAttempts + ledger.MaxRowReceipts + ledger.MaxRefundReceipts
 
 // Allocations returns the amounts paid and refunded per funder for a benefit's quoted attempts, in attempt order. The
 // result is empty for a benefit reserved without a quote. Archived benefits are read from the archive.

@@ -1544,6 +1544,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        gift_cards_taken_minor:
+          description: The part of price_minor for which gift cards were taken back, or were void already.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         goodwill_line_id:
           description: The line that the goodwill is for, if it names one.
           type: string
@@ -1827,6 +1832,23 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        gift_card_not_issued:
+          description: States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an order is cancelled before its card is sold.
+          type: boolean
+        gift_card_override:
+          description: |-
+            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+
+            It requires a reason, and the role of a person: support, proposer or operator.
+          type: boolean
+        gift_card_wallets:
+          description: |-
+            The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and its undo restores it.
+
+            The return is refused unless these cards cover the price of those lines, and still have that value. A card that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+          items:
+            type: string
+          type: array
         goodwill_line_id:
           description: |-
             The line that the goodwill is for. A later return of that line owes that much less.
@@ -2603,7 +2625,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         refund_grace:
-          description: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+          description: How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is spendable for 30 days, and other credits expire immediately.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string

@@ -6704,6 +6704,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        gift_cards_taken_minor:
+          description: The part of price_minor for which gift cards were taken back, or were void already.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         goodwill_line_id:
           description: The line that the goodwill is for, if it names one.
           type: string
@@ -7813,6 +7818,23 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        gift_card_not_issued:
+          description: States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an order is cancelled before its card is sold.
+          type: boolean
+        gift_card_override:
+          description: |-
+            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+
+            It requires a reason, and the role of a person: support, proposer or operator.
+          type: boolean
+        gift_card_wallets:
+          description: |-
+            The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and its undo restores it.
+
+            The return is refused unless these cards cover the price of those lines, and still have that value. A card that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+          items:
+            type: string
+          type: array
         goodwill_line_id:
           description: |-
             The line that the goodwill is for. A later return of that line owes that much less.
@@ -11346,7 +11368,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         refund_grace:
-          description: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+          description: How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is spendable for 30 days, and other credits expire immediately.
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
@@ -13310,7 +13332,10 @@ paths:
         - FactService
   /coffer.v1.FactService/ResolveFact:
     post:
-      description: ResolveFact closes an exception that an operator has handled manually.
+      description: |-
+        ResolveFact closes an exception that an operator has handled manually.
+
+        If that writes money off or accepts a shortfall, the approval rules for refunds apply.
       operationId: FactResolveFact
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -16070,7 +16095,7 @@ tags:
   - description: |-
       ApprovalService manages approval of sensitive commands by other users. A command that requires approval fails with APPROVAL_REQUIRED and the id of an approval request, regardless of how it was submitted. The command takes effect when the request receives its last required approval. The server must be configured with tokens, which identify the users.
 
-      Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import that only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding does not cover them. The refunds of an order are added up, including undone refunds.
+      Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import that only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding does not cover them. The refunds of an order are added up, including undone refunds, write-offs and accepted shortfalls.
 
       Facts and sagas wait indefinitely, and continue once approved. Their sender counts as the requester. If there is no sender, as when a channel reports a refund, one more person must approve.
 

@@ -35,6 +35,7 @@ func returnMessage(r *ledger.OrderReturn) *cofferv1.OrderReturn {
 	}
 	return &cofferv1.OrderReturn{
 		Lines: refundLineMessages(r.Lines), PriceMinor: r.Price, FeeMinor: r.Fee, OwedMinor: r.Owed, GoodwillLineId: r.GoodwillLine,
+		GiftCardsTakenMinor: r.CardsTaken,
 	}
 }
 
@@ -45,7 +46,7 @@ func readReturn(m *cofferv1.OrderReturn) *ledger.OrderReturn {
 	}
 	return &ledger.OrderReturn{
 		Lines: refundLinesOf(m.GetLines()), Price: m.GetPriceMinor(), Fee: m.GetFeeMinor(), Owed: m.GetOwedMinor(),
-		GoodwillLine: m.GetGoodwillLineId(),
+		GoodwillLine: m.GetGoodwillLineId(), CardsTaken: m.GetGiftCardsTakenMinor(),
 	}
 }
 

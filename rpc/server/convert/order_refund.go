@@ -19,6 +19,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 			Lines: refundLinesOf(m.GetLines()), Amounts: m.GetAmountsMinor(),
 			Everything: m.GetEverything(), KeepWallets: m.GetKeepWallets(), Payment: m.GetPaymentId(),
 			Fee: m.GetFeeMinor(), Goodwill: m.GetGoodwillMinor(), GoodwillLine: m.GetGoodwillLineId(),
+			Cards: ledger.ReturnedCards{Wallets: m.GetGiftCardWallets(), NotIssued: m.GetGiftCardNotIssued(), Override: m.GetGiftCardOverride()},
 		}
 		if m != nil {
 			c.Order.Refund.PaymentAmount = m.PaymentAmountMinor
@@ -79,6 +80,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		m.PaymentAmountMinor = r.PaymentAmount
 		m.FeeMinor, m.GoodwillMinor = r.Fee, r.Goodwill
 		m.GoodwillLineId = r.GoodwillLine
+		m.GiftCardWallets, m.GiftCardNotIssued, m.GiftCardOverride = r.Cards.Wallets, r.Cards.NotIssued, r.Cards.Override
 	}
 	return m
 }

@@ -56,6 +56,9 @@ func returnNotes(c *cli.Context, currency string, refunds ...*cofferv1.OrderRefu
 		if line := returned.GetGoodwillLineId(); line != "" {
 			c.Printf(", as goodwill for %s", line)
 		}
+		if taken := returned.GetGiftCardsTakenMinor(); taken > 0 {
+			c.Printf("; gift cards of %s are taken back", text(taken))
+		}
 		if fee := returned.GetFeeMinor(); fee > 0 {
 			c.Printf("; the shop keeps %s", text(fee))
 		}

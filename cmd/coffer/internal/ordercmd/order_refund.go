@@ -23,11 +23,12 @@ type orderRefund struct {
 	Fee                 string   `help:"What the shop keeps of the price of priced lines." placeholder:"2.00"`
 	Goodwill            string   `help:"Amount to give back without goods, on an order with priced lines." placeholder:"5.00"`
 	GoodwillLine        string   `help:"Line that the goodwill is for (default: all lines, in proportion)." placeholder:"LINE"`
-	KeepWallets         bool     `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
-	Undo                bool     `help:"Take the refund back, because it failed or a dispute was won."`
-	Payment             string   `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
-	PaymentAmount       string   `help:"What that payment gives back. Alone, it is a payout or, without priced lines, goodwill." placeholder:"12.34"`
-	Currency            string   `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
+	GiftCardFlags       `embed:""`
+	KeepWallets         bool   `help:"With --all, leave gift cards and store credit spent, as after a chargeback."`
+	Undo                bool   `help:"Take the refund back, because it failed or a dispute was won."`
+	Payment             string `help:"Payment that the provider has refunded. The refund then waits if it does not fit yet." placeholder:"ID"`
+	PaymentAmount       string `help:"What that payment gives back. Alone, it is a payout or, without priced lines, goodwill." placeholder:"12.34"`
+	Currency            string `help:"Currency of that amount (default: that of the payment)." placeholder:"BRL"`
 	cli.AmountFlags     `embed:""`
 	Attempt             uint32 `help:"Attempt number of the benefit, 1 to 16." default:"1" range:"1 to 16"`
 	Reason              string `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
@@ -69,7 +70,11 @@ func (o *orderRefund) Check(given map[string]bool) error {
 	if o.Benefit == "" {
 		return o.checkWholeOrder(given)
 	}
-	for _, flag := range []string{"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line", "reason"} {
+	ofWholeOrder := []string{
+		"benefit", "keep-wallets", "undo", "payment", "payment-amount", "currency", "fee", "goodwill", "goodwill-line", "reason",
+		"gift-card", "gift-card-not-issued", "gift-card-override",
+	}
+	for _, flag := range ofWholeOrder {
 		if given[flag] {
 			return fmt.Errorf("--%s applies to the whole order; omit the benefit after the order ID", flag)
 		}

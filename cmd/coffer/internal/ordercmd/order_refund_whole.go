@@ -71,6 +71,7 @@ func (o *orderRefund) refundOrder(ctx context.Context, c *cli.Context, s *cli.Se
 	return runOnOrder(ctx, c, s, o.DryRun, s.RefundOrder, &cofferv1.RefundOrderRequest{
 		OrderId: o.Order, RefundId: o.Refund, Lines: lines, AmountsMinor: amounts, Everything: o.All,
 		FeeMinor: fee, GoodwillMinor: goodwill, GoodwillLineId: o.GoodwillLine, Reason: o.Reason,
+		GiftCardWallets: o.GiftCard, GiftCardNotIssued: o.GiftCardNotIssued, GiftCardOverride: o.GiftCardOverride,
 		KeepWallets: o.KeepWallets, Undo: o.Undo, PaymentId: o.Payment, PaymentAmountMinor: paymentAmount, CorrelationId: o.Correlation,
 	})
 }

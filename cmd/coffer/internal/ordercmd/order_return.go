@@ -17,9 +17,17 @@ type orderReturn struct {
 	Fee            string   `help:"Amount that the shop keeps." placeholder:"2.00"`
 	Goodwill       string   `help:"Amount to owe the customer although no goods come back." placeholder:"5.00" xor:"what"`
 	GoodwillLine   string   `help:"Line that the goodwill is for (default: all lines, in proportion)." placeholder:"LINE"`
-	Undo           bool     `help:"Take back a mistaken return."`
-	Reason         string   `help:"Reason to show in the order's history." placeholder:"TEXT"`
+	GiftCardFlags  `embed:""`
+	Undo           bool   `help:"Take back a mistaken return."`
+	Reason         string `help:"Reason to show in the order's history." placeholder:"TEXT"`
 	cli.DryRunFlag `embed:""`
+}
+
+// GiftCardFlags say what has become of the gift cards that returned lines have bought.
+type GiftCardFlags struct {
+	GiftCard          []string `help:"Wallet of a gift card that a returned line has bought, whose value is taken back; repeatable." placeholder:"WALLET" sep:"none"`
+	GiftCardNotIssued bool     `help:"State that the returned lines have bought no gift cards but those named."`
+	GiftCardOverride  bool     `help:"Accept the return although its gift cards are spent or unknown. Requires --reason."`
 }
 
 func (orderReturn) Help() string {
@@ -28,7 +36,8 @@ Refund that amount at your payment provider, and then report it with "coffer ord
 
 Examples:
   coffer order return o-1001 --refund return-1 --item socks=2
-  coffer order return o-1001 --refund return-2 --all --fee 2.00`
+  coffer order return o-1001 --refund return-2 --all --fee 2.00
+  coffer order return o-1002 --refund return-1 --item gift --gift-card card-7`
 }
 
 // Check requires goods, goodwill or an undo.
@@ -46,6 +55,7 @@ func (o *orderReturn) Run(c *cli.Context) error {
 	refund := orderRefund{
 		Order: o.Order, Refund: o.Refund, Undo: o.Undo, Reason: o.Reason, DryRunFlag: o.DryRunFlag,
 		Item: o.Item, All: o.All, Fee: o.Fee, Goodwill: o.Goodwill, GoodwillLine: o.GoodwillLine, mayUndo: isReturn,
+		GiftCardFlags: o.GiftCardFlags,
 	}
 	return refund.Run(c)
 }

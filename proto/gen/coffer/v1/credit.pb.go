@@ -272,7 +272,8 @@ type WalletPolicy struct {
 	LateSettle LateCommit `protobuf:"varint,4,opt,name=late_settle,json=lateSettle,proto3,enum=coffer.v1.LateCommit" json:"late_settle,omitempty"`
 	// The maximum lifetime of a hold, including extensions. Defaults to 7 days.
 	MaxLifetime *durationpb.Duration `protobuf:"bytes,5,opt,name=max_lifetime,json=maxLifetime,proto3" json:"max_lifetime,omitempty"`
-	// How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+	// How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
+	// spendable for 30 days, and other credits expire immediately.
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
 	// Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants,
 	// holds and spending each cause at most one event. 0 disables the alert.

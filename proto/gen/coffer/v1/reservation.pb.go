@@ -1335,8 +1335,22 @@ type RefundOrderRequest struct {
 	Reason string `protobuf:"bytes,13,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and
+	// its undo restores it.
+	//
+	// The return is refused unless these cards cover the price of those lines, and still have that value. A card that is
+	// void counts as taken back. A card that was sold below its value counts with the price of its sale. A return that
+	// names a payment is never refused for its cards, and opens a case for the value that it could not take.
+	GiftCardWallets []string `protobuf:"bytes,14,rep,name=gift_card_wallets,json=giftCardWallets,proto3" json:"gift_card_wallets,omitempty"`
+	// States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an order is
+	// cancelled before its card is sold.
+	GiftCardNotIssued bool `protobuf:"varint,16,opt,name=gift_card_not_issued,json=giftCardNotIssued,proto3" json:"gift_card_not_issued,omitempty"`
+	// Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+	//
+	// It requires a reason, and the role of a person: support, proposer or operator.
+	GiftCardOverride bool `protobuf:"varint,17,opt,name=gift_card_override,json=giftCardOverride,proto3" json:"gift_card_override,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RefundOrderRequest) Reset() {
@@ -1465,6 +1479,27 @@ func (x *RefundOrderRequest) GetCorrelationId() string {
 		return x.CorrelationId
 	}
 	return ""
+}
+
+func (x *RefundOrderRequest) GetGiftCardWallets() []string {
+	if x != nil {
+		return x.GiftCardWallets
+	}
+	return nil
+}
+
+func (x *RefundOrderRequest) GetGiftCardNotIssued() bool {
+	if x != nil {
+		return x.GiftCardNotIssued
+	}
+	return false
+}
+
+func (x *RefundOrderRequest) GetGiftCardOverride() bool {
+	if x != nil {
+		return x.GiftCardOverride
+	}
+	return false
 }
 
 type RefundOrderResponse struct {
@@ -1820,8 +1855,10 @@ type OrderReturn struct {
 	OwedMinor int64 `protobuf:"varint,4,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
 	// The line that the goodwill is for, if it names one.
 	GoodwillLineId string `protobuf:"bytes,5,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The part of price_minor for which gift cards were taken back, or were void already.
+	GiftCardsTakenMinor int64 `protobuf:"varint,6,opt,name=gift_cards_taken_minor,json=giftCardsTakenMinor,proto3" json:"gift_cards_taken_minor,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *OrderReturn) Reset() {
@@ -1887,6 +1924,13 @@ func (x *OrderReturn) GetGoodwillLineId() string {
 		return x.GoodwillLineId
 	}
 	return ""
+}
+
+func (x *OrderReturn) GetGiftCardsTakenMinor() int64 {
+	if x != nil {
+		return x.GiftCardsTakenMinor
+	}
+	return 0
 }
 
 // RefundShare is one benefit's part of a refund.
@@ -6889,7 +6933,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xf2\x05\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x87\a\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -6910,7 +6954,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0egoodwill_minor\x18\v \x01(\x03B\a\xbaH\x04\"\x02(\x00R\rgoodwillMinor\x122\n" +
 	"\x10goodwill_line_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x0egoodwillLineId\x12 \n" +
 	"\x06reason\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06reason\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a?\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x124\n" +
+	"\x11gift_card_wallets\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x102R\x0fgiftCardWallets\x12/\n" +
+	"\x14gift_card_not_issued\x18\x10 \x01(\bR\x11giftCardNotIssued\x12,\n" +
+	"\x12gift_card_override\x18\x11 \x01(\bR\x10giftCardOverride\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x17\n" +
@@ -6947,7 +6994,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x11other_payment_ids\x18\n" +
 	" \x03(\tR\x0fotherPaymentIds\x122\n" +
 	"\breturned\x18\v \x01(\v2\x16.coffer.v1.OrderReturnR\breturnedB\x17\n" +
-	"\x15_payment_amount_minor\"\xc1\x01\n" +
+	"\x15_payment_amount_minor\"\xf6\x01\n" +
 	"\vOrderReturn\x12+\n" +
 	"\x05lines\x18\x01 \x03(\v2\x15.coffer.v1.RefundLineR\x05lines\x12\x1f\n" +
 	"\vprice_minor\x18\x02 \x01(\x03R\n" +
@@ -6955,7 +7002,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\tfee_minor\x18\x03 \x01(\x03R\bfeeMinor\x12\x1d\n" +
 	"\n" +
 	"owed_minor\x18\x04 \x01(\x03R\towedMinor\x12(\n" +
-	"\x10goodwill_line_id\x18\x05 \x01(\tR\x0egoodwillLineId\"\x85\x01\n" +
+	"\x10goodwill_line_id\x18\x05 \x01(\tR\x0egoodwillLineId\x123\n" +
+	"\x16gift_cards_taken_minor\x18\x06 \x01(\x03R\x13giftCardsTakenMinor\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +

@@ -728,7 +728,8 @@ class WalletPolicy(TypedDict, total=False):
     late_settle: LateCommit
     #: The maximum lifetime of a hold, including extensions. Defaults to 7 days.
     max_lifetime: Duration
-    #: How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+    #: How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
+    #: spendable for 30 days, and other credits expire immediately.
     refund_grace: Duration
     #: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two
     #: grants, holds and spending each cause at most one event. 0 disables the alert.
@@ -2073,6 +2074,8 @@ class OrderReturn(TypedDict):
     owed_minor: int
     #: The line that the goodwill is for, if it names one.
     goodwill_line_id: str
+    #: The part of price_minor for which gift cards were taken back, or were void already.
+    gift_cards_taken_minor: int
 
 
 class OrderRefund(TypedDict):
@@ -2884,6 +2887,21 @@ class RefundOrderRequest(TypedDict, total=False):
     reason: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
+    #: The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value
+    #: back, and its undo restores it.
+    #:
+    #: The return is refused unless these cards cover the price of those lines, and still have that value. A card
+    #: that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A
+    #: return that names a payment is never refused for its cards, and opens a case for the value that it could not
+    #: take.
+    gift_card_wallets: List[str]
+    #: States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an
+    #: order is cancelled before its card is sold.
+    gift_card_not_issued: bool
+    #: Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+    #:
+    #: It requires a reason, and the role of a person: support, proposer or operator.
+    gift_card_override: bool
 
 
 class ReversePaymentRequest(TypedDict, total=False):

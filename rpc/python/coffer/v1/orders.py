@@ -292,6 +292,9 @@ class Orders(Service):
         goodwill_line_id: str | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        gift_card_wallets: List[str] | None = None,
+        gift_card_not_issued: bool | None = None,
+        gift_card_override: bool | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -387,6 +390,22 @@ class Orders(Service):
         repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        gift_card_wallets: The wallets of the gift cards that the returned gift_card lines have bought. The return
+        takes their value back, and its undo restores it.
+
+        The return is refused unless these cards cover the price of those lines, and still have that value. A card
+        that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A
+        return that names a payment is never refused for its cards, and opens a case for the value that it could not
+        take.
+
+        gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
+        gift_card_wallets, as when an order is cancelled before its card is sold.
+
+        gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
+        cards have left.
+
+        It requires a reason, and the role of a person: support, proposer or operator.
         """
         response = self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -403,6 +422,9 @@ class Orders(Service):
             "goodwill_line_id": goodwill_line_id,
             "reason": reason,
             "correlation_id": correlation_id,
+            "gift_card_wallets": gift_card_wallets,
+            "gift_card_not_issued": gift_card_not_issued,
+            "gift_card_override": gift_card_override,
         })
         return response["order"]
 
@@ -737,6 +759,9 @@ class AsyncOrders(AsyncService):
         goodwill_line_id: str | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        gift_card_wallets: List[str] | None = None,
+        gift_card_not_issued: bool | None = None,
+        gift_card_override: bool | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -832,6 +857,22 @@ class AsyncOrders(AsyncService):
         repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        gift_card_wallets: The wallets of the gift cards that the returned gift_card lines have bought. The return
+        takes their value back, and its undo restores it.
+
+        The return is refused unless these cards cover the price of those lines, and still have that value. A card
+        that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A
+        return that names a payment is never refused for its cards, and opens a case for the value that it could not
+        take.
+
+        gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
+        gift_card_wallets, as when an order is cancelled before its card is sold.
+
+        gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
+        cards have left.
+
+        It requires a reason, and the role of a person: support, proposer or operator.
         """
         response = await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -848,6 +889,9 @@ class AsyncOrders(AsyncService):
             "goodwill_line_id": goodwill_line_id,
             "reason": reason,
             "correlation_id": correlation_id,
+            "gift_card_wallets": gift_card_wallets,
+            "gift_card_not_issued": gift_card_not_issued,
+            "gift_card_override": gift_card_override,
         })
         return response["order"]
 

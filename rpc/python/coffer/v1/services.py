@@ -2244,6 +2244,9 @@ class ReservationService(Service):
         goodwill_line_id: str | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        gift_card_wallets: List[str] | None = None,
+        gift_card_not_issued: bool | None = None,
+        gift_card_override: bool | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -2339,6 +2342,22 @@ class ReservationService(Service):
         repeat does not change it.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        gift_card_wallets: The wallets of the gift cards that the returned gift_card lines have bought. The return
+        takes their value back, and its undo restores it.
+
+        The return is refused unless these cards cover the price of those lines, and still have that value. A card
+        that is void counts as taken back. A card that was sold below its value counts with the price of its sale. A
+        return that names a payment is never refused for its cards, and opens a case for the value that it could not
+        take.
+
+        gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
+        gift_card_wallets, as when an order is cancelled before its card is sold.
+
+        gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
+        cards have left.
+
+        It requires a reason, and the role of a person: support, proposer or operator.
         """
         return self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -2355,6 +2374,9 @@ class ReservationService(Service):
             "goodwill_line_id": goodwill_line_id,
             "reason": reason,
             "correlation_id": correlation_id,
+            "gift_card_wallets": gift_card_wallets,
+            "gift_card_not_issued": gift_card_not_issued,
+            "gift_card_override": gift_card_override,
         })
 
     def reverse_payment(
@@ -3070,7 +3092,8 @@ class ApprovalService(Service):
 
     Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import
     that only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding
-    does not cover them. The refunds of an order are added up, including undone refunds.
+    does not cover them. The refunds of an order are added up, including undone refunds, write-offs and accepted
+    shortfalls.
 
     Facts and sagas wait indefinitely, and continue once approved. Their sender counts as the requester. If there is
     no sender, as when a channel reports a refund, one more person must approve.
@@ -3248,6 +3271,8 @@ class FactService(Service):
         reason: str,
     ) -> messages.ResolveFactResponse:
         """ResolveFact closes an exception that an operator has handled manually.
+
+        If that writes money off or accepts a shortfall, the approval rules for refunds apply.
 
         reason: How the exception was handled.
         """

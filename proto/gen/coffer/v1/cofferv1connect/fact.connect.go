@@ -90,6 +90,8 @@ type FactServiceClient interface {
 	// between.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
 	// ResolveFact closes an exception that an operator has handled manually.
+	//
+	// If that writes money off or accepts a shortfall, the approval rules for refunds apply.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)
 }
 
@@ -113,6 +115,8 @@ type FactServiceHandler interface {
 	// between.
 	RetryFact(context.Context, *v1.RetryFactRequest) (*v1.RetryFactResponse, error)
 	// ResolveFact closes an exception that an operator has handled manually.
+	//
+	// If that writes money off or accepts a shortfall, the approval rules for refunds apply.
 	ResolveFact(context.Context, *v1.ResolveFactRequest) (*v1.ResolveFactResponse, error)
 }
 

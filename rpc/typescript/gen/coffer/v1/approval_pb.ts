@@ -864,7 +864,7 @@ export const ApprovalActSchema: GenEnum<ApprovalAct> = /*@__PURE__*/
  *
  * Holds, commits and releases wait only if a proposer sends them. Freezing needs no approval, nor does an import that
  * only lowers a balance. Refunds, unfreezing and resuming a code create no value, so the rule for funding does not
- * cover them. The refunds of an order are added up, including undone refunds.
+ * cover them. The refunds of an order are added up, including undone refunds, write-offs and accepted shortfalls.
  *
  * Facts and sagas wait indefinitely, and continue once approved. Their sender counts as the requester. If there is no
  * sender, as when a channel reports a refund, one more person must approve.

@@ -59,7 +59,8 @@ export type WalletPolicy = Message<"coffer.v1.WalletPolicy"> & {
   maxLifetime?: Duration | undefined;
 
   /**
-   * How long credits refunded to an expired grant remain spendable. If unset or 0, they expire immediately.
+   * How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
+   * spendable for 30 days, and other credits expire immediately.
    *
    * @generated from field: google.protobuf.Duration refund_grace = 6;
    */

@@ -754,6 +754,8 @@ export const FactService: GenService<{
   /**
    * ResolveFact closes an exception that an operator has handled manually.
    *
+   * If that writes money off or accepts a shortfall, the approval rules for refunds apply.
+   *
    * @generated from rpc coffer.v1.FactService.ResolveFact
    */
   resolveFact: {

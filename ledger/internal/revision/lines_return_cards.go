@@ -1,0 +1,133 @@
+package revision
+
+import (
+	"fmt"
+	"math/big"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/money"
+)
+
+// A line has bought a gift card of 200. If its return left the card valid, the customer would have 400.
+
+// cardsField is the field of the request that names the cards.
+const cardsField = "gift_card_wallets"
+
+// SoldCard is the sale of a gift card that a return names.
+type SoldCard struct {
+	// Wallet is the name in the request. Grant is the key of the sale, or empty if the wallet is no gift card that was sold.
+	Wallet, Grant string
+	// Value is what the sale has put on the card. Voids have taken Voided of that, and could take Unspent now.
+	Value, Voided, Unspent int64
+	// Price is what the buyer has paid, in the order's currency.
+	Price int64
+}
+
+// TakenCard is the part of a gift card that a return has taken back.
+type TakenCard struct {
+	Wallet, Grant string
+	// Value is that part. The return has voided Voided of it, and the rest was void already.
+	Value, Voided int64
+	// Price is the part of the lines' price that it covers.
+	Price int64
+}
+
+// CardsTaken returns the part of the lines' price for which gift cards were taken back.
+func (goods *Return) CardsTaken() (price int64) {
+	for _, card := range goods.Cards {
+		price += card.Price
+	}
+	return price
+}
+
+// CardsLeft returns the price of the gift cards that are neither taken back nor accounted for by the request.
+func (goods *Return) CardsLeft(request *ledger.RefundRequest) int64 {
+	if request.Cards.NotIssued || request.Cards.Override {
+		return 0
+	}
+	return goods.uncovered()
+}
+
+func (goods *Return) uncovered() int64 { return goods.Listed.GiftCards().Price() - goods.CardsTaken() }
+
+// PlanCards adds to a planned return what it can take back of the sold cards. The rejection is the first reason why that
+// is not what the request needs. The plan is complete even then, since a return whose money has moved is never refused.
+func (l Lines) PlanCards(goods *Return, request *ledger.RefundRequest, sold []SoldCard) (first *ledger.Rejection) {
+	for _, card := range sold {
+		if r := l.planCard(goods, request, card); first == nil {
+			first = r
+		}
+	}
+
+	if left := goods.CardsLeft(request); left > 0 && first == nil {
+		return &ledger.Rejection{
+			Code: ledger.InvalidArgument, Field: cardsField,
+			Message: fmt.Sprintf("must name the gift cards that line %s has bought for %s, or the customer keeps them",
+				ledger.Excerpt(goods.Listed.GiftCards().Lines[0].ID), money.Text(left, l.revision.Price.Currency)),
+			Instead: "name each card's wallet (--gift-card), or set gift_card_not_issued if none was sold (--gift-card-not-issued)",
+		}
+	}
+	return first
+}
+
+func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldCard) *ledger.Rejection {
+	uncovered, counted := goods.uncovered(), l.takenOf(card)
+	switch {
+	case card.Grant == "" || card.Price == 0:
+		return unfitCard(card, "is not the wallet of a gift card that was sold in the order's currency")
+	case uncovered == 0:
+		return unfitCard(card, "is a card more than the returned lines have bought")
+	case counted == card.Value: // one void card must not answer for two lines
+		return unfitCard(card, "has been taken back by another return of the order")
+	}
+
+	// A card of 50 was sold for 45, so 45 take all of it. A card of 200 for two units of 100 loses 100 with each.
+	value := card.Value - counted
+	if uncovered < card.Price {
+		value = min(value, scaleUp(uncovered, card.Value, card.Price))
+	}
+
+	void := min(value, max(0, card.Voided-counted))
+	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Voided: min(value-void, card.Unspent)}
+	taken.Value = void + taken.Voided
+	taken.Price = min(uncovered, scaleUp(taken.Value, card.Price, card.Value))
+	goods.Cards = append(goods.Cards, taken)
+
+	if taken.Value == value || request.Cards.Override {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.IllegalState, Field: cardsField, Value: ledger.Excerpt(card.Wallet),
+		Message: "is a gift card whose value is partly spent, held or expired",
+		Instead: "refuse the return, or have a person set gift_card_override, with a reason (--gift-card-override)",
+	}
+}
+
+// takenOf returns the value of a card that the order's returns have taken back so far.
+func (l Lines) takenOf(card SoldCard) (value int64) {
+	for r := range each(l.standing.history.Refunds) {
+		if !r.isReturnInEffect() {
+			continue
+		}
+		for _, taken := range r.Return.Cards {
+			if taken.Grant == card.Grant {
+				value += taken.Value
+			}
+		}
+	}
+	return value
+}
+
+func unfitCard(card SoldCard, message string) *ledger.Rejection {
+	return &ledger.Rejection{
+		Code: ledger.InvalidArgument, Field: cardsField, Value: ledger.Excerpt(card.Wallet), Message: message,
+		Instead: "look up the wallet of the card that the line has bought (coffer card get)",
+	}
+}
+
+// scaleUp returns part * to / from, rounded up. part must not exceed from.
+func scaleUp(part, to, from int64) int64 {
+	n := new(big.Int).Mul(big.NewInt(part), big.NewInt(to))
+	n.Add(n, big.NewInt(from-1))
+	return n.Quo(n, big.NewInt(from)).Int64()
+}

@@ -1,0 +1,199 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+)
+
+// A return voids the sales of its gift cards in its own transaction, so a card cannot be spent between the check and the void.
+
+// cardChange returns the void that the return c makes of a card, or the opposite if c is an undo.
+func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.Command {
+	change := &ledger.Command{
+		Op: ledger.OpVoidGrant, Budget: ledger.ParseBudget(c.Key.Tenant, wallet), Amount: amount,
+		ID: fmt.Sprintf("return-%016x", ledger.Hash64(0, c.Key.Order, c.ID, grant)), Terms: &ledger.Terms{Name: grant},
+		Correlation: c.Correlation, By: c.By,
+	}
+
+	// A person may have restored the card already.
+	if c.Op == ledger.OpUndoRefund {
+		change.Op, change.ID, change.Terms.UpTo = ledger.OpUndoVoid, "undo-"+change.ID, true
+	}
+	return change
+}
+
+// SoldCards implements order.Transaction.
+func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, error) {
+	wallets := c.Order.Refund.Cards.Wallets
+	if len(wallets) == 0 {
+		return nil, nil
+	}
+
+	grants, err := t.saleKeys(c.Key.Tenant, wallets)
+	if err != nil {
+		return nil, err
+	}
+
+	cards, trials := make([]revision.SoldCard, len(wallets)), make([]*ledger.Command, len(wallets))
+	for i, wallet := range wallets {
+		cards[i].Wallet = wallet
+		trials[i] = cardChange(c, wallet, grants[i], 1)
+		trials[i].Terms.UpTo = true
+	}
+	if err := t.loadCardChanges(trials); err != nil {
+		return nil, err
+	}
+
+	o := t.rows.Order(c.Key)
+	currency := o.History.Standing(o.Benefits).Account.Price.Currency
+	for i, trial := range trials {
+		if err := t.describeSale(&cards[i], trial, currency); err != nil {
+			return nil, err
+		}
+	}
+	return cards, nil
+}
+
+// saleKeys returns the key of each wallet's first grant, or "" if the wallet is no gift card.
+func (b *batch) saleKeys(tenant string, wallets []string) ([]string, error) {
+	ids := make([]ledger.BudgetID, len(wallets))
+	for i, name := range wallets {
+		ids[i] = ledger.ParseBudget(tenant, name)
+		b.books.PrefetchAll(ids[i])
+	}
+
+	// A lot that has nothing left moves out of its wallet's row.
+	type cardRows struct{ codes, spent []kv.KeyValue }
+	stored, err := db.Gather(b.tx, ids, func(r kv.Reader, id ledger.BudgetID) (rows cardRows, err error) {
+		first := kv.RangeOptions{Limit: 1}
+		codes, spent := r.Range(b.s.keys.CodesOf(id, coupon.GiftCard).All(), first), r.Range(b.s.keys.SpentLots(id).All(), first)
+		if rows.codes, _, err = codes.Wait(); err == nil {
+			rows.spent, _, err = spent.Wait()
+		}
+		return rows, err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	keys := make([]string, len(ids))
+	for i, id := range ids {
+		if len(stored[i].codes) == 0 {
+			continue
+		}
+		if keys[i], err = b.firstGrant(id, stored[i].spent); err != nil {
+			return nil, err
+		}
+	}
+	return keys, nil
+}
+
+// firstGrant returns the name of the oldest lot that a wallet has created, among those in its row and the given rows.
+func (b *batch) firstGrant(id ledger.BudgetID, rows []kv.KeyValue) (string, error) {
+	wallet, err := b.books.Bucket(ledger.BucketID{Budget: id})
+	if err != nil || wallet.Value.Lots == nil {
+		return "", err
+	}
+
+	known := slices.Clone(wallet.Value.Lots.Lots)
+	for _, row := range rows {
+		l, err := schema.DecodeLot(row.Value)
+		if err != nil {
+			return "", schema.Corrupt("lot of wallet "+id.String(), err)
+		}
+		known = append(known, *l)
+	}
+
+	var first *lots.Lot
+	for i := range known {
+		if l := &known[i]; l.Root.Wallet == id.String() && (first == nil || first.Root.After(l.Root)) {
+			first = l
+		}
+	}
+	if first == nil {
+		return "", nil
+	}
+	return first.Grant, nil
+}
+
+// describeSale fills in a card from the receipt of its sale, and from a trial of its void.
+func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, currency string) error {
+	grant := trial.NamedGrant()
+	if grant == "" {
+		return nil
+	}
+
+	sale := b.rows.Receipt(trial.Budget.Tenant, grant).Value
+	isSale := sale != nil && sale.Op == ledger.OpFund && sale.Budget == trial.Budget && trial.CreditedOrder(sale) == ""
+	if !isSale {
+		return nil
+	}
+
+	wallet, _ := b.books.Cached(trial.Budget)
+	card.Grant, card.Voided = grant, sale.Voids.Reduced
+	card.Value, card.Price = sale.Sale(wallet, currency)
+	if sale.Voided {
+		card.Voided = card.Value
+		return nil
+	}
+
+	var err error
+	trial.Amount = card.Value
+	card.Unspent, err = b.lossBy(trial)
+
+	hasNothingToVoid := errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget})
+	if hasNothingToVoid {
+		return nil
+	}
+	return err
+}
+
+// MoveCards implements order.Transaction.
+func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCard) error {
+	var changes []*ledger.Command
+	for _, card := range cards {
+		if card.Voided > 0 {
+			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Voided))
+		}
+	}
+	if err := t.loadCardChanges(changes); err != nil {
+		return err
+	}
+
+	// A rejection after the first card has changed would abort the whole batch.
+	for _, change := range changes {
+		if _, err := t.lossBy(change); err != nil {
+			return err
+		}
+	}
+
+	for _, change := range changes {
+		t.review.Exempt = change // the return has had its approval
+		if err := t.runBudget(change, new(Applied)); err != nil {
+			return t.abort(err)
+		}
+	}
+	return nil
+}
+
+// loadCardChanges reads the wallets, receipts and lots of all changes together.
+func (b *batch) loadCardChanges(changes []*ledger.Command) error {
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c *ledger.Command) bool { return c.NamedGrant() == "" })
+	for _, change := range changes {
+		b.books.PrefetchAll(change.Budget)
+	}
+
+	if err := b.rows.LoadReceipts(changes); err != nil {
+		return err
+	}
+	return b.prefetchLots(changes)
+}
