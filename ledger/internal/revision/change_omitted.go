@@ -30,7 +30,7 @@ func (h *History) hasTotalFor(named uint64) bool {
 	return h.Current().hasTotal() || h.Revisions.Find(named).hasTotal()
 }
 
-// isRepeatedBy reports whether the order knows the success m, so that m buys nothing more.
+// isRepeatedBy reports whether the order knows the success m, so that m buys nothing more and brings no more money.
 func (h *History) isRepeatedBy(m Message) bool {
 	p := h.Payment(m.ID)
 	if p == nil || p.Outcome != Succeeded {
@@ -38,8 +38,8 @@ func (h *History) isRepeatedBy(m Message) bool {
 	}
 
 	buysEdit := m.Revision > p.Revision && !h.IsBought(m.Revision)
-	mayBeAnother := m.Anonymous && m.Amount.Minor > p.Amount.Minor
-	return !buysEdit && !mayBeAnother
+	bringsMore := m.Amount.Minor > p.Amount.Minor
+	return !buysEdit && !bringsMore
 }
 
 var allowedWithTotal = map[string]string{

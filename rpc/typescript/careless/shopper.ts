@@ -238,7 +238,7 @@ export class Shopper {
     const { reservations } = this.dev.coffer;
     const order = { orderId: this.id, currency: "BRL" };
     const cart = { ...order, revision: 1000n, totalMinor: 4000n, ttl: { seconds: 900n } };
-    const payment = { ...order, revision: 1n, paymentId: "careless", amountMinor: 100_000n, paid: true };
+    const payment = { orderId: this.id, revision: 1n, paymentId: "careless", amountMinor: 100_000n, paid: true };
     const coupon = { benefitKey: "card", code: this.coupon, amountMinor: 4000n, upTo: true };
 
     const calls: [string, () => Promise<unknown>][] = [

@@ -86,12 +86,12 @@ func (p *product) createWorld() {
 	inCampaign, onCard := int64(p.world.funds()[coupon]), int64(p.world.funds()[gift])
 	policy := &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
 	if p.world.strict {
-		policy = nil
+		policy.LateCommit = cofferv1.LateCommit_LATE_COMMIT_REJECT
 	}
 
 	p.print("replay format=newest")
 	call(p, p.budgets.CreateBudget, &cofferv1.CreateBudgetRequest{Budget: campaign, Currency: currency, Policy: policy},
-		"campaign create", campaign, "--currency", currency, when(!p.world.strict, "--late-commit reclaim"))
+		"campaign create", campaign, "--currency", currency, when(!p.world.strict, "--late-commit reclaim"), when(p.world.strict, "--late-commit reject"))
 	call(p, p.budgets.FundBudget, &cofferv1.FundBudgetRequest{Budget: campaign, AmountMinor: inCampaign, Currency: currency, IdempotencyKey: "a"},
 		"campaign fund", campaign, "--key a --amount", inCampaign)
 	call(p, p.credits.CreateWallet, &cofferv1.CreateWalletRequest{Wallet: card, Currency: currency},
