@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,11 +89,12 @@ func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	state.InFormat4 = false
 
 	st := storetest.LoadSaved(t, storetest.ReadSaved(t, path))
-	return &walk{product: &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}, state: state}
+	p := &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}
+	return &walk{product: p, state: state, random: rand.New(rand.NewPCG(uint64(s.Keys), walkStream))}
 }
 
 // departsFromSaved reports whether e refunds an order to an ended lot, which now gets a grace. The saved events after it
-// name lots by numbers that no longer hold.
+// name lots by numbers that no longer hold, so random ones take their place.
 func (w *walk) departsFromSaved(e model.Event) bool {
 	if e.Kind != model.Refund {
 		return false
@@ -120,17 +122,21 @@ func TestWalksContinueAfterTheRaise(t *testing.T) {
 	eachSavedWalk(t, "exact", func(w *walk, saved *savedWalk) {
 		w.RaiseFormat()
 
+		later := slices.DeleteFunc(slices.Clone(everything), func(e model.Event) bool { return e == extendCard || e == merge })
+		departed := false
+
 		for i, e := range saved.After {
-			isLast := w.departsFromSaved(e)
+			if departed {
+				e = w.draw(later)
+			}
+			departed = departed || w.departsFromSaved(e)
+
 			next, err := w.step(w.state, e)
-			if err == nil && (isLast || (i+1)%checkEvery == 0) {
+			if err == nil && (i+1)%checkEvery == 0 {
 				err = cmp.Or(w.compareJournal(next), w.auditWithReports())
 			}
 			if err != nil {
 				w.t.Fatalf("event %d after the raise, %+v: %v", i, e, err)
-			}
-			if isLast {
-				return
 			}
 			w.state = next
 		}
@@ -161,6 +167,8 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 	}
 
 	w.state.InFormat4 = true // the saved events name its lots
+	departed := false
+
 	for i, e := range saved.After {
 		if i == raisedAt {
 			audit("before the raise")
@@ -168,18 +176,36 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 			audit("after the raise")
 		}
 
+		// The saved results know no grace for the refund of an order. From the first that gets one, random events go on.
+		if departed {
+			w.wander()
+			continue
+		}
+
 		refundsOrder := e.Kind == model.Refund && w.state.Charges[e.Charge].Order
 		got, want := w.suggest(e)+w.describeHoldings(), saved.Results[i]
-
-		// The saved results know no grace for such a refund, so the walk ends with it.
-		if got != want && refundsOrder {
-			break
-		}
-		if got != want {
+		departed = got != want
+		if departed && !refundsOrder {
 			w.t.Fatalf("event %d, %+v, gives %q, want %q", i, e, got, want)
 		}
 	}
 	audit("at the end")
+}
+
+// wander sends a random event that the model accepts. Every refund and release must find something to return.
+func (w *walk) wander() {
+	for {
+		e := w.draw(everything)
+		if _, accepted := w.state.Apply(e); !accepted {
+			continue
+		}
+
+		returns := slices.Contains([]model.Kind{model.Refund, model.Fail, model.Release, model.Expire}, e.Kind)
+		if rejection := w.suggest(e); rejection == string(ledger.Corrupt)+": " || rejection != "" && returns {
+			w.t.Fatalf("%+v is rejected with %s", e, rejection)
+		}
+		return
+	}
 }
 
 // suggest sends an event that the model accepts. It returns the code of a rejection followed by a colon, or "".
