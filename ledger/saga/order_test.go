@@ -20,9 +20,9 @@ func TestOrderOptions(t *testing.T) {
 		want    *ledger.OrderCommand // nil if the step is rejected
 	}{
 		{confirmed, Try, all, &ledger.OrderCommand{Revision: 1, Net: true, UpToTotal: 70}},
-		{confirmed, Confirm, all, &ledger.OrderCommand{Revision: 1, Paid: true}},
+		{confirmed, Confirm, all, &ledger.OrderCommand{Revision: 1, Paid: true, PaysDue: true}},
 		{confirmed, Cancel, all, &ledger.OrderCommand{Revision: 1}},
-		{commit, Try, `{"paid":true,"revision":2}`, &ledger.OrderCommand{Revision: 2, Paid: true}},
+		{commit, Try, `{"paid":true,"revision":2}`, &ledger.OrderCommand{Revision: 2, Paid: true, PaysDue: true}},
 		{hold, Try, `{"paid":true}`, nil},
 		{release, Try, `{"paid":true}`, nil},
 		{commit, Try, `{"net":true}`, nil},

@@ -139,10 +139,9 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 	}
 
 	wallet, _ := b.books.Cached(trial.Budget)
-	card.Grant, card.Voided = grant, sale.Voids.Reduced
+	card.Grant = grant
 	card.Value, card.Price = sale.Sale(wallet, currency)
 	if sale.Voided {
-		card.Voided = card.Value
 		return nil
 	}
 
@@ -161,8 +160,8 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCard) error {
 	var changes []*ledger.Command
 	for _, card := range cards {
-		if card.Voided > 0 {
-			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Voided))
+		if card.Value > 0 {
+			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Value))
 		}
 	}
 	if err := t.loadCardChanges(changes); err != nil {

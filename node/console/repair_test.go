@@ -21,7 +21,8 @@ func (s *till) comparePriced(state cofferv1.OrderState, paid int64) (path string
 func TestLatePaymentOffersItsRepair(t *testing.T) {
 	t.Parallel()
 	s, support := openTill(t)
-	s.must(s.api.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "LATE", Currency: "BRL"}))
+	rejecting := &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_REJECT}
+	s.must(s.api.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "LATE", Currency: "BRL", Policy: rejecting}))
 	s.must(s.api.FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "LATE", AmountMinor: 1000, Currency: "BRL", IdempotencyKey: "late"}))
 	s.must(s.api.HoldOrder(t.Context(), &cofferv1.HoldOrderRequest{
 		OrderId: "priced", Revision: 1, TotalMinor: new(int64(5000)), Currency: "BRL", Ttl: durationpb.New(time.Hour),

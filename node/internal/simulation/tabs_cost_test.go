@@ -21,7 +21,8 @@ func TestKeysOfHoldCart(t *testing.T) {
 		byCart := func(buyer *solo, wallet string) {
 			must(a, (*api).HoldCart, &cofferv1.HoldCartRequest{
 				OrderId: buyer.id, Currency: currency, Customer: wallet, UseWallet: true, Codes: []string{"TENTH"},
-				Lines: []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(int64(1000))}},
+				Automatic: new(false), // the other checkout has no automatic campaigns either
+				Lines:     []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(int64(1000))}},
 			})
 		}
 		byShop := func(buyer *solo, wallet string) {

@@ -5,7 +5,6 @@ import { after, before, test } from "node:test";
 import { Coffer } from "@coffer-ledger/client";
 
 import { Dev } from "../test/dev.js";
-import { returnGiftCard, type SoldCard } from "./giftcard.js";
 import { Purchase } from "./purchase.fixture.js";
 
 let dev: Dev;
@@ -180,21 +179,22 @@ test("an exchange for cheaper goods refunds the difference", async () => {
   assert.equal(p.decision?.action, "ship");
 });
 
-/** Pays for a gift card of 50.00. */
-async function boughtCard(orderId: string): Promise<[Purchase, SoldCard]> {
+/** Pays for a gift card of 50.00. The function that it returns reports the card's return. */
+async function boughtCard(orderId: string): Promise<[Purchase, () => Promise<unknown>]> {
   const p = await Purchase.start(dev, new Coffer({ baseUrl: dev.baseUrl, token: dev.token, deadlineMs: 120_000 }), orderId);
   await p.checkout.setCart(p.intent.id, await p.cartOf([{ lineId: "card", priceMinor: 5000, giftCard: true }]));
   p.payment("succeeded");
   await p.deliver();
 
   const { wallet } = await p.card(5000);
-  return [p, { orderId, lineId: "card", wallet, saleKey: wallet, amountMinor: 5000 }];
+  const lines = [{ lineId: "card", quantity: 1 }];
+  return [p, () => dev.coffer.orders.refundOrder({ orderId, refundId: "return", lines, giftCardWallets: [wallet] })];
 }
 
 test("a returned gift card is refunded once, and pays for nothing", async () => {
-  const [p, card] = await boughtCard("unused");
-  await returnGiftCard(dev.coffer, card);
-  await returnGiftCard(dev.coffer, card);
+  const [p, returnCard] = await boughtCard("unused");
+  await returnCard();
+  await returnCard();
   await p.payOut();
   await assertRefunds(p, [5000]);
   await assert.rejects(p.spendCardElsewhere(5000, 1), { reason: "PAYMENT_TOO_LOW" });
@@ -202,7 +202,7 @@ test("a returned gift card is refunded once, and pays for nothing", async () => 
 
 for (const use of ["spent", "held"]) {
   test(`a gift card that is partly ${use} is not taken back`, async () => {
-    const [p, card] = await boughtCard(use);
+    const [p, returnCard] = await boughtCard(use);
     if (use === "spent") {
       await p.spendCardElsewhere(5000, 3000);
     } else {
@@ -210,7 +210,7 @@ for (const use of ["spent", "held"]) {
       await dev.coffer.orders.holdCart({ ...cart, orderId: "holder" });
     }
 
-    await assert.rejects(returnGiftCard(dev.coffer, card), { reason: "INSUFFICIENT_BUDGET" });
+    await assert.rejects(returnCard(), { reason: "ILLEGAL_STATE" });
     await assertRefunds(p, []);
   });
 }

@@ -10,7 +10,7 @@ import (
 func TestBudgetUpdate(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--name", "Spring sale", "--alert-spent", "80")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--late-commit", "reject", "--name", "Spring sale", "--alert-spent", "80")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100")
 	contains(t, s.cli(t, "campaign", "update", "SPRING", "--late-commit", "reclaim", "--over-amount", "5", "--alert-dry", "2h", "--key", "u1"), "campaign SPRING updated", "100.00")
 	s.cli(t, "campaign", "update", "SPRING", "--over-percent", "10", "--version", "1", "--ends", "2026-01-01T00:00:00Z", "--key", "u2")

@@ -102,31 +102,15 @@ func TestPlansAndGrantChanges(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-func TestPlanSetWarnsOfAnotherZone(t *testing.T) {
+func TestPlanSetKeepsItsZone(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	s.runLine(t, "wallet create acme --currency CREDIT")
+	s.runLine(t, "wallet plan set acme pro --amount 10 --every month --time-zone Asia/Seoul")
 
-	for i, step := range []struct{ zone, warning string }{
-		{"Asia/Seoul", ""},
-		{"Asia/Seoul", ""},
-		{"", "time zone of plan pro from Asia/Seoul to UTC"},
-		{"UTC", ""},
-	} {
-		args := strings.Fields("wallet plan set acme pro --amount 10 --every month --server " + s.url)
-		if step.zone != "" {
-			args = append(args, "--time-zone", step.zone)
-		}
-
-		code, _, stderr := coffer(t, args...)
-		if code != 0 {
-			t.Fatalf("step %d: %s", i, stderr)
-		}
-		if warned := strings.Contains(stderr, "warning"); warned != (step.warning != "") {
-			t.Errorf("step %d printed %q, want %q", i, stderr, step.warning)
-		}
-		contains(t, stderr, step.warning)
-	}
+	// The anchor is a date in the plan's zone, whose midnight is at 15:00 in UTC.
+	s.runLine(t, "wallet plan set acme pro --amount 20 --anchor 2026-01-03")
+	s.runLine(t, "wallet get acme --json", "Asia/Seoul", "2026-01-02T15:00:00Z")
 }
 
 func TestStatementShowsAttributesAndTotals(t *testing.T) {

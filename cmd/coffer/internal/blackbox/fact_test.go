@@ -7,7 +7,7 @@ import "testing"
 func TestPaymentsInPartsByCommand(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--late-commit", "reject")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
 	s.cli(t, "order", "reserve", "o", "coupon", "--budget", "SPRING", "--amount", "40.00")
 	contains(t, s.cli(t, "fact", "submit", "shop", "e-1", "payment-succeeded", "o", "--reference", "p-1", "--benefit", "coupon=1500"), "APPLIED", "15.00 BRL")

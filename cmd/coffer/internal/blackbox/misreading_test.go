@@ -63,7 +63,7 @@ func TestAPointBeforeThreeDigitsIsNoticed(t *testing.T) {
 func TestSuggestedCommandsQuoteTheCase(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--late-commit", "reject")
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "10.00", "--key", "f")
 	s.cli(t, "order", "hold", "o", "--revision", "1", "--benefit", "coupon,budget=SPRING,amount=5.00")
 	s.cli(t, "order", "release", "o")

@@ -26,7 +26,7 @@ func TestPaidCommitWarnsOfWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 	for _, line := range []string{
-		"campaign create B --currency BRL", "campaign fund B --amount 100 --key k",
+		"campaign create B --currency BRL --late-commit reject", "campaign fund B --amount 100 --key k",
 		"order hold o --revision 1 --benefit c,budget=B,amount=5", "order hold o --revision 2 --benefit c,budget=B,amount=3",
 	} {
 		s.cli(t, strings.Fields(line)...)

@@ -55,7 +55,7 @@ func TestCaseWithARepairDoesNotSuggestResolving(t *testing.T) {
 	s := serve(t, t.TempDir())
 	run := func(args string) string { return s.cli(t, strings.Fields(args)...) }
 
-	run("campaign create A --currency USD")
+	run("campaign create A --currency USD --late-commit reject")
 	run("campaign fund A --amount 10 --key f")
 	run("order hold o --revision 1 --benefit a,budget=A,amount=10")
 	run("order release o")

@@ -42,7 +42,9 @@ func nameOf(v *kong.Value) string {
 
 // allowed returns an " (allowed: ...)" suffix for a value with an enum or range tag, or "".
 func allowed(v *kong.Value) string {
-	if what := cmp.Or(strings.Join(strings.Split(v.Enum, ","), ", "), v.Tag.Get(RangeTag)); what != "" {
+	// An enum that starts with a comma belongs to a flag that may be omitted.
+	values := strings.ReplaceAll(strings.TrimPrefix(v.Enum, ","), ",", ", ")
+	if what := cmp.Or(values, v.Tag.Get(RangeTag)); what != "" {
 		return " (allowed: " + what + ")"
 	}
 	return ""

@@ -204,7 +204,7 @@ lines must add up to the total committed, including this commit. See "coffer ord
 --help" for the format.
 
 Examples:
-  coffer order commit o-1001
+  coffer order commit o-1001 --revision 1 --payment-amount 0
   coffer order commit o-1001 --paid --payment p-1 --payment-amount 37.50 --revision 2
   coffer order commit o-1001 --revision 2 --collect-by 14d
   coffer order commit o-1001 coupon:SPRING

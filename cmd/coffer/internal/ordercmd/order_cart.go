@@ -39,7 +39,7 @@ func (orderCart) Help() string {
 	return `List the whole cart each time. Coffer computes the discounts, holds them with the gift cards,
 and says what is due. A code that cannot be used is left out, and shown with the reason.
 
-Commit the order with --revision, --payment-amount and --paid.
+Commit the order with --revision, --paid, --payment and --payment-amount.
 
 Examples:
   coffer order cart o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10
