@@ -25,6 +25,7 @@ func TestBusyCampaignsFollowTheOrderAfterTheMigration(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			const windows, ordersPerWindow, price = 5, 4, 7
+			time.Sleep(time.Hour) // commit stamps follow the clock, and the store was saved in fake time too
 			b := newTestLedger(t, storetest.OpenSaved(t, fmt.Sprintf("testdata/format5-%d-buckets.gz", buckets)))
 			id := bookID("sale")
 			r := b.rebalance(quick(), shard.Adapting{Enabled: true, PerNode: 4, BusyRate: 2, Window: time.Second})

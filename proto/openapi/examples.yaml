@@ -342,7 +342,8 @@
                     "lines": [{"line_id": "socks", "quantity": "1"}],
                     "price_minor": "4000",
                     "fee_minor": "0",
-                    "owed_minor": "1600"
+                    "owed_minor": "1600",
+                    "gift_cards_taken_minor": "0"
                   }
                 },
                 "total_minor": "6000",
@@ -501,7 +502,8 @@
                     "lines": [{"line_id": "socks", "quantity": "1"}],
                     "price_minor": "4000",
                     "fee_minor": "0",
-                    "owed_minor": "1600"
+                    "owed_minor": "1600",
+                    "gift_cards_taken_minor": "0"
                   }
                 },
                 {
@@ -743,7 +745,7 @@
                 "currency": "USD",
                 "state": "BUDGET_STATE_OPEN",
                 "policy": {
-                  "late_commit": "LATE_COMMIT_REJECT",
+                  "late_commit": "LATE_COMMIT_RECLAIM",
                   "exhaustion": "EXHAUSTION_EXACT",
                   "on_unavailable": "ON_UNAVAILABLE_FAIL_CLOSED",
                   "over_commit": {"percent": 0, "amount_minor": "0"},
@@ -807,7 +809,7 @@
                 "currency": "USD",
                 "state": "BUDGET_STATE_OPEN",
                 "policy": {
-                  "late_commit": "LATE_COMMIT_REJECT",
+                  "late_commit": "LATE_COMMIT_RECLAIM",
                   "exhaustion": "EXHAUSTION_EXACT",
                   "on_unavailable": "ON_UNAVAILABLE_FAIL_CLOSED",
                   "over_commit": {"percent": 0, "amount_minor": "0"},

@@ -238,7 +238,8 @@ export class Shopper {
     const { reservations } = this.dev.coffer;
     const order = { orderId: this.id, currency: "BRL" };
     const cart = { ...order, revision: 1000n, totalMinor: 4000n, ttl: { seconds: 900n } };
-    const payment = { orderId: this.id, revision: 1n, paymentId: "careless", amountMinor: 100_000n, paid: true };
+    const report = { orderId: this.id, revision: 1n, paymentId: "careless", paid: true };
+    const payment = { ...report, amountMinor: 100_000n };
     const coupon = { benefitKey: "card", code: this.coupon, amountMinor: 4000n, upTo: true };
 
     const calls: [string, () => Promise<unknown>][] = [
@@ -246,7 +247,7 @@ export class Shopper {
       ["revision", () => reservations.holdOrder({ ...cart, revision: undefined })],
       ["benefits[0].code_type", () => reservations.holdOrder({ ...cart, benefits: [coupon] })],
       ["revision", () => reservations.commitOrder({ ...payment, revision: undefined })],
-      ["amount_minor", () => reservations.commitOrder({ ...payment, amountMinor: undefined })],
+      ["amount_minor", () => reservations.commitOrder(report)],
       ["payment_id", () => reservations.commitOrder({ ...payment, paymentId: undefined })],
     ];
 

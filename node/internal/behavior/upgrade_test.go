@@ -1,0 +1,90 @@
+//go:build long
+
+package behavior_test
+
+import (
+	"cmp"
+	"maps"
+	"strconv"
+	"strings"
+)
+
+// upgrader changes the requests of a recorded session as the changelog's upgrade steps tell a program to. The program
+// must then get its old results. Listing what differs without the steps would excuse every later call of the session.
+//
+// A new recording needs none of these steps, so delete them with the old one.
+type upgrader struct {
+	// cards holds the codes of the session's gift cards, and revisions the highest revision of each order.
+	cards     map[string]bool
+	revisions map[string]int
+}
+
+func upgraded(calls []call) (changed []call) {
+	u := upgrader{cards: map[string]bool{}, revisions: map[string]int{}}
+	for _, c := range calls {
+		u.noteCards(c)
+		c.Request = rewrite("", c.Request, func(path string, v any) any {
+			if object, ok := v.(map[string]any); ok {
+				v = u.upgrade(c, path, maps.Clone(object))
+			}
+			return v
+		})
+		changed = append(changed, c)
+	}
+	return changed
+}
+
+func (u upgrader) upgrade(c call, path string, object map[string]any) map[string]any {
+	state := func(name string, value any) { object[name] = cmp.Or(object[name], value) }
+	code, _ := object["code"].(string)
+
+	switch {
+	case path == "" && strings.HasSuffix(c.Method, "/CreateBudget"):
+		state("policy", map[string]any{})
+	case path == "policy" && strings.HasSuffix(c.Method, "/CreateBudget"):
+		state("lateCommit", "LATE_COMMIT_REJECT")
+	case path == "" && strings.HasSuffix(c.Method, "/HoldCart"):
+		state("automatic", false)
+	case strings.HasSuffix(path, ".balance") && strings.HasSuffix(c.Method, "/ImportRecords"):
+		state("balanceMinor", "0")
+	case strings.HasSuffix(path, ".settle"), strings.HasSuffix(path, ".charge"):
+		state("amountMinor", "0")
+	case strings.HasSuffix(path, ".holdOrder"):
+		state("revision", u.revisionOf(c, path, object))
+	case strings.Contains(path, ".holdOrder.benefits.") && code != "" && u.cards[plainCode(code)]:
+		state("codeType", "CODE_TYPE_GIFT_CARD")
+	case strings.Contains(path, ".holdOrder.benefits.") && code != "":
+		state("codeType", "CODE_TYPE_COUPON")
+	}
+	return object
+}
+
+// revisionOf returns the number that the release gave to a hold, or the order's next one if it refused the hold.
+func (u upgrader) revisionOf(c call, path string, hold map[string]any) string {
+	order := c.Tenant + "/" + toJSON(hold["orderId"])
+	resultPath := strings.NewReplacer("command", "result", "holdOrder", "order.revision").Replace(path)
+
+	given, err := strconv.Atoi(stringsOf(c.Response)[resultPath])
+	if err != nil {
+		return strconv.Itoa(u.revisions[order] + 1)
+	}
+	if !strings.HasSuffix(c.Method, "/Preview") {
+		u.revisions[order] = max(u.revisions[order], given)
+	}
+	return strconv.Itoa(given)
+}
+
+func (u upgrader) noteCards(c call) {
+	if !strings.HasSuffix(c.Method, "GiftCard") && !strings.Contains(toJSON(c.Response), "CODE_KIND_GIFT_CARD") {
+		return
+	}
+	for path, text := range stringsOf(c.Response) {
+		if path == "code" || strings.HasSuffix(path, ".code") {
+			u.cards[plainCode(text)] = true
+		}
+	}
+}
+
+func plainCode(code string) string {
+	return strings.ToUpper(strings.NewReplacer("-", "", " ", "").Replace(code))
+}
