@@ -14,13 +14,15 @@ import (
 //
 // A new recording needs none of these steps, so delete them with the old one.
 type upgrader struct {
-	// cards holds the codes of the session's gift cards, and revisions the highest revision of each order.
-	cards     map[string]bool
+	// cards holds the codes of the session's gift cards.
+	cards map[string]bool
+	// revisions holds the highest revision of each order, and dues what an order with a total has due.
 	revisions map[string]int
+	dues      map[string]string
 }
 
 func upgraded(calls []call) (changed []call) {
-	u := upgrader{cards: map[string]bool{}, revisions: map[string]int{}}
+	u := upgrader{cards: map[string]bool{}, revisions: map[string]int{}, dues: map[string]string{}}
 	for _, c := range calls {
 		u.noteCards(c)
 		c.Request = rewrite("", c.Request, func(path string, v any) any {
@@ -37,6 +39,7 @@ func upgraded(calls []call) (changed []call) {
 func (u upgrader) upgrade(c call, path string, object map[string]any) map[string]any {
 	state := func(name string, value any) { object[name] = cmp.Or(object[name], value) }
 	code, _ := object["code"].(string)
+	order := c.Tenant + "/" + toJSON(object["orderId"])
 
 	switch {
 	case path == "" && strings.HasSuffix(c.Method, "/CreateBudget"):
@@ -50,7 +53,12 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 	case strings.HasSuffix(path, ".settle"), strings.HasSuffix(path, ".charge"):
 		state("amountMinor", "0")
 	case strings.HasSuffix(path, ".holdOrder"):
-		state("revision", u.revisionOf(c, path, object))
+		state("revision", u.noteHold(c, path, order))
+	case strings.HasSuffix(path, ".commitOrder") && object["paid"] == true && object["revision"] == nil && u.dues[order] != "":
+		state("revision", strconv.Itoa(u.revisions[order]))
+		state("amountMinor", u.dues[order])
+	case path == "limit" && strings.HasSuffix(c.Method, "/CreateLimit"):
+		state("max", "0")
 	case strings.Contains(path, ".holdOrder.benefits.") && code != "" && u.cards[plainCode(code)]:
 		state("codeType", "CODE_TYPE_GIFT_CARD")
 	case strings.Contains(path, ".holdOrder.benefits.") && code != "":
@@ -59,19 +67,19 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 	return object
 }
 
-// revisionOf returns the number that the release gave to a hold, or the order's next one if it refused the hold.
-func (u upgrader) revisionOf(c call, path string, hold map[string]any) string {
-	order := c.Tenant + "/" + toJSON(hold["orderId"])
-	resultPath := strings.NewReplacer("command", "result", "holdOrder", "order.revision").Replace(path)
+// noteHold returns the number that the release gave to a hold, or the order's next one if it refused the hold.
+func (u upgrader) noteHold(c call, path, order string) string {
+	response, result := stringsOf(c.Response), strings.NewReplacer("command", "result", "holdOrder", "order").Replace(path)
 
-	given, err := strconv.Atoi(stringsOf(c.Response)[resultPath])
+	number, err := strconv.Atoi(response[result+".revision"])
 	if err != nil {
-		return strconv.Itoa(u.revisions[order] + 1)
+		number = u.revisions[order] + 1
 	}
 	if !strings.HasSuffix(c.Method, "/Preview") {
-		u.revisions[order] = max(u.revisions[order], given)
+		u.revisions[order] = max(u.revisions[order], number)
+		u.dues[order] = response[result+".dueMinor"]
 	}
-	return strconv.Itoa(given)
+	return strconv.Itoa(number)
 }
 
 func (u upgrader) noteCards(c call) {
