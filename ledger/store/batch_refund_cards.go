@@ -1,6 +1,7 @@
 package store
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,17 +17,28 @@ import (
 
 // A return voids the sales of its gift cards in its own transaction, so a card cannot be spent between the check and the void.
 
+// returnsKey returns how the keys of the voids begin that returns make of a card, and those of their undos.
+func returnsKey(card ledger.BudgetID) string { return "return-" + hashText(card.String()) }
+
+// orderReturnsKey is like returnsKey, for the returns of one order.
+func orderReturnsKey(card ledger.BudgetID, order string) string {
+	return returnsKey(card) + hashText(order)
+}
+
+func hashText(s string) string { return fmt.Sprintf("%016x", ledger.Hash64(0, s)) }
+
 // cardChange returns the void that the return c makes of a card, or the opposite if c is an undo.
 func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.Command {
+	card := ledger.ParseBudget(c.Key.Tenant, wallet)
 	change := &ledger.Command{
-		Op: ledger.OpVoidGrant, Budget: ledger.ParseBudget(c.Key.Tenant, wallet), Amount: amount,
-		ID: fmt.Sprintf("return-%016x", ledger.Hash64(0, c.Key.Order, c.ID, grant)), Terms: &ledger.Terms{Name: grant},
+		Op: ledger.OpVoidGrant, Budget: card, Amount: amount,
+		ID: orderReturnsKey(card, c.Key.Order) + hashText(c.ID), Terms: &ledger.Terms{Name: grant},
 		Correlation: c.Correlation, By: c.By,
 	}
 
 	// A person may have restored the card already.
 	if c.Op == ledger.OpUndoRefund {
-		change.Op, change.ID, change.Terms.UpTo = ledger.OpUndoVoid, "undo-"+change.ID, true
+		change.Op, change.ID, change.Terms.UpTo = ledger.OpUndoVoid, change.ID+"-undo", true
 	}
 	return change
 }
@@ -53,14 +65,49 @@ func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, err
 		return nil, err
 	}
 
+	takenElsewhere, err := t.takenByOtherOrders(c.Key, trials)
+	if err != nil {
+		return nil, err
+	}
+
 	o := t.rows.Order(c.Key)
 	currency := o.History.Standing(o.Benefits).Account.Price.Currency
 	for i, trial := range trials {
 		if err := t.describeSale(&cards[i], trial, currency); err != nil {
 			return nil, err
 		}
+		cards[i].Voided = max(0, cards[i].Voided-takenElsewhere[i])
 	}
 	return cards, nil
+}
+
+// takenByOtherOrders returns what the returns of other orders have voided of each card. If two orders have bought a card
+// of 40 each, the void of one card must not answer for both.
+func (b *batch) takenByOtherOrders(order ledger.OrderKey, cards []*ledger.Command) ([]int64, error) {
+	return db.Gather(b.tx, cards, func(r kv.Reader, card *ledger.Command) (taken int64, err error) {
+		all := b.s.keys.Receipts(order.Tenant, returnsKey(card.Budget))
+		own := b.s.keys.Receipts(order.Tenant, orderReturnsKey(card.Budget, order.Order))
+
+		rows, _, err := r.Range(all, kv.RangeOptions{}).Wait()
+		if err != nil {
+			return 0, err
+		}
+
+		for _, row := range rows {
+			receipt, err := schema.DecodeBudgetReceipt(order.Tenant, row.Value)
+			isOwn := bytes.Compare(own.Begin, row.Key) <= 0 && bytes.Compare(row.Key, own.End) < 0
+			switch {
+			case err != nil:
+				return 0, schema.Corrupt("receipt of wallet "+card.Budget.String(), err)
+			case isOwn:
+			case receipt.Op == ledger.OpUndoVoid:
+				taken -= receipt.Removed
+			default:
+				taken += receipt.Removed
+			}
+		}
+		return taken, nil
+	})
 }
 
 // saleKeys returns the key of each wallet's first grant, or "" if the wallet is no gift card.
@@ -141,11 +188,18 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 	wallet, _ := b.books.Cached(trial.Budget)
 	card.Grant = grant
 	card.Value, card.Price = sale.Sale(wallet, currency)
+
+	balance, err := b.books.Bucket(ledger.BucketID{Budget: trial.Budget})
+	if err != nil {
+		return err
+	}
+
+	// A card of 50 has paid 40. Its void gets back only 10, whether it keeps the 40 or turns them into debt.
+	card.Voided = sale.Voids.Reduced + sale.Voids.Whole + sale.Voids.Pooled - balance.Value.Debt()
 	if sale.Voided {
 		return nil
 	}
 
-	var err error
 	trial.Amount = card.Value
 	card.Unspent, err = b.lossBy(trial)
 
@@ -160,8 +214,8 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCard) error {
 	var changes []*ledger.Command
 	for _, card := range cards {
-		if card.Value > 0 {
-			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Value))
+		if card.Voided > 0 {
+			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Voided))
 		}
 	}
 	if err := t.loadCardChanges(changes); err != nil {

@@ -17,8 +17,9 @@ const cardsField = "gift_card_wallets"
 type SoldCard struct {
 	// Wallet is the name in the request. Grant is the key of the sale, or empty if the wallet is no gift card that was sold.
 	Wallet, Grant string
-	// Value is what the sale has put on the card. A void could take Unspent of that now.
-	Value, Unspent int64
+	// Value is what the sale has put on the card. Voids have got back Voided of that, not counting the returns of
+	// other orders, and could take Unspent now.
+	Value, Voided, Unspent int64
 	// Price is what the buyer has paid, in the order's currency.
 	Price int64
 }
@@ -26,8 +27,8 @@ type SoldCard struct {
 // TakenCard is the part of a gift card that a return has taken back.
 type TakenCard struct {
 	Wallet, Grant string
-	// Value is that part, which the return has voided.
-	Value int64
+	// Value is that part. The return has voided Voided of it, and the rest was void already.
+	Value, Voided int64
 	// Price is the part of the lines' price that it covers.
 	Price int64
 }
@@ -77,7 +78,7 @@ func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldC
 		return unfitCard(card, "is not the wallet of a gift card that was sold in the order's currency")
 	case uncovered == 0:
 		return unfitCard(card, "is a card more than the returned lines have bought")
-	case counted == card.Value:
+	case counted == card.Value: // one void card must not answer for two lines
 		return unfitCard(card, "has been taken back by another return of the order")
 	}
 
@@ -87,8 +88,9 @@ func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldC
 		value = min(value, scaleUp(uncovered, card.Value, card.Price))
 	}
 
-	// Only what this return voids counts. A card of 30 that is void already may have been spent, or be another order's.
-	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Value: min(value, card.Unspent)}
+	void := min(value, max(0, card.Voided-counted))
+	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Voided: min(value-void, card.Unspent)}
+	taken.Value = void + taken.Voided
 	taken.Price = min(uncovered, scaleUp(taken.Value, card.Price, card.Value))
 	goods.Cards = append(goods.Cards, taken)
 
@@ -97,7 +99,7 @@ func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldC
 	}
 	return &ledger.Rejection{
 		Code: ledger.IllegalState, Field: cardsField, Value: ledger.Excerpt(card.Wallet),
-		Message: "is a gift card whose value is partly spent, held, expired or void",
+		Message: "is a gift card whose value is partly spent, held, expired, or returned with another order",
 		Instead: "release any cart that holds the card, or else refuse the return, or have a person set gift_card_override, with a reason (--gift-card-override)",
 	}
 }

@@ -37,6 +37,7 @@ func (e *enc) takenCards(goods *revision.Return) {
 			e.str(c.Wallet)
 			e.str(c.Grant)
 			e.svarint(c.Value)
+			e.svarint(c.Voided)
 			e.svarint(c.Price)
 		}
 	})
@@ -49,7 +50,7 @@ func (d *dec) takenCards(goods *revision.Return) {
 
 	d.tagged(refundTakenCards, func() {
 		for range d.bounded(ledger.MaxReturnedCards) {
-			card := revision.TakenCard{Wallet: d.str(), Grant: d.str(), Value: d.svarint(), Price: d.svarint()}
+			card := revision.TakenCard{Wallet: d.str(), Grant: d.str(), Value: d.svarint(), Voided: d.svarint(), Price: d.svarint()}
 			goods.Cards = append(goods.Cards, card)
 		}
 	})

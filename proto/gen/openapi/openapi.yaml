@@ -6705,7 +6705,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         gift_cards_taken_minor:
-          description: The part of price_minor for which gift cards were taken back.
+          description: The part of price_minor for which gift cards were taken back, or were void already.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7823,7 +7823,7 @@ components:
           type: boolean
         gift_card_override:
           description: |-
-            Accepts the return although its gift cards are spent, void or unknown. It takes what the named cards have left.
+            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
 
             It requires a reason, and the role of a person: support, proposer or operator.
           type: boolean
@@ -7831,7 +7831,7 @@ components:
           description: |-
             The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and its undo restores it.
 
-            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
           items:
             type: string
           type: array

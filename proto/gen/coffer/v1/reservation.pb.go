@@ -1339,13 +1339,13 @@ type RefundOrderRequest struct {
 	// its undo restores it.
 	//
 	// The return is refused unless these cards cover the price of those lines, and still have that value. A card that was
-	// sold below its value counts with the price of its sale. A return that names a payment is never refused for its
-	// cards, and opens a case for the value that it could not take.
+	// voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A
+	// return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
 	GiftCardWallets []string `protobuf:"bytes,14,rep,name=gift_card_wallets,json=giftCardWallets,proto3" json:"gift_card_wallets,omitempty"`
 	// States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an order is
 	// cancelled before its card is sold.
 	GiftCardNotIssued bool `protobuf:"varint,16,opt,name=gift_card_not_issued,json=giftCardNotIssued,proto3" json:"gift_card_not_issued,omitempty"`
-	// Accepts the return although its gift cards are spent, void or unknown. It takes what the named cards have left.
+	// Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
 	//
 	// It requires a reason, and the role of a person: support, proposer or operator.
 	GiftCardOverride bool `protobuf:"varint,17,opt,name=gift_card_override,json=giftCardOverride,proto3" json:"gift_card_override,omitempty"`
@@ -1855,7 +1855,7 @@ type OrderReturn struct {
 	OwedMinor int64 `protobuf:"varint,4,opt,name=owed_minor,json=owedMinor,proto3" json:"owed_minor,omitempty"`
 	// The line that the goodwill is for, if it names one.
 	GoodwillLineId string `protobuf:"bytes,5,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
-	// The part of price_minor for which gift cards were taken back.
+	// The part of price_minor for which gift cards were taken back, or were void already.
 	GiftCardsTakenMinor int64 `protobuf:"varint,6,opt,name=gift_cards_taken_minor,json=giftCardsTakenMinor,proto3" json:"gift_cards_taken_minor,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache

@@ -2163,14 +2163,15 @@ class ReservationService(AsyncService):
         takes their value back, and its undo restores it.
 
         The return is refused unless these cards cover the price of those lines, and still have that value. A card
-        that was sold below its value counts with the price of its sale. A return that names a payment is never
-        refused for its cards, and opens a case for the value that it could not take.
+        that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
+        its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
+        it could not take.
 
         gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
         gift_card_wallets, as when an order is cancelled before its card is sold.
 
-        gift_card_override: Accepts the return although its gift cards are spent, void or unknown. It takes what the
-        named cards have left.
+        gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
+        cards have left.
 
         It requires a reason, and the role of a person: support, proposer or operator.
         """

@@ -2074,7 +2074,7 @@ class OrderReturn(TypedDict):
     owed_minor: int
     #: The line that the goodwill is for, if it names one.
     goodwill_line_id: str
-    #: The part of price_minor for which gift cards were taken back.
+    #: The part of price_minor for which gift cards were taken back, or were void already.
     gift_cards_taken_minor: int
 
 
@@ -2891,14 +2891,14 @@ class RefundOrderRequest(TypedDict, total=False):
     #: back, and its undo restores it.
     #:
     #: The return is refused unless these cards cover the price of those lines, and still have that value. A card
-    #: that was sold below its value counts with the price of its sale. A return that names a payment is never
-    #: refused for its cards, and opens a case for the value that it could not take.
+    #: that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
+    #: its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
+    #: it could not take.
     gift_card_wallets: List[str]
     #: States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an
     #: order is cancelled before its card is sold.
     gift_card_not_issued: bool
-    #: Accepts the return although its gift cards are spent, void or unknown. It takes what the named cards have
-    #: left.
+    #: Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
     #:
     #: It requires a reason, and the role of a person: support, proposer or operator.
     gift_card_override: bool
