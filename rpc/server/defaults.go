@@ -19,7 +19,9 @@ func hasFormat10Defaults(st *store.Store) bool { return st.DB().KnownFormat() >=
 //
 // Earlier releases have created such a campaign with REJECT. The request that created it must stay a repeat.
 func defaultLateCommit(ctx context.Context, st *store.Store, c *ledger.Command) error {
-	if !hasFormat10Defaults(st) || checkBudget(c.Budget) != nil {
+	// An invalid name has no definition to look up. The command is rejected for it later.
+	hasValidName := checkBudget(c.Budget) == nil
+	if !hasFormat10Defaults(st) || !hasValidName {
 		return nil
 	}
 
