@@ -117,7 +117,7 @@ CreditService/Hold {"job_id":"running","wallet":"expiring",$fortune,$ttl}
 ReservationService/Reserve {$benefit,"wallet":"expiring",$fortune,$ttl}
 ReservationService/HoldOrder {"order_id":"cart","revision":1,$ttl,"benefits":[{"benefit_key":"b","wallet":"expiring",$fortune}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"emptied","code":{"code":"CARD-emptied"},$opening}}]}
-ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","currency":"BRL"}}]}
+ImportService/ImportRecords {"update":true,"records":[{"balance":{"wallet":"emptied","currency":"BRL","balance_minor":0}}]}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"shortened","code":{"code":"CARD-shortened"},$opening}}]}
 CreditService/ExtendGiftCard {"wallet":"shortened",$key,"expire_time":"$tonight"}
 ImportService/ImportRecords {"records":[{"balance":{"wallet":"defunded","code":{"code":"CARD-defunded"},$opening}}]}

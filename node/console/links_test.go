@@ -129,8 +129,8 @@ func (s *till) troubles() {
 	s.sellOnCredit()
 
 	s.holdSofa("twice")
-	s.pay("twice", "pi_first")
-	s.pay("twice", "pi_second")
+	s.payTotal("twice", "pi_first", 100_000)
+	s.payTotal("twice", "pi_second", 100_000)
 	s.must(s.api.ReversePayment(ctx, &cofferv1.ReversePaymentRequest{
 		OrderId: "sofa", PaymentId: "pi_sofa", ReversalId: "chargeback", Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP,
 	}))

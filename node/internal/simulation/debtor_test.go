@@ -265,7 +265,7 @@ func (d *debtor) writeOff() {
 
 	d.note("collections written off")
 	source, event, _ := strings.Cut(d.ownCases()[0].GetSubject(), "/")
-	must(d.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
+	approved(d.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
 
 	d.goods[0].price -= d.toCollect()
 	d.awaited = 0

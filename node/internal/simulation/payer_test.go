@@ -242,7 +242,7 @@ func (p *payer) settle() {
 func (p *payer) acceptDifference() {
 	source, event, _ := strings.Cut(p.ownCases()[0].GetSubject(), "/")
 	p.note("accepted differences")
-	must(p.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
+	approved(p.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
 
 	p.accepted = p.excess()
 	p.check(nil)

@@ -61,7 +61,7 @@ func TestCodesNeedNoCurrency(t *testing.T) {
 	contains(t, s.do("order hold quoted --revision 1 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
 	contains(t, s.do("order reserve quoted-2 c --code SAVE --amount 5 --quote "+quote), "5.00")
 	s.refuses("order hold quoted-3 --revision 1 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
-	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--benefit", "c,code=TOKYO,amount=1.5", "--server", s.url)
+	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--revision", "1", "--benefit", "c,code=TOKYO,type=coupon,amount=1.5", "--server", s.url)
 
 	const late = "order hold late --revision 1 --benefit c,code=LATER,type=coupon,amount=5"
 	s.refuses(late, "CODE_REFUSED")

@@ -765,9 +765,9 @@ export type RefundOrderRequest = Message<"coffer.v1.RefundOrderRequest"> & {
    * The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and
    * its undo restores it.
    *
-   * The return is refused unless these cards cover the price of those lines, and still have that value. A card that is
-   * void counts as taken back. A card that was sold below its value counts with the price of its sale. A return that
-   * names a payment is never refused for its cards, and opens a case for the value that it could not take.
+   * The return is refused unless these cards cover the price of those lines, and still have that value. A card that was
+   * voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A
+   * return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
    *
    * @generated from field: repeated string gift_card_wallets = 14;
    */
