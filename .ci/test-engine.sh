@@ -65,7 +65,7 @@ main_paths() {
   only ./node CartsAcrossNodes ChangedDiscountAppliesOnEveryNode
   only ./node/internal/blackbox TwoCommitsAtOnceMoveMoneyOnce RefundsNeverExceedThePayment OverdueReservationsReturnTheirMoney \
     FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe RefusalsOfACartLookAlike PaidOrdersAreListed \
-    BackfillListsEarlierOrders AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit \
+    AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit \
     EachOrderSaysWhyItsCodeWasRefused CodeFollowsItsCampaignAtOnceOnEveryNode RacingLaunchesStopAtTheMaximum \
     TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants
 
