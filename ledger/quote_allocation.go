@@ -53,8 +53,8 @@ func Apportion(total int64, weights []int64) []int64 {
 	return shares
 }
 
-// round returns a·n/d rounded to an integer. It requires 0 ≤ n ≤ d and d > 0.
-func (r Rounding) round(a, n, d int64) int64 {
+// Round returns a·n/d rounded to an integer. It requires 0 ≤ n ≤ d and d > 0.
+func (r Rounding) Round(a, n, d int64) int64 {
 	hi, lo := bits.Mul64(uint64(a), uint64(n))
 	q, remainder := bits.Div64(hi, lo, uint64(d)) // cannot overflow: hi < d, because n ≤ d and a < 2⁶³
 	up := false
@@ -272,14 +272,14 @@ func originalShare(a *Allocation, index int, n int64) int64 {
 	earlierUnits, earlierAmount := a.earlier(index) // the quote prices only the other units
 	returned, quantity, paid, reversed = returned-earlierUnits, quantity-earlierUnits, paid-earlierAmount, reversed-earlierAmount
 	r := a.Quote.Rounding
-	return min(r.round(paid, returned+n, quantity)-r.round(paid, returned, quantity), paid-reversed)
+	return min(r.Round(paid, returned+n, quantity)-r.Round(paid, returned, quantity), paid-reversed)
 }
 
 // legacyShare prices units by the rule of older releases: as a share of the line's refundable amount, which earlier
 // refunds by amount may have reduced.
 func legacyShare(a *Allocation, index int, n int64) int64 {
 	paid, reversed := a.Lines[index].Paid()
-	return a.Quote.Rounding.round(paid-reversed, n, a.Quote.Lines[index].Quantity-a.Lines[index].Returned)
+	return a.Quote.Rounding.Round(paid-reversed, n, a.Quote.Lines[index].Quantity-a.Lines[index].Returned)
 }
 
 // byLines prices the returned units of each line and apportions the result over the line's funders.

@@ -72,7 +72,7 @@ func TestRounding(t *testing.T) {
 		{RoundUp, 1000, 3, 3, 1000},
 		{RoundHalfUp, 0, 1, 3, 0},
 	} {
-		if got := tc.mode.round(tc.a, tc.n, tc.d); got != tc.want {
+		if got := tc.mode.Round(tc.a, tc.n, tc.d); got != tc.want {
 			t.Errorf("%s of %d·%d/%d is %d, want %d", tc.mode, tc.a, tc.n, tc.d, got, tc.want)
 		}
 	}

@@ -105,8 +105,8 @@ func (r *BudgetReceipt) CreatedGrant(g *Grant, refundExpiry time.Time) bool {
 	return sameTerms && (g.Expires.Equal(fundedExpiry) || extendedByRefund)
 }
 
-// isFundOf reports whether r is the receipt of a FUND of the given wallet. r may be nil.
-func (r *BudgetReceipt) isFundOf(wallet BudgetID) bool {
+// IsFundOf reports whether r is the receipt of a FUND of the given wallet. r may be nil.
+func (r *BudgetReceipt) IsFundOf(wallet BudgetID) bool {
 	return r != nil && r.Op == OpFund && r.Budget == wallet
 }
 

@@ -68,7 +68,7 @@ func policyValue(v *BudgetView, old, next *Policy) int64 {
 // extensionValue covers the credits whose expiry changes, including those that are held or spent and may return.
 func extensionValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	value := d.Result.Outcome.Amount + v.Buckets[0].returnable()
-	if v.Grant.isFundOf(v.Budget.ID) && !c.extendsCard() {
+	if v.Grant.IsFundOf(v.Budget.ID) && !c.extendsCard() {
 		granted, _ := v.Grant.Amount()
 		return min(addCapped(value, v.Buckets[0].restorable()), granted)
 	}

@@ -180,7 +180,7 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 	}
 
 	sale := b.rows.Receipt(trial.Budget.Tenant, grant).Value
-	isSale := sale != nil && sale.Op == ledger.OpFund && sale.Budget == trial.Budget && trial.CreditedOrder(sale) == ""
+	isSale := sale.IsFundOf(trial.Budget) && trial.CreditedOrder(sale) == ""
 	if !isSale {
 		return nil
 	}

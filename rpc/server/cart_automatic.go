@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
@@ -42,7 +41,7 @@ func (s *cartService) takesOffers(m *cofferv1.HoldCartRequest) bool {
 	if m.Automatic != nil {
 		return m.GetAutomatic()
 	}
-	return s.store.DB().KnownFormat() >= schema.Format10
+	return hasFormat10Defaults(s.store)
 }
 
 // findOffers returns the automatic campaigns that a cart may get.

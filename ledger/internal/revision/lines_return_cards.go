@@ -2,7 +2,6 @@ package revision
 
 import (
 	"fmt"
-	"math/big"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -85,13 +84,13 @@ func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldC
 	// A card of 50 was sold for 45, so 45 take all of it. A card of 200 for two units of 100 loses 100 with each.
 	value := card.Value - counted
 	if uncovered < card.Price {
-		value = min(value, scaleUp(uncovered, card.Value, card.Price))
+		value = min(value, ledger.RoundUp.Round(card.Value, uncovered, card.Price))
 	}
 
 	void := min(value, max(0, card.Voided-counted))
 	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Voided: min(value-void, card.Unspent)}
 	taken.Value = void + taken.Voided
-	taken.Price = min(uncovered, scaleUp(taken.Value, card.Price, card.Value))
+	taken.Price = min(uncovered, ledger.RoundUp.Round(card.Price, taken.Value, card.Value))
 	goods.Cards = append(goods.Cards, taken)
 
 	if taken.Value == value || request.Cards.Override {
@@ -124,11 +123,4 @@ func unfitCard(card SoldCard, message string) *ledger.Rejection {
 		Code: ledger.InvalidArgument, Field: cardsField, Value: ledger.Excerpt(card.Wallet), Message: message,
 		Instead: "look up the wallet of the card that the line has bought (coffer card get)",
 	}
-}
-
-// scaleUp returns part * to / from, rounded up. part must not exceed from.
-func scaleUp(part, to, from int64) int64 {
-	n := new(big.Int).Mul(big.NewInt(part), big.NewInt(to))
-	n.Add(n, big.NewInt(from-1))
-	return n.Quo(n, big.NewInt(from)).Int64()
 }

@@ -282,7 +282,8 @@ func (w *walker) finish(row *ledger.Bucket) {
 func (w *walker) readTotals(decoder *schema.Reader, block uint64, restated bool) {
 	totals, flows := decoder.TotalsAndFlows()
 
-	follows := w.totals.Known && w.totals.PriceCurrency != "" && totals.Known && !w.hasGaps && !restated
+	hadBooks := w.totals.Known && w.totals.PriceCurrency != ""
+	follows := hadBooks && totals.Known && !w.hasGaps && !restated
 	if want := w.totals.Deferred + flows.Net(); follows && totals.Deferred != want {
 		w.report(checkReplay, "block %d of bucket %s has a deferred revenue of %d, but its flows lead to %d", block, w.bucket, totals.Deferred, want)
 	}

@@ -51,7 +51,7 @@ func (l *codeUpdate) Run(c *cli.Context) error {
 	}
 	if l.Customer != "" {
 		subject := map[string]string{ledger.CustomerAttribute: l.Customer}
-		req.UsesPerCustomer, req.Exceptions = nil, []*cofferv1.LimitException{{Attributes: subject, Max: new(*l.PerCustomer)}}
+		req.UsesPerCustomer, req.Exceptions = nil, []*cofferv1.LimitException{{Attributes: subject, Max: l.PerCustomer}}
 	}
 	return l.update(c, req)
 }

@@ -90,7 +90,7 @@ func (l *limitUpdate) request(maxValue *int64) *cofferv1.UpdateLimitRequest {
 	case l.Remove:
 		req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: new(int64(-1))}}
 	case maxValue != nil:
-		req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: new(*maxValue), EndTime: cli.OptionalTime(l.Ends)}}
+		req.Exceptions = []*cofferv1.LimitException{{Attributes: l.For, Max: maxValue, EndTime: cli.OptionalTime(l.Ends)}}
 	}
 
 	if len(l.AlertAt) > 0 || l.NoAlerts {

@@ -77,7 +77,8 @@ func (s *State) Possible(e Event) bool {
 		b := &s.benefits[e.Key]
 		requoted := b.held == 0 && s.revisions[s.Current].standing != released && s.requotes(s.Current)
 		priced := (e.Line != 0) == (b.lines != 0) && (e.Line == 0 || !s.blurred)
-		return b.spent > 0 && priced && !requoted && !s.getsGrace(b.source) && (b.source == Card || !s.anyPayment(Paid))
+		withPayment := b.source != Card && s.anyPayment(Paid)
+		return b.spent > 0 && priced && !requoted && !withPayment && !s.getsGrace(b.source)
 	case RefundPayment:
 		return p.status == Paid && e.Cart == s.Refundable()
 	case Chargeback:
