@@ -57,6 +57,8 @@ type CodeCheck struct {
 	// Currency is the currency of the code's budget, and Available its available balance.
 	Currency  string
 	Available int64
+	// Held is what other orders hold of a gift card. If that is all of it, the card is valid with nothing available.
+	Held int64
 	// CampaignDiscount is the discount of the code's budget; see [ledger.Policy].
 	CampaignDiscount string
 	// Used is the number of the code's uses, or 0 if [CodeQuery.Count] excludes the code.
@@ -206,7 +208,11 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 	if err != nil {
 		return check, reply, err
 	}
-	if r != nil {
+	if check.Card != nil {
+		check.Held = check.Card.Reserved - own
+	}
+	isOnlyHeld := r != nil && r.Code == ledger.InsufficientBudget && check.Held > 0
+	if r != nil && !isOnlyHeld {
 		r.Attempt, reply.Err = 0, r // the trial's attempt number means nothing to the caller
 		if r.Code != ledger.InsufficientBudget {
 			return check, reply, nil

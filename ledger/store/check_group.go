@@ -36,6 +36,8 @@ type check struct {
 	reply  ledger.Reply
 	err    error
 	tried  redeem.Tried
+	// locks is set if a guess of the group has used up its shopper's limit.
+	locks bool
 	// demand is as in a batch. A shopper whose code is refused sends no order.
 	demand []kv.KeyValue
 }
@@ -55,6 +57,9 @@ func (s *Store) runChecks(ctx context.Context, checks []*check) {
 		c.err = err
 		if err == nil && c.tried.Evaluated {
 			s.codeResults.add(&c.reply, true)
+		}
+		if c.locks { // so that this node's views see the lock at once
+			s.carts.forget(memoryKey{tenant: c.trial.Key.Tenant})
 		}
 	}
 }
@@ -80,7 +85,7 @@ func (s *Store) transactChecks(ctx context.Context, checks []*check) (err error)
 			return errGroupContended
 		}
 
-		g := checkGroup{s: s, tx: sharingTx{tx, newSharedReads()}, now: s.db.Now(), distant: s.hints.distance() >= distantFrom}
+		g := checkGroup{s: s, tx: sharingTx{tx, newSharedReads(nil)}, now: s.db.Now(), distant: s.hints.distance() >= distantFrom}
 		err := db.Interleave(tx.Snapshot(), len(checks), func(r kv.Reader, i int) (err error) {
 			defer rejectPanic(&err) // here the stack is still known
 			if i == 0 {
@@ -175,6 +180,7 @@ func (g *checkGroup) countGuesses(checks []*check) error {
 		if err := countGuess(&guesses, &c.trial, c.tried, &c.reply); err != nil {
 			return err
 		}
+		c.locks = guesses.HasLocked()
 	}
 
 	guesses.Flush()

@@ -105,6 +105,7 @@ type Store struct {
 	codeLookups atomic.Uint64
 	checks      checkQueues
 	automatic   automaticChanges
+	carts       cartMemory
 	// liveIncarnation is the last incarnation that a batch has found to be live.
 	liveIncarnation atomic.Uint64
 	// backup caches the result of batch.backupEnd.

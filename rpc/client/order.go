@@ -9,6 +9,14 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
+// PriceCart returns what [Client.HoldCart] would charge for a cart, and holds nothing. The order's ID is optional.
+func (c *Client) PriceCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
+		return callInRegion(home, c, kindCommand, c.reservations.PriceCart, req)
+	}
+	return call(ctx, c, kindCommand, c.reservations.PriceCart, req)
+}
+
 // HoldCart prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Keep the
 // response's Revision with the payment, and pass both to [Client.CommitOrder].
 func (c *Client) HoldCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {

@@ -21,6 +21,7 @@ var newWork = map[string]shedding.Kind{
 	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.NewWork,
 	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.NewWork,
 	cofferv1connect.CreditServiceHoldProcedure:           shedding.NewWork,
+	cofferv1connect.ReservationServicePriceCartProcedure: shedding.Check,
 	cofferv1connect.CouponServiceCheckCodeProcedure:      shedding.Check,
 }
 

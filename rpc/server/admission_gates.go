@@ -29,7 +29,7 @@ type cartGates struct {
 
 func newCartGates(cfg Config, deps *Deps) *cartGates {
 	total := promauto.With(deps.Registerer).NewCounterVec(prometheus.CounterOpts{
-		Name: "coffer_rpc_shed_total", Help: "New work refused during an overload, by kind: check for codes, and hold for carts, reserves and charges.",
+		Name: "coffer_rpc_shed_total", Help: "New work refused during an overload, by kind: check for codes and views of carts, and hold for carts, reserves and charges.",
 	}, []string{"kind"})
 
 	shed := map[shedding.Kind]prometheus.Counter{}

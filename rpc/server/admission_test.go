@@ -286,7 +286,7 @@ func TestCommandsGoThroughTheirDoor(t *testing.T) {
 	n := 0
 	for spec := range rpc.Specs() {
 		method := spec.Procedure[strings.LastIndexByte(spec.Procedure, '/')+1:]
-		reads := strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List") || strings.HasPrefix(method, "Find") || method == "Statement" || method == "Preview"
+		reads := strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List") || strings.HasPrefix(method, "Find") || slices.Contains([]string{"Statement", "Preview", "PriceCart"}, method)
 		if slices.Contains(commandProcedures, spec.Procedure) == reads {
 			t.Errorf("%s has the wrong call limit", spec.Procedure)
 		}

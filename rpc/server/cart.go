@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
 
-// cartService is the part of reservationService that serves HoldCart. It reads what package pricing needs to know, and
-// holds the result. The ledger has no command for a cart: what it gets is a HoldOrder.
+// cartService is the part of reservationService that serves PriceCart and HoldCart. It reads what package pricing needs
+// to know, and holds or tries the result. The ledger has no command for a cart: what it gets is a HoldOrder.
 type cartService struct {
 	gates *cartGates
 	// ungated is executorChain.ungated. HoldCart enters its gate itself, and must not wait there again for each hold.
@@ -43,8 +43,24 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 	}
 }
 
-// HoldCart prices a cart, and holds its discounts, gift cards and store credit as a revision of its order.
-func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest) (res *cofferv1.HoldCartResponse, err error) {
+// cartHolder is all in which one call of PriceCart differs from one of HoldCart.
+type cartHolder interface {
+	customerWallets
+
+	// expect announces the hold of a cart whose wallet is still to be read.
+	expect(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart)
+	// hold runs a HoldOrder, or tries it.
+	hold(ctx context.Context, hold ledger.Command) (ledger.Result, error)
+	// noteSoldOut says that an automatic campaign has rejected an amount which it would reject in every cart.
+	noteSoldOut(ctx context.Context, campaign string, ceiling int64)
+	// recordRefusal tells support of a benefit that the cart has left out, given as a reserve.
+	recordRefusal(reserve *ledger.Command, r *ledger.Rejection)
+}
+
+// admitCart checks a cart, and serves it once its gate lets it in.
+func (s *cartService) admitCart(
+	ctx context.Context, kind shedding.Kind, m *cofferv1.HoldCartRequest, holder cartHolder,
+) (res *cofferv1.HoldCartResponse, err error) {
 	if r := checkAmounts(ctx, s.store, m); r != nil {
 		return nil, r
 	}
@@ -56,26 +72,28 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 
 	// The cart enters the gate once, for all of its reads and holds. So the gate never refuses it half way, although
 	// the limits of package shard still can.
-	serve := func() { res, err = s.serveCart(ctx, m, cart) }
-	if r := s.gates.do(ctx, shedding.NewWork, 1, serve); r != nil {
+	serve := func() { res, err = s.serveCart(ctx, m, cart, holder) }
+	if r := s.gates.do(ctx, kind, 1, serve); r != nil {
 		return nil, r
 	}
 	return res, err
 }
 
-// serveCart does the work of a HoldCart that has entered its gate.
-func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) (*cofferv1.HoldCartResponse, error) {
+// serveCart does the work of a cart that has entered its gate.
+func (s *cartService) serveCart(
+	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, holder cartHolder,
+) (*cofferv1.HoldCartResponse, error) {
 	// Pricing reads nothing itself, so it must first learn the automatic campaigns, the balance of the wallet and the terms
 	// of the codes.
 	offers, err := s.findOffers(ctx, m, cart)
 	if err != nil {
 		return nil, err
 	}
-	wallet := sync.OnceValues(func() (*views.Budget, error) { return s.findWallet(ctx, m) })
+	wallet := sync.OnceValues(func() (*views.Budget, error) { return s.findWallet(ctx, m, holder) })
 
 	// A cart with one shared code that this node remembers needs no check. Its hold confirms the terms.
 	if remembered := s.priceFromMemory(ctx, m, cart, offers); remembered != nil {
-		res, err := s.holdWhatFits(ctx, m, remembered, wallet)
+		res, err := s.holdWhatFits(ctx, m, remembered, holder, wallet)
 		if !ledger.IsUnconfirmed(err) {
 			return res, err
 		}
@@ -95,7 +113,7 @@ func (s *cartService) serveCart(ctx context.Context, m *cofferv1.HoldCartRequest
 	}
 
 	addOffers(cart, offers)
-	res, err := s.holdWhatFits(ctx, m, cart, wallet)
+	res, err := s.holdWhatFits(ctx, m, cart, holder, wallet)
 	if err == nil {
 		s.terms.remember(tenantOf(ctx), cart, checks)
 	}
@@ -120,8 +138,9 @@ func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartR
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
 // its keys, or one of the amounts that it can have.
 func (s *cartService) holdWhatFits(
-	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, findWallet func() (*views.Budget, error),
+	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, holder cartHolder, findWallet func() (*views.Budget, error),
 ) (*cofferv1.HoldCartResponse, error) {
+	holder.expect(ctx, m, cart)
 	wallet, err := findWallet()
 	if err != nil {
 		return nil, err
@@ -130,7 +149,7 @@ func (s *cartService) holdWhatFits(
 		return nil, err
 	}
 
-	refusals := cartRefusals{log: s.callLog}
+	refusals := cartRefusals{record: holder.recordRefusal}
 	for {
 		priced := cart.Price()
 		hold, r := convert.HoldOrderOf(tenantOf(ctx), priced.Hold)
@@ -140,7 +159,7 @@ func (s *cartService) holdWhatFits(
 		hold.Order.RenewsLazily = m.GetTtl() == nil
 		priced.StateTerms(&hold)
 
-		result, err := execute(ctx, s.ungated, hold)
+		result, err := holder.hold(ctx, hold)
 		if err == nil {
 			refusals.recordLeftOut(&hold, priced)
 			return respondToCart(priced, convert.OrderOf(&result))
@@ -148,7 +167,7 @@ func (s *cartService) holdWhatFits(
 
 		rejection := convert.RejectionOf(err)
 		if campaign, ceiling := priced.SoldOut(rejection); campaign != "" {
-			s.offers.suspend(tenantOf(ctx), campaign, ceiling)
+			holder.noteSoldOut(ctx, campaign, ceiling)
 		}
 
 		// Goods of 100 have a coupon of 10, whose campaign has run out. The next round prices them without it, so that a
@@ -177,12 +196,12 @@ func respondToCart(priced *pricing.Priced, o *cofferv1.Order) (*cofferv1.HoldCar
 }
 
 // findWallet returns the budget that has the customer's store credit, or nil if there is none or the request uses none.
-func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartRequest) (wallet *views.Budget, err error) {
+func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartRequest, source customerWallets) (wallet *views.Budget, err error) {
 	if !usesWallet(m) {
 		return nil, nil
 	}
 
-	wallet, err = s.wallets.findBudget(ctx, m.GetCustomer())
+	wallet, err = s.wallets.findBudget(ctx, source, m.GetCustomer())
 	namesCampaign := errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
 	if isFailure(err) && !namesCampaign {
 		return nil, err
@@ -210,18 +229,4 @@ func (s *cartService) addWallet(ctx context.Context, m *cofferv1.HoldCartRequest
 		cart.AddWallet(wallet.ID.String(), wallet.Currency, most)
 	}
 	return nil
-}
-
-// checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.
-func (by *caller) checkFromCart(c *ledger.Command) *ledger.Rejection {
-	if c.Order == nil || !c.Order.FromCart {
-		return nil
-	}
-
-	// After a restore, the shop resends the HoldOrder that HoldCart has returned, which has the mark.
-	resendsCart := by.Resent && c.Order.Revision > 0
-	if resendsCart {
-		return nil
-	}
-	return ledger.Invalid("from_cart", "true", "false", "is only for a call that has a revision and is resent after a restore")
 }

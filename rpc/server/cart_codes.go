@@ -44,7 +44,7 @@ func (s *cartService) identifyCodes(ctx context.Context, order string, cart *pri
 }
 
 func checkedOf(c *store.CodeCheck) pricing.Checked {
-	return pricing.Checked{Code: c.Code, Currency: c.Currency, Discount: c.CampaignDiscount, Available: c.Available}
+	return pricing.Checked{Code: c.Code, Currency: c.Currency, Discount: c.CampaignDiscount, Available: c.Available, Held: c.Held}
 }
 
 // checkCodes returns a check for each code of the cart.

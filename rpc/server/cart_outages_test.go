@@ -86,7 +86,8 @@ func TestCartIsHeldOnlyOnceItsPriceIsKnown(t *testing.T) {
 			m := shoesOnSale()
 			m.Customer, m.UseWallet = "ann", true
 			cart, _ := pricing.New(m)
-			_, err := newCartService(&deps, &executor, nil).serveCart(withCaller(t.Context(), &caller{tenant: "t"}), m, cart)
+			s := newCartService(&deps, &executor, nil)
+			_, err := s.serveCart(withCaller(t.Context(), &caller{tenant: "t"}), m, cart, heldCart{s})
 
 			if !errors.Is(err, c.want) {
 				t.Errorf("the error is %v, want %s", err, c.want.Code)

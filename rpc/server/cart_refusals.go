@@ -12,10 +12,10 @@ import (
 // unheldCodeKey stands for the benefit key of a code that was refused before any hold.
 const unheldCodeKey = "code"
 
-// cartRefusals collects what the holds of one HoldCart were refused, so that support staff see each refusal once, however
+// cartRefusals collects what the holds of one cart were refused, so that support staff see each refusal once, however
 // many holds the call has sent.
 type cartRefusals struct {
-	log      CallLog
+	record   func(reserve *ledger.Command, r *ledger.Rejection)
 	rejected []rejectedBenefit
 }
 
@@ -51,14 +51,14 @@ func benefitIndex(hold *ledger.Command, key string) int {
 // recordLeftOut records what is missing from the hold that the order has accepted.
 func (f *cartRefusals) recordLeftOut(hold *ledger.Command, priced *pricing.Priced) {
 	for _, code := range priced.RefusedCodes() {
-		f.log.RefusedInCart(f.reserveOf(hold, &code), rejectionOfCode(&code))
+		f.record(f.reserveOf(hold, &code), rejectionOfCode(&code))
 	}
 
 	// Discounts and store credit. One that has only moved on to its next key was not refused.
 	for _, b := range f.rejected {
 		isLeftOut := benefitIndex(hold, b.reserve.Key.Benefit) < 0 && b.cause.Code != ledger.OperationLimit
 		if b.reserve.Code == "" && isLeftOut {
-			f.log.RefusedInCart(&b.reserve, b.cause)
+			f.record(&b.reserve, b.cause)
 		}
 	}
 }
@@ -72,7 +72,7 @@ func (f *cartRefusals) recordFailure(hold *ledger.Command, r *ledger.Rejection) 
 	lasting := []ledger.Class{ledger.ClassInvalid, ledger.ClassNotFound, ledger.ClassConflict, ledger.ClassState}
 	for _, b := range rejectedBenefits(hold, r) {
 		if slices.Contains(lasting, b.cause.Code.Info().Class) {
-			f.log.RefusedInCart(&b.reserve, b.cause)
+			f.record(&b.reserve, b.cause)
 		}
 	}
 }

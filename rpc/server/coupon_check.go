@@ -111,7 +111,7 @@ func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, chec
 		res.UsesLeft = new(max(0, code.Uses-check.Used))
 	}
 	if code.Kind == coupon.GiftCard {
-		res.BalanceMinor = check.Available
+		res.BalanceMinor, res.HeldMinor = check.Available, check.Held
 		card := coupons.View{Code: *code, CardEnds: check.CardEnds}
 		for _, part := range cmp.Or(check.Card, &ledger.Bucket{}).Expiring() {
 			res.Expiring = append(res.Expiring, &cofferv1.ExpiringCredits{AmountMinor: part.Amount, ExpireTime: convert.Timestamp(part.Expires)})

@@ -39,7 +39,7 @@ type Shard interface {
 type CallLog interface {
 	// RefusedCheck records a refused check of a code. It must not block.
 	RefusedCheck(q store.CodeQuery, r *ledger.Rejection)
-	// RefusedInCart records a code or another benefit that HoldCart was refused, given as a reserve. It must not block.
+	// RefusedInCart records a code or another benefit that a cart was refused, given as a reserve. It must not block.
 	RefusedInCart(reserve *ledger.Command, r *ledger.Rejection)
 	// FlushOrder writes the buffered records of an order to the store.
 	FlushOrder(ctx context.Context, tenant, order string)

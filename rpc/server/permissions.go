@@ -73,6 +73,7 @@ var permissions = map[string]permission{
 	cofferv1connect.BudgetServiceReceiveShareProcedure:      {regionRole, false},
 	cofferv1connect.BudgetServiceRecoverShareProcedure:      {proposerRole, false},
 
+	cofferv1connect.ReservationServicePriceCartProcedure:           {serviceRole | checkoutRole, false},
 	cofferv1connect.ReservationServiceHoldCartProcedure:            {serviceRole | checkoutRole, false},
 	cofferv1connect.ReservationServiceHoldOrderProcedure:           {serviceRole | checkoutRole, false},
 	cofferv1connect.ReservationServiceCommitOrderProcedure:         {serviceRole | checkoutRole, false},

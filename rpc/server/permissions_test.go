@@ -22,6 +22,7 @@ BudgetService ListBudgets service auditor approver proposer
 BudgetService GetBuckets auditor
 BudgetService ListBudgetChanges auditor
 BudgetService GetSpending service auditor approver proposer
+ReservationService PriceCart service
 ReservationService HoldCart service
 ReservationService HoldOrder service
 ReservationService CommitOrder service
@@ -164,7 +165,7 @@ BudgetService ReshardBudget proposer
 
 // chargeCalls independently lists the calls of each job role.
 const chargeCalls = `
-checkout ReservationService HoldCart HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
+checkout ReservationService PriceCart HoldCart HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder Execute Preview Extend
 checkout CouponService CheckCode CheckCodes ClaimCode ClaimCodes
 checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact

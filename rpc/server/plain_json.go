@@ -14,12 +14,16 @@ func IsPlainCommand(r *http.Request) bool {
 	return hasPlainBody(r) && slices.Contains(commandProcedures, r.URL.Path)
 }
 
-// IsPlainCheck is like [IsPlainCommand] for a check of codes, which a shop sends between its commands.
+// IsPlainCheck is like [IsPlainCommand] for a check of codes or a view of a cart, which a shop sends between its commands.
 func IsPlainCheck(r *http.Request) bool {
 	return hasPlainBody(r) && slices.Contains(checkProcedures, r.URL.Path)
 }
 
-var checkProcedures = []string{cofferv1connect.CouponServiceCheckCodeProcedure, cofferv1connect.CouponServiceCheckCodesProcedure}
+var checkProcedures = []string{
+	cofferv1connect.CouponServiceCheckCodeProcedure,
+	cofferv1connect.CouponServiceCheckCodesProcedure,
+	cofferv1connect.ReservationServicePriceCartProcedure,
+}
 
 func hasPlainBody(r *http.Request) bool {
 	mediaType, _, _ := strings.Cut(r.Header.Get("Content-Type"), ";")

@@ -33,15 +33,20 @@ func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budge
 	return f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), goodwill))
 }
 
+// customerWallets is the store, or a view of a cart in it.
+type customerWallets interface {
+	CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error)
+}
+
 // findBudget is like findWallet for a customer's store credit. It takes fewer reads and round trips, and skips a gift card
 // that only has the customer's name. The result lacks some grants, and may be a campaign or nil.
-func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budget, error) {
+func (f walletFinder) findBudget(ctx context.Context, source customerWallets, name string) (*views.Budget, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
 
-	wallet, err := f.store.CustomerWallet(ctx, tenantOf(ctx), name)
+	wallet, err := source.CustomerWallet(ctx, tenantOf(ctx), name)
 	if isGoodwill := err == nil && wallet.ID != id; isGoodwill && !f.findsGoodwill(ctx) {
 		return nil, nil
 	}
@@ -50,7 +55,7 @@ func (f walletFinder) findBudget(ctx context.Context, name string) (*views.Budge
 
 // findStoreCredit returns the wallet that findBudget chooses, with all of its grants.
 func (f walletFinder) findStoreCredit(ctx context.Context, customer string) (*views.Budget, error) {
-	wallet, err := f.findBudget(ctx, customer)
+	wallet, err := f.findBudget(ctx, f.store, customer)
 	if err != nil {
 		return nil, err
 	}

@@ -6,11 +6,24 @@ import "github.com/coffer-ledger/coffer/ledger/coupon"
 // guess) are hashed into a fixed number of rows, and each write drops the row's expired guesses, so the table is
 // bounded and needs no cleanup:
 //
-//	u, slot, tenant        the failed guesses of the slot's subjects
+//	u, slot, tenant                 the failed guesses of the slot's subjects
+//	u, guessSlots, tenant, group    one guess without subject and code: the last that has locked out a subject of the group
 const TableGuess = "u"
 
-// guessSlots is the number of rows per tenant.
-const guessSlots = 1 << 16
+const (
+	// guessSlots is the number of a tenant's rows of guesses.
+	guessSlots = 1 << 16
+	// guessGroups is the number of a tenant's rows of locks, which one read returns.
+	guessGroups = 256
+)
+
+// GuessLocks returns the key prefix of a tenant's locks.
+func (s *Keys) GuessLocks(tenant string) Key { return s.Table(TableGuess).Uint(guessSlots).Str(tenant) }
+
+// GuessLock returns the key of the row that says when a subject, or another of its group, was last locked out.
+func (s *Keys) GuessLock(tenant string, subject uint64) Key {
+	return s.GuessLocks(tenant).Uint(subject % guessGroups)
+}
 
 // Guesses returns the key of the row that holds a subject's failed guesses.
 func (s *Keys) Guesses(tenant string, subject uint64) Key {

@@ -19,21 +19,33 @@ const maxCardCodes = 128
 // has that name, it returns the customer's goodwill wallet. Most customers have neither, which one round of reads shows.
 func (s *Views) CustomerWallet(ctx context.Context, tenant, customer string) (wallet *Budget, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		goodwill := r.Get(s.keys.GoodwillWallet(tenant, customer))
-
-		wallet, err = s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
-		if !errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-			return err
-		}
-
-		name, assigned, readErr := goodwill.Wait()
-		if readErr != nil || !assigned {
-			return cmp.Or(readErr, err)
-		}
-		wallet, err = s.currentWallet(r, ledger.ParseBudget(tenant, string(name)))
+		wallet, err = s.customerWallet(r, tenant, customer, r.Get(s.keys.GoodwillWallet(tenant, customer)))
 		return err
 	})
 	return wallet, err
+}
+
+// ReadCustomerWallet is like CustomerWallet within a transaction. It looks for a goodwill wallet only if the customer has no
+// other, which saves a read or else costs a round trip.
+func (s *Views) ReadCustomerWallet(r kv.Reader, tenant, customer string) (*Budget, error) {
+	return s.customerWallet(r, tenant, customer, nil)
+}
+
+// customerWallet implements CustomerWallet. goodwill is the read of the goodwill wallet's name, or nil if none is issued.
+func (s *Views) customerWallet(r kv.Reader, tenant, customer string, goodwill kv.Value) (*Budget, error) {
+	wallet, notFound := s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
+	if !errors.Is(notFound, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
+		return wallet, notFound
+	}
+
+	if goodwill == nil {
+		goodwill = r.Get(s.keys.GoodwillWallet(tenant, customer))
+	}
+	name, assigned, err := goodwill.Wait()
+	if err != nil || !assigned {
+		return nil, cmp.Or(err, notFound)
+	}
+	return s.currentWallet(r, ledger.ParseBudget(tenant, string(name)))
 }
 
 // ownWallet returns the wallet that has a customer's name, unless it is somebody else's gift card. A shop numbers both its

@@ -37,6 +37,7 @@ type farShop struct {
 	carts   cofferv1connect.ReservationServiceClient
 	credits cofferv1connect.CreditServiceClient
 	coupons cofferv1connect.CouponServiceClient
+	limits  cofferv1connect.LimitServiceClient
 }
 
 func inFarShop(t *testing.T, test func(s *farShop)) {
@@ -61,6 +62,7 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 		s.carts = cofferv1connect.NewReservationServiceClient(api)
 		s.credits = cofferv1connect.NewCreditServiceClient(api)
 		s.coupons = cofferv1connect.NewCouponServiceClient(api)
+		s.limits = cofferv1connect.NewLimitServiceClient(api)
 		s.budgets = cofferv1connect.NewBudgetServiceClient(api)
 
 		s.launch("TEN", 1000, nil)
@@ -109,13 +111,21 @@ func (s *farShop) show(customer string, price, due int64) cartCost {
 
 func (s *farShop) hold(due int64, m *cofferv1.HoldCartRequest) cartCost {
 	s.Helper()
+	return s.measure(s.carts.HoldCart, due, m)
+}
+
+// cartCall is PriceCart or HoldCart.
+type cartCall func(context.Context, *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error)
+
+func (s *farShop) measure(call cartCall, due int64, m *cofferv1.HoldCartRequest) cartCost {
+	s.Helper()
 	time.Sleep(3 * cartTrip) // so that no batch waits for the previous caller
 
 	s.engine.reads.Store(0)
 	s.engine.writes.Store(0)
 	began, before := time.Now(), s.far.Counts()
 
-	cart, err := s.carts.HoldCart(s.Context(), m)
+	cart, err := call(s.Context(), m)
 	s.must(nil, err)
 	if cart.GetDueMinor() != due {
 		s.Errorf("order %s has %d due, want %d", m.GetOrderId(), cart.GetDueMinor(), due)

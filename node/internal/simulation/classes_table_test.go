@@ -33,6 +33,7 @@ var operations = []operation{
 	{call, "ListCases", ``},
 	{call, "GetCase", `"case_id":"$case"`},
 	{call, "ExportCase", `"case_id":"$case"`},
+	{call, "PriceCart", `"currency":"BRL","customer":"c-7","use_wallet":true,"codes":["SUMMER"],"lines":[{"line_id":"shoes","price_minor":1000}]`},
 	{call, "CheckCodes", `"checks":[{"code":"SUMMER","attributes":{"customer":"c-7"}}]`},
 	{call, "CheckCode", `"code":"SUMMER","attributes":{"customer":"c-7"}`},
 	{call, "GetCode", `"code":"SUMMER"`},

@@ -129,12 +129,17 @@ func (s *tabShopper) dueOf(price int64) int64 {
 	return due
 }
 
-// openTabs holds a cart for each price, all at once.
+// openTabs shows and then holds a cart for each price, all at once.
 func (s *tabShopper) openTabs(prices ...int64) (pages []*cofferv1.HoldCartResponse) {
 	priceOf := map[uint64]int64{}
 	for _, price := range prices {
 		s.fork(func(a *agent) {
 			a.pause(0, 60*time.Millisecond)
+			view := must(a, (*api).PriceCart, s.cartOf(price))
+			if view.GetDueMinor() != s.dueOf(price) {
+				a.fail(s.id, "goods of %d have the view %v, want %d due", price, view, s.dueOf(price))
+			}
+
 			page := must(a, (*api).HoldCart, s.cartOf(price))
 			if page.GetDueMinor() != s.dueOf(price) {
 				a.fail(s.id, "goods of %d have the page %v, want %d due", price, page, s.dueOf(price))

@@ -10,7 +10,7 @@ components:
   schemas:
     AppliedBenefit:
       additionalProperties: true
-      description: AppliedBenefit is a discount, gift card or store credit that a cart holds.
+      description: AppliedBenefit is a discount, gift card or store credit that a cart uses.
       properties:
         amount_minor:
           description: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
@@ -23,6 +23,11 @@ components:
         code_index:
           description: Its position in the request's codes, from 0. Unset if it has no code.
           type: integer
+        held_elsewhere_minor:
+          description: What other orders hold of a gift card. It returns to the card unless those orders are paid.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         kind:
           $ref: '#/components/schemas/BenefitKind'
         label:
@@ -1051,6 +1056,7 @@ components:
           type: string
       type: object
     HoldCartRequest:
+      description: HoldCartRequest is a cart, for PriceCart and HoldCart.
       properties:
         address:
           description: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards are refused.
@@ -1100,7 +1106,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         order_id:
-          description: Your own id for the order. Keep it while the cart changes.
+          description: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
           maxLength: 128
           type: string
         tags:
@@ -1120,7 +1126,6 @@ components:
           description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
           type: boolean
       required:
-        - order_id
         - currency
       type: object
     HoldCartResponse:
@@ -1166,7 +1171,7 @@ components:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
         revision:
-          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers. PriceCart returns none.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -2984,7 +2989,7 @@ paths:
   /coffer.v1.ReservationService/HoldCart:
     post:
       description: |-
-        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of PriceCart. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected with ORDER_PAID.
 

@@ -185,7 +185,7 @@ components:
           type: string
       type: object
     AppliedBenefit:
-      description: AppliedBenefit is a discount, gift card or store credit that a cart holds.
+      description: AppliedBenefit is a discount, gift card or store credit that a cart uses.
       properties:
         amount_minor:
           description: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
@@ -198,6 +198,11 @@ components:
         code_index:
           description: Its position in the request's codes, from 0. Unset if it has no code.
           type: integer
+        held_elsewhere_minor:
+          description: What other orders hold of a gift card. It returns to the card unless those orders are paid.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         kind:
           enum:
             - BENEFIT_KIND_UNSPECIFIED
@@ -1372,6 +1377,11 @@ components:
           items:
             $ref: '#/components/schemas/ExpiringCredits'
           type: array
+        held_minor:
+          description: What other orders hold of a gift card, beside balance_minor. It returns to the card unless those orders are paid.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         kind:
           enum:
             - CODE_KIND_UNSPECIFIED
@@ -4511,6 +4521,7 @@ components:
           type: string
       type: object
     HoldCartRequest:
+      description: HoldCartRequest is a cart, for PriceCart and HoldCart.
       properties:
         address:
           description: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards are refused.
@@ -4560,7 +4571,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         order_id:
-          description: Your own id for the order. Keep it while the cart changes.
+          description: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
           maxLength: 128
           type: string
         tags:
@@ -4580,7 +4591,6 @@ components:
           description: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect for a guest.
           type: boolean
       required:
-        - order_id
         - currency
       type: object
     HoldCartResponse:
@@ -4627,7 +4637,7 @@ components:
           description: Set if the order belongs to this other region. Send the call there.
           type: string
         revision:
-          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+          description: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers. PriceCart returns none.
           example: "42"
           pattern: ^[0-9]+$
           type: string
@@ -12126,6 +12136,8 @@ paths:
       description: |-
         CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
 
+        It also tells a shopper the balance of a gift card. A card is valid while other orders hold all of its balance, and is rejected with INSUFFICIENT_BUDGET once it is spent.
+
         CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes for the role service.
       operationId: CouponCheckCode
       parameters:
@@ -15062,7 +15074,7 @@ paths:
   /coffer.v1.ReservationService/HoldCart:
     post:
       description: |-
-        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+        HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of PriceCart. A code or discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
 
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected with ORDER_PAID.
 
@@ -15239,6 +15251,35 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Preview
+      tags:
+        - ReservationService
+  /coffer.v1.ReservationService/PriceCart:
+    post:
+      description: |-
+        PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a cart or a product's price. The response has no revision, hold and expire_time.
+
+        The price is no promise, because others may take the last funds before the shopper goes to pay. A change of a shared code or of a campaign can take a second to show.
+
+        The order_id is optional. With it, what the order holds counts as available, and support can see why a code was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before HoldCart is.
+      operationId: ReservationPriceCart
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldCartRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldCartResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: PriceCart
       tags:
         - ReservationService
   /coffer.v1.ReservationService/Reclaim:
@@ -16086,7 +16127,7 @@ tags:
       If damage to the store removes a ledger entry, its partition stops there, even after an operator has acknowledged the damage. An unreadable outbox row of a batch with many wallets stops all 16 partitions.
     name: SinkService
   - description: |-
-      ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse do the same for one benefit.
+      ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve, Commit, Release and Reverse hold and spend one benefit.
 
       Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id. The repeat moves no more money, and returns the order's current state, which may differ from the first response. HoldCart has no such key: each call replaces the cart, even if it arrives late.
 

@@ -43,6 +43,7 @@ type Codes struct {
 
 	codes   cell.Map[Key, codeRow]
 	guesses cell.Map[guessKey, guessRow]
+	locks   []schema.Key // the rows of the subjects that the transaction has locked out
 	limit   ledger.Limit // reused from one check of a counter to the next
 }
 

@@ -1,6 +1,8 @@
 package redeem
 
 import (
+	"bytes"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -98,7 +100,8 @@ func (s *Codes) checkAnonymous(c *ledger.Command) error {
 // addGuess counts a code as a failed guess of each of the command's subjects, whose rows checkGuesses and checkAnonymous
 // have loaded.
 func (s *Codes) addGuess(c *ledger.Command, codeID string) {
-	subjects := s.accountable(s.policy.Subjects(c))
+	named := s.accountable(s.policy.Subjects(c))
+	subjects := named
 	if anonymous, isAnonymous := s.anonymousOf(c); isAnonymous {
 		subjects = append(subjects, anonymous)
 	}
@@ -109,6 +112,38 @@ func (s *Codes) addGuess(c *ledger.Command, codeID string) {
 			row.Set(guesses)
 		}
 	}
+
+	for _, subject := range named {
+		if s.policy.Wait(s.guessesOf(c.Key.Tenant, subject).Value, subject.Hash, s.now) > 0 {
+			s.locks = append(s.locks, s.keys.GuessLock(c.Key.Tenant, subject.Hash))
+		}
+	}
+}
+
+// HasLocked reports whether a guess of the transaction has used up the limit of one of its subjects.
+func (s *Codes) HasLocked() bool { return len(s.locks) > 0 }
+
+// MayBeLocked reports whether one of the subjects may be rate limited. Its read is the same for all subjects of a tenant,
+// so that they can share it.
+func (s *Codes) MayBeLocked(tenant string, subjects []coupon.Subject) (bool, error) {
+	locks, _, err := s.tx.Snapshot().Range(s.keys.GuessLocks(tenant).All(), kv.RangeOptions{}).Wait()
+	if err != nil || len(locks) == 0 {
+		return false, err
+	}
+
+	byKey := func(row kv.KeyValue, key schema.Key) int { return bytes.Compare(row.Key, key) }
+	for _, subject := range subjects {
+		i, found := slices.BinarySearchFunc(locks, s.keys.GuessLock(tenant, subject.Hash), byKey)
+		if !found {
+			continue
+		}
+
+		last, _ := decodeGuesses(locks[i].Value)
+		if len(last) > 0 && s.now.Sub(last[0].At) < s.policy.Window {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // RecordDryRun applies the rate limit on guesses to a dry run of c, and counts the codes that the dry run refused. It
@@ -136,9 +171,12 @@ func (s *Codes) RecordDryRun(c *ledger.Command, tried Tried) error {
 	return nil
 }
 
-// Flush writes the failed guesses.
+// Flush writes the failed guesses, and the locks that they have caused.
 func (s *Codes) Flush() {
 	for _, row := range s.guesses {
 		row.Flush(s.tx, schema.EncodeGuesses)
+	}
+	for _, key := range s.locks {
+		s.tx.Set(key, schema.EncodeGuesses([]coupon.Guess{{At: s.now}}))
 	}
 }

@@ -63,7 +63,8 @@ func (s *Codes) PredictCounters(reserves []*ledger.Command, buckets []ledger.Buc
 		hint, isShared := shared.Get(k)
 		k.ID = cmp.Or(hint.ID, k.ID)
 		uses := []ledger.Use{ledger.CodeUse(k.ID, isShared)}
-		if u, ok := ledger.CustomerCodeUse(k.ID, c.Attributes); ok {
+		mayCountCustomers := !isShared || hint.perCustomer
+		if u, ok := ledger.CustomerCodeUse(k.ID, c.Attributes); ok && mayCountCustomers {
 			u.Fold = hint.fold
 			uses = append(uses, u)
 		}
@@ -120,7 +121,8 @@ type Hint struct {
 	Budget ledger.BudgetID
 	// Unlimited is set if the code has no maximum number of uses.
 	Unlimited bool
-	fold      bool
+	// perCustomer is set if the code has a maximum for each customer.
+	perCustomer, fold bool
 }
 
 // Get returns the hint for the ID in a command, or false if the code is not known to be shared.
@@ -136,7 +138,7 @@ func (s *SharedCodes) Add(id string, code *coupon.Code) {
 	if code.Kind != coupon.Shared || code.State == coupon.Pending {
 		return
 	}
-	k, hint := Key{code.Budget.Tenant, id}, Hint{code.ID, code.Budget, code.Uses == coupon.Unlimited, code.Fold}
+	k, hint := Key{code.Budget.Tenant, id}, Hint{code.ID, code.Budget, code.Uses == coupon.Unlimited, code.PerCustomer > 0, code.Fold}
 	if known, _ := s.Get(k); known == hint {
 		return
 	}

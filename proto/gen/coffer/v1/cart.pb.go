@@ -162,9 +162,10 @@ func (RefusalReason) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{1}
 }
 
+// HoldCartRequest is a cart, for PriceCart and HoldCart.
 type HoldCartRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Your own id for the order. Keep it while the cart changes.
+	// Your own id for the order. Keep it while the cart changes. HoldCart requires it.
 	OrderId string `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The currency of all amounts, such as BRL.
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -569,7 +570,7 @@ func (x *CartLinePrice) GetTaxMinor() int64 {
 	return 0
 }
 
-// AppliedBenefit is a discount, gift card or store credit that a cart holds.
+// AppliedBenefit is a discount, gift card or store credit that a cart uses.
 type AppliedBenefit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  BenefitKind            `protobuf:"varint,1,opt,name=kind,proto3,enum=coffer.v1.BenefitKind" json:"kind,omitempty"`
@@ -580,9 +581,11 @@ type AppliedBenefit struct {
 	// A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
 	Label string `protobuf:"bytes,4,opt,name=label,proto3" json:"label,omitempty"`
 	// Its name within the order, such as coupon:SPRING.
-	BenefitKey    string `protobuf:"bytes,5,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BenefitKey string `protobuf:"bytes,5,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	// What other orders hold of a gift card. It returns to the card unless those orders are paid.
+	HeldElsewhereMinor int64 `protobuf:"varint,6,opt,name=held_elsewhere_minor,json=heldElsewhereMinor,proto3" json:"held_elsewhere_minor,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *AppliedBenefit) Reset() {
@@ -648,6 +651,13 @@ func (x *AppliedBenefit) GetBenefitKey() string {
 		return x.BenefitKey
 	}
 	return ""
+}
+
+func (x *AppliedBenefit) GetHeldElsewhereMinor() int64 {
+	if x != nil {
+		return x.HeldElsewhereMinor
+	}
+	return 0
 }
 
 // RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
@@ -735,10 +745,9 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xdc\x05\n" +
-	"\x0fHoldCartRequest\x12%\n" +
-	"\border_id\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12%\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xda\x05\n" +
+	"\x0fHoldCartRequest\x12#\n" +
+	"\border_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12%\n" +
 	"\bcurrency\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x01(\fR\bcurrency\x124\n" +
 	"\x05lines\x18\x03 \x03(\v2\x13.coffer.v1.CartLineB\t\xbaH\x06\x92\x01\x03\x10\xc8\x01R\x05lines\x12\x1e\n" +
 	"\x05codes\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x05R\x05codes\x12$\n" +
@@ -784,7 +793,7 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\rCartLinePrice\x12\x17\n" +
 	"\aline_id\x18\x01 \x01(\tR\x06lineId\x12%\n" +
 	"\x0ediscount_minor\x18\x02 \x01(\x03R\rdiscountMinor\x12\x1b\n" +
-	"\ttax_minor\x18\x03 \x01(\x03R\btaxMinor\"\xc9\x01\n" +
+	"\ttax_minor\x18\x03 \x01(\x03R\btaxMinor\"\xfb\x01\n" +
 	"\x0eAppliedBenefit\x12*\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x16.coffer.v1.BenefitKindR\x04kind\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\"\n" +
@@ -792,7 +801,8 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"code_index\x18\x03 \x01(\rH\x00R\tcodeIndex\x88\x01\x01\x12\x14\n" +
 	"\x05label\x18\x04 \x01(\tR\x05label\x12\x1f\n" +
 	"\vbenefit_key\x18\x05 \x01(\tR\n" +
-	"benefitKeyB\r\n" +
+	"benefitKey\x120\n" +
+	"\x14held_elsewhere_minor\x18\x06 \x01(\x03R\x12heldElsewhereMinorB\r\n" +
 	"\v_code_index\"\xca\x01\n" +
 	"\x0eRefusedBenefit\x120\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x18.coffer.v1.RefusalReasonR\x06reason\x12\x18\n" +

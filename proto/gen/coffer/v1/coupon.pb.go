@@ -1216,7 +1216,9 @@ type CheckCodeResponse struct {
 	// Set if payload comes from the campaign.
 	PayloadInherited bool `protobuf:"varint,13,opt,name=payload_inherited,json=payloadInherited,proto3" json:"payload_inherited,omitempty"`
 	// What HoldCart takes off for the code. Unset if HoldCart finds no discount.
-	Discount      *Discount `protobuf:"bytes,14,opt,name=discount,proto3" json:"discount,omitempty"`
+	Discount *Discount `protobuf:"bytes,14,opt,name=discount,proto3" json:"discount,omitempty"`
+	// What other orders hold of a gift card, beside balance_minor. It returns to the card unless those orders are paid.
+	HeldMinor     int64 `protobuf:"varint,15,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1347,6 +1349,13 @@ func (x *CheckCodeResponse) GetDiscount() *Discount {
 		return x.Discount
 	}
 	return nil
+}
+
+func (x *CheckCodeResponse) GetHeldMinor() int64 {
+	if x != nil {
+		return x.HeldMinor
+	}
+	return 0
 }
 
 type ExpiringCredits struct {
@@ -3830,7 +3839,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\tcode_type\x18\x05 \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xb3\x04\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd2\x04\n" +
 	"\x11CheckCodeResponse\x12\x14\n" +
 	"\x05valid\x18\x01 \x01(\bR\x05valid\x124\n" +
 	"\trejection\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\trejection\x12\x17\n" +
@@ -3847,7 +3856,9 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\bdecimals\x18\v \x01(\rR\bdecimals\x126\n" +
 	"\bexpiring\x18\f \x03(\v2\x1a.coffer.v1.ExpiringCreditsR\bexpiring\x12+\n" +
 	"\x11payload_inherited\x18\r \x01(\bR\x10payloadInherited\x12/\n" +
-	"\bdiscount\x18\x0e \x01(\v2\x13.coffer.v1.DiscountR\bdiscountB\f\n" +
+	"\bdiscount\x18\x0e \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\x12\x1d\n" +
+	"\n" +
+	"held_minor\x18\x0f \x01(\x03R\theldMinorB\f\n" +
 	"\n" +
 	"_uses_left\"q\n" +
 	"\x0fExpiringCredits\x12!\n" +

@@ -337,6 +337,7 @@ type HoldCartResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	OrderId string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	// The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+	// PriceCart returns none.
 	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The amount to charge. If it is 0, commit the order with an amount of 0.
 	DueMinor int64  `protobuf:"varint,3,opt,name=due_minor,json=dueMinor,proto3" json:"due_minor,omitempty"`
@@ -7488,8 +7489,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\x91\x0f\n" +
-	"\x12ReservationService\x12C\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\xdc\x0f\n" +
+	"\x12ReservationService\x12I\n" +
+	"\tPriceCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\"\x03\x90\x02\x02\x12C\n" +
 	"\bHoldCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\x12F\n" +
 	"\tHoldOrder\x12\x1b.coffer.v1.HoldOrderRequest\x1a\x1c.coffer.v1.HoldOrderResponse\x12L\n" +
 	"\vCommitOrder\x12\x1d.coffer.v1.CommitOrderRequest\x1a\x1e.coffer.v1.CommitOrderResponse\x12O\n" +
@@ -7797,58 +7799,60 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	123, // 135: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
 	38,  // 136: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
 	69,  // 137: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	124, // 138: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 139: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 140: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 141: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 142: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 143: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 144: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 145: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 146: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	31,  // 147: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	37,  // 148: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	42,  // 149: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	44,  // 150: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	46,  // 151: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	48,  // 152: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	50,  // 153: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	50,  // 154: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	53,  // 155: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 156: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 157: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 158: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 159: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	72,  // 160: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 161: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	68,  // 162: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 163: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 164: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 165: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 166: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 167: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 168: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 169: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 170: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 171: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 172: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 173: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 174: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 175: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 176: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 177: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 178: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	52,  // 179: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	54,  // 180: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 181: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 182: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 183: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 184: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	73,  // 185: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	67,  // 186: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	71,  // 187: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	163, // [163:188] is the sub-list for method output_type
-	138, // [138:163] is the sub-list for method input_type
+	124, // 138: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
+	124, // 139: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 140: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 141: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 142: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 143: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 144: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 145: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 146: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 147: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	31,  // 148: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	37,  // 149: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	42,  // 150: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	44,  // 151: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	46,  // 152: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	48,  // 153: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	50,  // 154: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	50,  // 155: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	53,  // 156: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 157: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 158: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 159: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 160: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	72,  // 161: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 162: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	68,  // 163: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 164: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	5,   // 165: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 166: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 167: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 168: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 169: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 170: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 171: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 172: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 173: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 174: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 175: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 176: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 177: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 178: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 179: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 180: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 181: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	54,  // 182: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 183: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 184: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 185: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 186: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	73,  // 187: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	67,  // 188: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	71,  // 189: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	164, // [164:190] is the sub-list for method output_type
+	138, // [138:164] is the sub-list for method input_type
 	138, // [138:138] is the sub-list for extension type_name
 	138, // [138:138] is the sub-list for extension extendee
 	0,   // [0:138] is the sub-list for field type_name

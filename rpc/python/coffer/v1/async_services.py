@@ -1701,9 +1701,9 @@ class SinkService(AsyncService):
 
 
 class ReservationService(AsyncService):
-    """ReservationService spends budgets on the benefits of orders, such as coupons. HoldCart holds the benefits of
-    a cart, which are then committed, released or left to expire. RefundOrder returns what was spent. Reserve,
-    Commit, Release and Reverse do the same for one benefit.
+    """ReservationService spends budgets on the benefits of orders, such as coupons. PriceCart shows what a cart
+    costs. HoldCart holds its benefits, which are then committed, released or left to expire. RefundOrder returns
+    what was spent. Reserve, Commit, Release and Reverse hold and spend one benefit.
 
     Coffer recognizes a repeated command on a whole order by its revision, or by its payment, refund or reversal id.
     The repeat moves no more money, and returns the order's current state, which may differ from the first response.
@@ -1714,10 +1714,99 @@ class ReservationService(AsyncService):
     original outcome.
     """
 
+    async def price_cart(
+        self,
+        *,
+        order_id: str | None = None,
+        currency: str,
+        lines: List[messages.CartLine] | None = None,
+        codes: List[str] | None = None,
+        customer: str | None = None,
+        address: str | None = None,
+        use_wallet: bool | None = None,
+        discounts: List[messages.CartDiscount] | None = None,
+        minimum_charge_minor: int | None = None,
+        ttl: Duration | None = None,
+        attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldCartResponse:
+        """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
+        cart or a product's price. The response has no revision, hold and expire_time.
+
+        The price is no promise, because others may take the last funds before the shopper goes to pay. A change of
+        a shared code or of a campaign can take a second to show.
+
+        The order_id is optional. With it, what the order holds counts as available, and support can see why a code
+        was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before
+        HoldCart is.
+
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
+
+        currency: The currency of all amounts, such as BRL.
+
+        lines: The goods and shipping.
+
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
+
+        customer: The customer, who must have logged in. Leave it empty for a guest.
+
+        address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
+
+        use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
+        GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
+        has no effect for a guest.
+
+        discounts: The shop's own discounts, which need no code. They apply before all others.
+
+        minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
+        everything, or leave this much.
+
+        ttl: How long the holds last from now. A call never shortens a hold.
+
+        Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads
+        of a cart write nothing.
+
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
+
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
+
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
+        """
+        return await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
+            "order_id": order_id,
+            "currency": currency,
+            "lines": lines,
+            "codes": codes,
+            "customer": customer,
+            "address": address,
+            "use_wallet": use_wallet,
+            "discounts": discounts,
+            "minimum_charge_minor": minimum_charge_minor,
+            "ttl": ttl,
+            "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
+            "correlation_id": correlation_id,
+        })
+
     async def hold_cart(
         self,
         *,
-        order_id: str,
+        order_id: str | None = None,
         currency: str,
         lines: List[messages.CartLine] | None = None,
         codes: List[str] | None = None,
@@ -1733,8 +1822,9 @@ class ReservationService(AsyncService):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
-        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+        when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
+        PriceCart. A code or discount that cannot be used is left out, and listed in refused. Keep the response's
+        revision with the payment, and pass both to CommitOrder.
 
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
         rejected with ORDER_PAID.
@@ -1745,7 +1835,7 @@ class ReservationService(AsyncService):
         A payment for an earlier revision, or after the holds have ended, still spends what that revision has
         promised, as far as the funds allow.
 
-        order_id: Your own id for the order. Keep it while the cart changes.
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
 
         currency: The currency of all amounts, such as BRL.
 
@@ -3620,6 +3710,9 @@ class CouponService(AsyncService):
         """CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It
         writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is
         available.
+
+        It also tells a shopper the balance of a gift card. A card is valid while other orders hold all of its
+        balance, and is rejected with INSUFFICIENT_BUDGET once it is spent.
 
         CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer.
         This call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits

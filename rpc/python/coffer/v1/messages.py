@@ -1766,7 +1766,7 @@ BenefitKind = Literal[
 
 
 class AppliedBenefit(TypedDict):
-    """AppliedBenefit is a discount, gift card or store credit that a cart holds.
+    """AppliedBenefit is a discount, gift card or store credit that a cart uses.
     """
     kind: BenefitKind
     #: What it takes off, or pays. It is 0 for a gift card that the cart does not need.
@@ -1777,6 +1777,8 @@ class AppliedBenefit(TypedDict):
     label: str
     #: Its name within the order, such as coupon:SPRING.
     benefit_key: str
+    #: What other orders hold of a gift card. It returns to the card unless those orders are paid.
+    held_elsewhere_minor: int
 
 
 RefusalReason = Literal[
@@ -1991,6 +1993,7 @@ class HoldOrderRequest(TypedDict, total=False):
 class HoldCartResponse(TypedDict):
     order_id: str
     #: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
+    #: PriceCart returns none.
     revision: int
     #: The amount to charge. If it is 0, commit the order with an amount of 0.
     due_minor: int
@@ -4375,6 +4378,9 @@ class CheckCodeResponse(TypedDict):
     payload_inherited: bool
     #: What HoldCart takes off for the code. Unset if HoldCart finds no discount.
     discount: NotRequired[Discount]
+    #: What other orders hold of a gift card, beside balance_minor. It returns to the card unless those orders are
+    #: paid.
+    held_minor: int
 
 
 class CheckCodeRequest(TypedDict, total=False):

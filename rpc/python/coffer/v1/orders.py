@@ -52,7 +52,7 @@ class Orders(Service):
     def hold_cart(
         self,
         *,
-        order_id: str,
+        order_id: str | None = None,
         currency: str,
         lines: List[CartLine],
         codes: List[str] | None = None,
@@ -68,8 +68,9 @@ class Orders(Service):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
-        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+        when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
+        PriceCart. A code or discount that cannot be used is left out, and listed in refused. Keep the response's
+        revision with the payment, and pass both to CommitOrder.
 
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
         rejected with ORDER_PAID.
@@ -80,7 +81,7 @@ class Orders(Service):
         A payment for an earlier revision, or after the holds have ended, still spends what that revision has
         promised, as far as the funds allow.
 
-        order_id: Your own id for the order. Keep it while the cart changes.
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
 
         currency: The currency of all amounts, such as BRL.
 
@@ -519,7 +520,7 @@ class AsyncOrders(AsyncService):
     async def hold_cart(
         self,
         *,
-        order_id: str,
+        order_id: str | None = None,
         currency: str,
         lines: List[CartLine],
         codes: List[str] | None = None,
@@ -535,8 +536,9 @@ class AsyncOrders(AsyncService):
         correlation_id: str | None = None,
     ) -> messages.HoldCartResponse:
         """HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it
-        whenever the cart changes, with all its lines and codes. A code or discount that cannot be used is left out,
-        and listed in refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+        when the shopper goes to pay, with all lines and codes, and show the amount if it differs from that of
+        PriceCart. A code or discount that cannot be used is left out, and listed in refused. Keep the response's
+        revision with the payment, and pass both to CommitOrder.
 
         An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is
         rejected with ORDER_PAID.
@@ -547,7 +549,7 @@ class AsyncOrders(AsyncService):
         A payment for an earlier revision, or after the holds have ended, still spends what that revision has
         promised, as far as the funds allow.
 
-        order_id: Your own id for the order. Keep it while the cart changes.
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
 
         currency: The currency of all amounts, such as BRL.
 

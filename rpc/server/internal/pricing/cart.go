@@ -24,7 +24,7 @@ const (
 	maxKeyName = 100
 )
 
-// Cart is the request of a HoldCart, with what is known of its benefits.
+// Cart is the request of a PriceCart or a HoldCart, with what is known of its benefits.
 type Cart struct {
 	// Attributes includes the customer and the address.
 	Attributes map[string]string
@@ -63,6 +63,8 @@ type Benefit struct {
 	// amount is that of the shop's own discount, or the most that a gift card or wallet can pay.
 	amount  int64
 	lineIDs []string
+	// heldElsewhere is what other orders hold of a gift card.
+	heldElsewhere int64
 	// terms is set for a promotion, which is a coupon or an automatic campaign.
 	terms *cofferv1.Discount
 	// assumed has the [ledger.CodeTerms] that terms came from, if no check has confirmed them.
@@ -155,6 +157,8 @@ type Checked struct {
 	// Currency and Discount are those of the code's budget. Available is what that budget has for this order.
 	Currency, Discount string
 	Available          int64
+	// Held is what other orders hold of a gift card.
+	Held int64
 }
 
 // Identify records that b is a valid code.
@@ -178,6 +182,10 @@ func (c *Cart) Identify(b *Benefit, checked Checked) {
 
 	if code.Kind == coupon.GiftCard {
 		b.kind, b.key, b.amount = cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD, c.unusedKey(keyOf("card", name)), checked.Available
+		b.heldElsewhere = checked.Held
+		if b.isAllHeldElsewhere() {
+			b.Refuse(&ledger.Rejection{Code: ledger.InsufficientBudget, Field: "code", Message: "has no funds available, because other orders hold them"})
+		}
 		return
 	}
 
@@ -217,6 +225,8 @@ func (c *Cart) AddAutomatic(campaign string, terms *cofferv1.Discount, ceiling i
 
 // IsRefused reports whether the check or the hold of b has been rejected, or its code is of no use in any cart of the currency.
 func (b *Benefit) IsRefused() bool { return b.refusal != 0 || b.cause != nil }
+
+func (b *Benefit) isAllHeldElsewhere() bool { return b.amount == 0 && b.heldElsewhere > 0 }
 
 func containsCode(name, code string) bool {
 	canonicalName, tooLong := coupon.Canonical("", name)

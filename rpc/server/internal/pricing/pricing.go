@@ -1,4 +1,4 @@
-// Package pricing turns the request of a HoldCart into a HoldOrder. It is pure.
+// Package pricing turns the request of a PriceCart or a HoldCart into a HoldOrder. It is pure.
 //
 // A cart has a for 60.00 with 20 % tax on top, b for 40.00 with 5 %, a coupon of 10 % and a gift card of 50.00:
 //

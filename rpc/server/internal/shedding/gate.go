@@ -3,7 +3,8 @@
 // On a saturated node every call waits for the processor and the store, where no queue of ours can reorder it. A [Gate]
 // therefore lets only as many checks and holds run as keep the node busy. The others wait at the gate, where they cost
 // nothing. Here, a hold is anything that opens an order or a charge. Commits, settlements, releases and refunds do not
-// pass the gate. Holds enter before checks, so a cart is refused at its first call and not half way.
+// pass the gate. A check is that of a code, or the view of a cart. Holds enter before checks, so a shopper is refused at the
+// first call and not half way.
 //
 // A gate runs at least 64 of a tenant's checks and holds at once, and more for as long as they take under 50 ms or stay
 // near their best latency: within twice that, and within 50 ms and four round trips to the store above it.

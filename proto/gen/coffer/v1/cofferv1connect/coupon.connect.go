@@ -242,6 +242,9 @@ type CouponServiceClient interface {
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
 	//
+	// It also tells a shopper the balance of a gift card. A card is valid while other orders hold all of its balance, and
+	// is rejected with INSUFFICIENT_BUDGET once it is spent.
+	//
 	// CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This
 	// call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes
 	// for the role service.
@@ -322,6 +325,9 @@ type CouponServiceHandler interface {
 	CreateCode(context.Context, *v1.CreateCodeRequest) (*v1.CreateCodeResponse, error)
 	// CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes
 	// nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+	//
+	// It also tells a shopper the balance of a gift card. A card is valid while other orders hold all of its balance, and
+	// is rejected with INSUFFICIENT_BUDGET once it is spent.
 	//
 	// CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This
 	// call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes

@@ -24,6 +24,9 @@ const (
 // reflection-formatted method names, remove the leading slash and convert the remaining slash to a
 // period.
 const (
+	// ReservationServicePriceCartProcedure is the procedure name of the ReservationService's PriceCart
+	// RPC.
+	ReservationServicePriceCartProcedure = "/coffer.v1.ReservationService/PriceCart"
 	// ReservationServiceHoldCartProcedure is the procedure name of the ReservationService's HoldCart
 	// RPC.
 	ReservationServiceHoldCartProcedure = "/coffer.v1.ReservationService/HoldCart"
@@ -92,6 +95,14 @@ const (
 )
 
 var (
+	reservationServicePriceCartSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("PriceCart"),
+			Procedure:        ReservationServicePriceCartProcedure,
+			IdempotencyLevel: connect.IdempotencyIdempotent,
+		}
+	})
 	reservationServiceHoldCartSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeUnary,
@@ -279,9 +290,19 @@ var (
 
 // ReservationServiceClient is a client for the coffer.v1.ReservationService service.
 type ReservationServiceClient interface {
-	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
-	// cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in
-	// refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+	// PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a cart or a
+	// product's price. The response has no revision, hold and expire_time.
+	//
+	// The price is no promise, because others may take the last funds before the shopper goes to pay. A change of a
+	// shared code or of a campaign can take a second to show.
+	//
+	// The order_id is optional. With it, what the order holds counts as available, and support can see why a code was
+	// refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before HoldCart is.
+	PriceCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
+	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it when the
+	// shopper goes to pay, with all lines and codes, and show the amount if it differs from that of PriceCart. A code or
+	// discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and
+	// pass both to CommitOrder.
 	//
 	// An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected
 	// with ORDER_PAID.
@@ -443,9 +464,19 @@ func NewReservationServiceClient(client *connect.Client) ReservationServiceClien
 
 // ReservationServiceHandler is an implementation of the coffer.v1.ReservationService service.
 type ReservationServiceHandler interface {
-	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it whenever the
-	// cart changes, with all its lines and codes. A code or discount that cannot be used is left out, and listed in
-	// refused. Keep the response's revision with the payment, and pass both to CommitOrder.
+	// PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a cart or a
+	// product's price. The response has no revision, hold and expire_time.
+	//
+	// The price is no promise, because others may take the last funds before the shopper goes to pay. A change of a
+	// shared code or of a campaign can take a second to show.
+	//
+	// The order_id is optional. With it, what the order holds counts as available, and support can see why a code was
+	// refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before HoldCart is.
+	PriceCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error)
+	// HoldCart sets aside the discounts and gift cards of a cart, and returns the amount to charge. Call it when the
+	// shopper goes to pay, with all lines and codes, and show the amount if it differs from that of PriceCart. A code or
+	// discount that cannot be used is left out, and listed in refused. Keep the response's revision with the payment, and
+	// pass both to CommitOrder.
 	//
 	// An overload, an outage or a payment in flight causes an error, and never a higher price. A paid order is rejected
 	// with ORDER_PAID.
@@ -604,6 +635,7 @@ type ReservationServiceHandler interface {
 func RegisterReservationServiceHandler(server *connect.Server, svc ReservationServiceHandler) {
 	adapter := reservationServiceHandler{svc: svc}
 	server.Register(
+		connect.Method{Spec: reservationServicePriceCartSpec(), Handler: adapter.priceCart},
 		connect.Method{Spec: reservationServiceHoldCartSpec(), Handler: adapter.holdCart},
 		connect.Method{Spec: reservationServiceHoldOrderSpec(), Handler: adapter.holdOrder},
 		connect.Method{Spec: reservationServiceCommitOrderSpec(), Handler: adapter.commitOrder},
@@ -634,6 +666,10 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 
 // UnimplementedReservationServiceHandler returns CodeUnimplemented from all methods.
 type UnimplementedReservationServiceHandler struct{}
+
+func (UnimplementedReservationServiceHandler) PriceCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.PriceCart is not implemented")
+}
 
 func (UnimplementedReservationServiceHandler) HoldCart(context.Context, *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.HoldCart is not implemented")
@@ -737,6 +773,14 @@ func (UnimplementedReservationServiceHandler) ExecuteBulk(context.Context, *v1.E
 
 type reservationServiceClient struct {
 	client *connect.Client
+}
+
+func (c *reservationServiceClient) PriceCart(ctx context.Context, req *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
+	var res v1.HoldCartResponse
+	if err := c.client.CallUnary(ctx, reservationServicePriceCartSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
 }
 
 func (c *reservationServiceClient) HoldCart(ctx context.Context, req *v1.HoldCartRequest) (*v1.HoldCartResponse, error) {
@@ -940,6 +984,18 @@ func (c *reservationServiceClient) ExecuteBulk(ctx context.Context, req *v1.Exec
 }
 
 type reservationServiceHandler struct{ svc ReservationServiceHandler }
+
+func (h reservationServiceHandler) priceCart(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.HoldCartRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.PriceCart(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
 
 func (h reservationServiceHandler) holdCart(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
 	var req v1.HoldCartRequest

@@ -1,0 +1,54 @@
+package server
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
+)
+
+// HoldCart prices a cart, and holds its discounts, gift cards and store credit as a revision of its order.
+func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	if r := ledger.CheckID("order_id", m.GetOrderId()); r != nil {
+		return nil, r
+	}
+	return s.admitCart(ctx, shedding.NewWork, m, heldCart{s})
+}
+
+// heldCart is the cartHolder of HoldCart.
+type heldCart struct{ s *cartService }
+
+func (heldCart) expect(context.Context, *cofferv1.HoldCartRequest, *pricing.Cart) {}
+
+func (c heldCart) CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error) {
+	return c.s.store.CustomerWallet(ctx, tenant, customer)
+}
+
+func (c heldCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result, error) {
+	return execute(ctx, c.s.ungated, hold)
+}
+
+func (c heldCart) noteSoldOut(ctx context.Context, campaign string, ceiling int64) {
+	c.s.offers.suspend(tenantOf(ctx), campaign, ceiling)
+}
+
+func (c heldCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {
+	c.s.callLog.RefusedInCart(reserve, r)
+}
+
+// checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.
+func (by *caller) checkFromCart(c *ledger.Command) *ledger.Rejection {
+	if c.Order == nil || !c.Order.FromCart {
+		return nil
+	}
+
+	// After a restore, the shop resends the HoldOrder that HoldCart has returned, which has the mark.
+	resendsCart := by.Resent && c.Order.Revision > 0
+	if resendsCart {
+		return nil
+	}
+	return ledger.Invalid("from_cart", "true", "false", "is only for a call that has a revision and is resent after a restore")
+}

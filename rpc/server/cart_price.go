@@ -1,0 +1,71 @@
+package server
+
+import (
+	"context"
+	"crypto/rand"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
+)
+
+// PriceCart does what HoldCart does, but only tries the holds.
+func (s *cartService) PriceCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	orderID := m.GetOrderId()
+	view := triedCart{s: s, view: s.store.NewCartView(), namesOrder: orderID != ""}
+
+	// A cart without an order is like the first hold of a new one, also for the count of its guesses.
+	if !view.namesOrder {
+		m.OrderId = "view-" + rand.Text()
+	}
+
+	res, err := s.admitCart(ctx, shedding.Check, m, view)
+	if err != nil {
+		return nil, err
+	}
+
+	res.OrderId, res.Revision, res.Hold, res.ExpireTime = orderID, 0, nil, nil
+	return res, nil
+}
+
+// triedCart is the cartHolder of PriceCart.
+type triedCart struct {
+	s          *cartService
+	view       *store.CartView
+	namesOrder bool
+}
+
+func (c triedCart) expect(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) {
+	savesRoundTrips := usesWallet(m) && c.s.store.RoundTrip() > 0
+	if !savesRoundTrips {
+		return
+	}
+
+	if hold, r := convert.HoldOrderOf(tenantOf(ctx), cart.Price().Hold); r == nil {
+		c.view.Expect(ctx, hold)
+	}
+}
+
+func (c triedCart) CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error) {
+	return c.view.CustomerWallet(ctx, tenant, customer)
+}
+
+func (c triedCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result, error) {
+	hold.By = callerFrom(ctx).Caller
+	reply := c.s.regions.redirect(ctx, hold, c.view.TryHold(ctx, hold))
+	return reply.Result, reply.Err
+}
+
+// noteSoldOut does nothing, so that no view changes what a HoldCart gets.
+func (triedCart) noteSoldOut(context.Context, string, int64) {}
+
+// recordRefusal keeps only the codes of named orders. Everyone who looks at a sale that is sold out would leave a row.
+func (c triedCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {
+	if c.namesOrder && reserve.Code != "" {
+		c.s.callLog.RefusedInCart(reserve, r)
+	}
+}
