@@ -43,7 +43,7 @@ func foreign(t *testing.T, language string, command ...string) string {
 	if _, err := os.Stat(filepath.Join(dir, "typescript", "node_modules")); language == "TypeScript" && err != nil {
 		t.Skip("the modules of rpc/typescript are not installed: run npm ci there")
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), programPatience)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
 	cmd.Dir = dir

@@ -39,6 +39,10 @@ const childEnv = "COFFER_TEST_CHILD"
 // patience is the timeout of every wait in these tests. Waits end as soon as their condition holds.
 const patience = 2 * time.Minute
 
+// programPatience is the timeout of a program in another language. One of its test suites makes thousands of calls in
+// sequence, and each waits for the disk and a processor. The timeout only shows the output of a program that hangs.
+const programPatience = 15 * time.Minute
+
 func TestMain(m *testing.M) {
 	if spec := os.Getenv(loadEnv); spec != "" {
 		os.Exit(attack(spec))

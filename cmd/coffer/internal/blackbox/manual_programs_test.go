@@ -117,12 +117,8 @@ func TestPythonMeter(t *testing.T) {
 
 	args = append(args, "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest")
 
-	// On a busy machine, all classes together could outlast the time limit of one program.
-	for _, class := range []string{
-		"test_meter.Metering", "test_meter.FinalCosts", "test_meter.Approvals", "test_meter.AnyOrder",
-		"test_meter_holds", "test_meter_usage", "test_stories",
-	} {
-		out := foreign(t, "Python", append(args, class)...)
+	for _, module := range []string{"test_meter", "test_meter_holds", "test_meter_usage", "test_stories"} {
+		out := foreign(t, "Python", append(args, module)...)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}
 }
