@@ -2,9 +2,16 @@
 -- Each call is one function in one transaction.
 --
 -- The functions are specialized for the workload: a cart has one code for a
--- percentage and one wallet, and no taxes. It keeps only its last revision, and
--- cannot be paid once it has expired. An exhausted campaign fails the call.
+-- percentage, one sale for free shipping and one wallet, and no taxes. It keeps
+-- only its last revision, and cannot be paid once it has expired. A hold fails
+-- if another has just taken the last funds of its campaign.
 ALTER TABLE code ADD percent int NOT NULL DEFAULT 0;
+
+CREATE TABLE sale (
+  tag     text PRIMARY KEY,
+  budget  int  NOT NULL,
+  buckets int  NOT NULL
+);
 
 CREATE TABLE wallet (
   customer text PRIMARY KEY,
@@ -21,6 +28,7 @@ CREATE TABLE shown_cart (
   quantities bigint[] NOT NULL,
   prices     bigint[] NOT NULL,
   discount   bigint   NOT NULL,
+  shipping   bigint   NOT NULL,              -- what the sale pays
   credit     bigint   NOT NULL,
   due        bigint   NOT NULL,
   ends       timestamptz NOT NULL,
@@ -41,12 +49,38 @@ BEGIN
   PERFORM coffer_bench.adjust(k, rev, wanted, interval '0');
 END $$;
 
--- Prices a cart, and holds its discount and store credit. A null ttl means 15 minutes.
-CREATE FUNCTION hold_cart(o text, who text, typed text, route int, ids text[], units bigint[], amounts bigint[], ttl interval,
-  OUT outcome text, OUT rev bigint, OUT to_pay bigint) LANGUAGE plpgsql AS $$
+-- Prices a cart, whose own holds count as available. The planner inlines it, so a view is one prepared query without a lock.
+CREATE FUNCTION price_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint)
+  RETURNS TABLE (code int, campaign int, bucket int, discount bigint, sale int, sale_bucket int, shipping bigint,
+    wallet int, credit bigint, due bigint) LANGUAGE sql STABLE AS $$
+  SELECT c.id, c.budget, c.bucket, d.discount, s.budget, s.bucket, d.shipping, w.budget, t.credit, t.open - t.credit
+  FROM (SELECT) one
+  LEFT JOIN coffer_bench.shown_cart x ON x.key = o AND x.state = 'R'
+  LEFT JOIN LATERAL (
+    SELECT k.id, k.budget, b.bucket, goods * k.percent / 100 AS amount FROM coffer_bench.code k
+      JOIN coffer_bench.balance b ON b.budget = k.budget AND b.bucket = route % k.buckets
+      WHERE k.name = typed AND k.ends > now() AND b.available + coalesce(x.discount, 0) >= goods * k.percent / 100
+        AND NOT EXISTS (SELECT FROM coffer_bench.code_use u WHERE u.code = k.id AND u.customer = who AND u.cart <> o)
+  ) c ON true
+  LEFT JOIN LATERAL (
+    SELECT k.budget, b.bucket FROM coffer_bench.sale k
+      JOIN coffer_bench.balance b ON b.budget = k.budget AND b.bucket = route % k.buckets
+      WHERE k.tag = tagged AND b.available + coalesce(x.shipping, 0) >= post
+  ) s ON true
+  LEFT JOIN (
+    SELECT b.budget, b.available FROM coffer_bench.wallet k
+      JOIN coffer_bench.balance b ON b.budget = k.budget AND b.bucket = 0 WHERE k.customer = who
+  ) w ON true,
+  LATERAL (SELECT coalesce(c.amount, 0) AS discount, CASE WHEN s.budget IS NULL THEN 0 ELSE post END AS shipping) d,
+  LATERAL (SELECT goods + post - d.discount - d.shipping AS open,
+    least(coalesce(w.available, 0) + coalesce(x.credit, 0), goods + post - d.discount - d.shipping) AS credit) t
+$$;
+
+-- Prices a cart, and holds its discounts and store credit. A null ttl means 15 minutes.
+CREATE FUNCTION hold_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint,
+  ids text[], units bigint[], amounts bigint[], ttl interval, OUT outcome text, OUT rev bigint, OUT to_pay bigint) LANGUAGE plpgsql AS $$
 DECLARE
-  x coffer_bench.shown_cart; c record; w record;
-  total bigint := 0; price bigint; off bigint; spend bigint; changed boolean;
+  x coffer_bench.shown_cart; p record; changed boolean;
   until timestamptz := now() + coalesce(ttl, interval '15 min');
 BEGIN
   outcome := 'done'; rev := 0; to_pay := 0;
@@ -61,27 +95,21 @@ BEGIN
 
   -- An expired cart begins again, and its old holds make room for new ones.
   IF x.state = 'E' THEN
-    UPDATE coffer_bench.hold SET key = key || '/' || id WHERE key IN (o || '/credit', o || '/code');
-    UPDATE coffer_bench.shown_cart SET state = 'R', code = NULL, discount = 0, credit = 0, line_ids = '{}' WHERE key = o RETURNING * INTO x;
+    UPDATE coffer_bench.hold SET key = key || '/' || id WHERE key IN (o || '/credit', o || '/code', o || '/sale');
+    UPDATE coffer_bench.shown_cart SET state = 'R', code = NULL, discount = 0, shipping = 0, credit = 0, line_ids = '{}'
+      WHERE key = o RETURNING * INTO x;
   END IF;
 
-  FOREACH price IN ARRAY amounts LOOP total := total + price; END LOOP;
+  SELECT * INTO p FROM coffer_bench.price_cart(o, who, typed, tagged, route, goods, post);
+  to_pay := p.due;
 
-  SELECT k.id, k.budget, k.buckets, k.percent INTO c FROM coffer_bench.code k WHERE k.name = typed AND k.ends > now()
-    AND NOT EXISTS (SELECT FROM coffer_bench.code_use u WHERE u.code = k.id AND u.customer = who AND u.cart <> o);
-  IF x.code IS DISTINCT FROM c.id THEN
+  IF x.code IS DISTINCT FROM p.code THEN
     IF x.code IS NOT NULL THEN DELETE FROM coffer_bench.code_use WHERE code = x.code AND customer = x.customer; END IF;
-    IF c.id IS NOT NULL THEN INSERT INTO coffer_bench.code_use VALUES (c.id, who, o); END IF;
+    IF p.code IS NOT NULL THEN INSERT INTO coffer_bench.code_use VALUES (p.code, who, o); END IF;
   END IF;
-  off := coalesce(total * c.percent / 100, 0);
 
-  -- The cart may spend what it already holds.
-  SELECT b.budget, b.available INTO w FROM coffer_bench.wallet
-    JOIN coffer_bench.balance b ON b.budget = wallet.budget AND b.bucket = 0 WHERE customer = who;
-  spend := least(coalesce(w.available, 0) + coalesce(x.credit, 0), total - off);
-  to_pay := total - off - spend;
-
-  changed := (x.line_ids, x.quantities, x.prices, x.code, x.discount, x.credit) IS DISTINCT FROM (ids, units, amounts, c.id, off, spend);
+  changed := (x.line_ids, x.quantities, x.prices, x.code, x.discount, x.shipping, x.credit)
+    IS DISTINCT FROM (ids, units, amounts, p.code, p.discount, p.shipping, p.credit);
   rev := coalesce(x.revision, 0) + changed::int;
 
   -- A reload writes nothing, and so does not wait for the disk, unless it gains time. Without a ttl, that takes a minute.
@@ -91,15 +119,16 @@ BEGIN
   END IF;
 
   IF x.key IS NULL THEN
-    INSERT INTO coffer_bench.shown_cart VALUES (o, rev, who, c.id, ids, units, amounts, off, spend, to_pay, until);
+    INSERT INTO coffer_bench.shown_cart VALUES (o, rev, who, p.code, ids, units, amounts, p.discount, p.shipping, p.credit, to_pay, until);
   ELSE
-    UPDATE coffer_bench.shown_cart SET revision = rev, code = c.id, line_ids = ids, quantities = units, prices = amounts,
-      discount = off, credit = spend, due = to_pay, ends = until WHERE key = o AND state = 'R';
+    UPDATE coffer_bench.shown_cart SET revision = rev, code = p.code, line_ids = ids, quantities = units, prices = amounts,
+      discount = p.discount, shipping = p.shipping, credit = p.credit, due = to_pay, ends = until WHERE key = o AND state = 'R';
     IF NOT FOUND THEN RAISE EXCEPTION 'cart % was paid or expired during the call', o; END IF;
   END IF;
 
-  PERFORM coffer_bench.set_hold(o || '/credit', rev, w.budget, 0, coalesce(x.credit, 0), spend);
-  PERFORM coffer_bench.set_hold(o || '/code', rev, c.budget, route % c.buckets, coalesce(x.discount, 0), off);
+  PERFORM coffer_bench.set_hold(o || '/credit', rev, p.wallet, 0, coalesce(x.credit, 0), p.credit);
+  PERFORM coffer_bench.set_hold(o || '/code', rev, p.campaign, p.bucket, coalesce(x.discount, 0), p.discount);
+  PERFORM coffer_bench.set_hold(o || '/sale', rev, p.sale, p.sale_bucket, coalesce(x.shipping, 0), p.shipping);
 END $$;
 
 -- Spends the holds of a revision, if the payment covers what is due.
@@ -113,6 +142,7 @@ BEGIN
 
   PERFORM coffer_bench.settle(o || '/credit', 'C', '');
   PERFORM coffer_bench.settle(o || '/code', 'C', '');
+  PERFORM coffer_bench.settle(o || '/sale', 'C', '');
   RETURN 'done';
 END $$;
 
@@ -130,8 +160,8 @@ BEGIN
   FOR x IN
     WITH holds AS (
       UPDATE coffer_bench.hold SET state = 'E'
-        WHERE key = ANY (ARRAY(SELECT cart || benefit FROM unnest(carts) cart, unnest('{/credit,/code}'::text[]) benefit))
-        RETURNING id, key LIKE '%/code' AS hot, budget, bucket, amount
+        WHERE key = ANY (ARRAY(SELECT cart || benefit FROM unnest(carts) cart, unnest('{/credit,/code,/sale}'::text[]) benefit))
+        RETURNING id, CASE right(key, 5) WHEN '/code' THEN 1 WHEN '/sale' THEN 2 ELSE 0 END AS hot, budget, bucket, amount
     ), entries AS (
       INSERT INTO coffer_bench.entry (hold, kind, budget, bucket, amount) SELECT id, 'E', budget, bucket, amount FROM holds
         RETURNING id, hold, budget, amount
@@ -152,10 +182,12 @@ CREATE FUNCTION audit_carts() RETURNS TABLE (problem text) LANGUAGE sql AS $$
   SELECT format('cart %s differs from its holds', c.key) FROM coffer_bench.shown_cart c
     LEFT JOIN coffer_bench.hold d ON d.key = c.key || '/code'
     LEFT JOIN coffer_bench.hold w ON w.key = c.key || '/credit'
-    WHERE (c.discount, c.credit) <> (coalesce(d.amount, 0), coalesce(w.amount, 0)) OR d.state <> c.state OR w.state <> c.state
+    LEFT JOIN coffer_bench.hold s ON s.key = c.key || '/sale'
+    WHERE (c.discount, c.shipping, c.credit) <> (coalesce(d.amount, 0), coalesce(s.amount, 0), coalesce(w.amount, 0))
+      OR d.state <> c.state OR s.state <> c.state OR w.state <> c.state
   UNION ALL
   SELECT format('cart %s does not add up', key) FROM coffer_bench.shown_cart
-    WHERE discount + credit + due <> (SELECT sum(price) FROM unnest(prices) price)
+    WHERE discount + shipping + credit + due <> (SELECT sum(price) FROM unnest(prices) price)
   UNION ALL
   SELECT format('cart %s differs from the uses of its code', c.key) FROM coffer_bench.shown_cart c
     LEFT JOIN coffer_bench.code_use u ON u.cart = c.key

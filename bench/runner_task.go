@@ -158,7 +158,7 @@ func (r *runner) send(ctx context.Context, s *step) (responses [][]Reply) {
 		return [][]Reply{{t.checkCode(ctx, &s.commands[0])}}
 	}
 	if t, ok := r.target.(cartTarget); ok && s.cart != nil {
-		return [][]Reply{{t.holdCart(ctx, s.cart)}}
+		return [][]Reply{{t.sendCart(ctx, s.cart)}}
 	}
 	if t, ok := r.target.(bulkTarget); ok && s.op == bulkStep {
 		return [][]Reply{t.doBulk(ctx, s.commands)}

@@ -18,6 +18,7 @@ type startedNodes interface {
 	Target
 	checkoutTarget
 	cartTarget
+	payloadTarget
 	monitoredTarget
 	sinkTarget
 

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httputil"
 	"strconv"
 	"time"
 
@@ -155,7 +156,7 @@ func (c *httpConn) receive(parse replyParser) (Reply, error) {
 	if string(status) != okStatusLine {
 		return c.receiveError()
 	}
-	size := 0
+	size := -1
 	for line := status; len(line) > len("\r\n"); {
 		if line, err = c.in.ReadSlice('\n'); err != nil {
 			return Reply{}, err
@@ -164,6 +165,10 @@ func (c *httpConn) receive(parse replyParser) (Reply, error) {
 			size, _ = strconv.Atoi(string(bytes.TrimSpace(v))) // an invalid length gives an empty body, which fails later
 		}
 	}
+	if size < 0 {
+		return c.receiveChunks(parse)
+	}
+
 	body, err := c.in.Peek(size)
 	if err != nil {
 		return Reply{}, err
@@ -225,6 +230,18 @@ func (r httpRejection) reply() Reply {
 func scalarAfter(text []byte, prefix string) []byte {
 	_, rest, _ := bytes.Cut(text, []byte(prefix))
 	return rest[:max(0, bytes.IndexAny(rest, `",}`))]
+}
+
+// receiveChunks reads a body that has no length, which net/http sends if it is large.
+func (c *httpConn) receiveChunks(parse replyParser) (Reply, error) {
+	body, err := io.ReadAll(httputil.NewChunkedReader(c.in))
+	if err != nil {
+		return Reply{}, err
+	}
+	if _, err := c.in.Discard(len("\r\n")); err != nil { // there are no trailers
+		return Reply{}, err
+	}
+	return parse(body)
 }
 
 // receiveError reads a response whose status is not 200.

@@ -37,7 +37,7 @@ type budgetSpec struct {
 type step struct {
 	op       string // name under which the call's latency is reported
 	commands []ledger.Command
-	// cart, if set, is sent in place of the HoldOrder in commands.
+	// cart, if set, is sent in place of commands.
 	cart *cartCall
 	// If duplicate is set, the call is sent twice concurrently. If lost is set, the response is dropped and the call is
 	// retried. Each command must still take effect only once.
@@ -89,7 +89,7 @@ var workloadTable = []struct {
 	name, help string
 	make       func(Config, int) (workload, error)
 }{
-	{"storefront", "HoldCart whenever the cart is shown, with 2 or 3 reloads and a change, then commit; half of the carts expire", newStorefront},
+	{"storefront", "PriceCart at 4 or 5 views of a cart; 6 shoppers in 10 then send HoldCart, and 5 commit", newStorefront},
 	{"checkout", "check a shared code, hold it with a wallet, revise, commit; 10 % are released, 5 % refunded", newCheckout},
 	{"stacked", "like checkout, with free shipping from a second campaign in each cart", newStacked},
 	{"hold-cart", "HoldCart with a shared code and store credit, then commit", newHoldCart},

@@ -47,13 +47,16 @@ func newCheckout(cfg Config, round int) (workload, error) { return checkoutOf(cf
 // newStacked returns a checkout whose carts also get free shipping from a second campaign.
 func newStacked(cfg Config, round int) (workload, error) {
 	w := checkoutOf(cfg, round)
+	w.addShipping()
+	return w, nil
+}
 
+// addShipping adds the campaign that pays for shipping.
+func (w *checkout) addShipping() {
 	shipping := w.specs[0]
 	shipping.id = w.names.budget(shippingBenefit)
 	w.specs = append(w.specs, shipping)
 	w.shipping = &shipping.id
-
-	return w, nil
 }
 
 func checkoutOf(cfg Config, round int) *checkout {

@@ -8,28 +8,51 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// cartTarget is a target that serves HoldCart.
+// cartTarget is a target that serves PriceCart and HoldCart.
 type cartTarget interface {
-	// createTenthOff creates a shared code for 10 %. If usesPerCustomer is 0, it has no limit.
-	createTenthOff(ctx context.Context, budget ledger.BudgetID, text string, usesPerCustomer int64) error
-	holdCart(ctx context.Context, c *cartCall) Reply
+	// launch gives the campaigns of a storefront their discounts.
+	launch(ctx context.Context, p promotions) error
+	// endSale removes the discount of an automatic campaign.
+	endSale(ctx context.Context, campaign ledger.BudgetID) error
+	sendCart(ctx context.Context, c *cartCall) Reply
 }
 
-// cartCall is a HoldCart. Its response sets the revision and the amount of the payment that follows.
+// promotions describes two discounts that combine.
+type promotions struct {
+	// campaign takes 10 % off the goods for its shared code, once for each customer.
+	campaign ledger.BudgetID
+	code     string
+	// shipping pays for the shipping of each cart that has the tag.
+	shipping ledger.BudgetID
+	tag      string
+}
+
+// payloadTarget is a target whose codes can have their own discount.
+type payloadTarget interface {
+	// createTenthOff creates a shared code for 10 %, without a limit.
+	createTenthOff(ctx context.Context, budget ledger.BudgetID, text string) error
+}
+
+// cartCall is a PriceCart or a HoldCart.
 type cartCall struct {
 	request *cofferv1.HoldCartRequest
+	// payment is nil for a PriceCart. The response of a HoldCart sets its revision and its amount.
 	payment *ledger.OrderCommand
 	// due is the amount that the response must leave to pay, in minor units.
 	due int64
 }
 
-// accept takes a response. HoldCart succeeds even if it leaves out a code or a wallet, so only the price shows that.
+func (c *cartCall) holds() bool { return c.payment != nil }
+
+// accept takes a response. A cart succeeds even if it leaves out a code or a wallet, so only the price shows that.
 func (c *cartCall) accept(revision uint64, due int64) Reply {
 	if due != c.due {
 		return Reply{Code: ledger.CodeRefused, Err: fmt.Errorf("the cart leaves %d to pay instead of %d", due, c.due)}
 	}
 
-	c.payment.Revision, *c.payment.Amount = revision, due
+	if c.holds() {
+		c.payment.Revision, *c.payment.Amount = revision, due
+	}
 	return Reply{}
 }
 
@@ -42,11 +65,11 @@ func newHoldCart(cfg Config, round int) (workload, error) {
 }
 
 func (w holdCart) preload(ctx context.Context, t Target, _ func(done, total int)) error {
-	target, ok := t.(cartTarget)
+	target, ok := t.(payloadTarget)
 	if !ok {
 		return fmt.Errorf("workload %s does not run on the target %s (allowed: node, http, server)", w.cfg.Workload, w.cfg.Target)
 	}
-	return target.createTenthOff(ctx, w.specs[0].id, w.code(), 0)
+	return target.createTenthOff(ctx, w.specs[0].id, w.code())
 }
 
 func (w holdCart) task(i uint64) task {

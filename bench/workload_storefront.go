@@ -18,15 +18,15 @@ const (
 	storeCredit = 3000
 	// maxCustomers bounds the wallets that a run creates before its load.
 	maxCustomers = 1_000_000
-	// storefrontPauses is the number of gaps in the longest task: a first view, three reloads, a change and a payment.
-	storefrontPauses = 5
+	// storefrontPauses is the number of gaps in the longest task: five views, a hold and a payment.
+	storefrontPauses = 6
 	// expiryPatience is how long the check waits for the holds of abandoned carts to expire.
 	expiryPatience = 2 * time.Minute
 )
 
-// storefront is the checkout that the manual teaches: HoldCart whenever the cart is shown, and CommitOrder with the
-// revision and the amount of the last response. Each cart has a new customer, because the shared code is once per
-// customer, and HoldCart finds the wallet by the customer's ID.
+// storefront is the checkout that the manual teaches: PriceCart whenever the cart is shown, HoldCart when the shopper
+// goes to pay, and CommitOrder with the revision and the amount of that response. Each cart has a new customer, because
+// the shared code is once per customer, and the cart finds the wallet by the customer's ID.
 type storefront struct {
 	*checkout
 	// patience is expiryPatience, except in tests.
@@ -41,6 +41,7 @@ func newStorefront(cfg Config, round int) (workload, error) {
 	}
 
 	w := &checkout{baseWorkload: newBaseWorkload(cfg, round, 1, ledger.Policy{})}
+	w.addShipping()
 	for i := range uint64(customers) {
 		id := ledger.BudgetID{Tenant: tenant, Key: w.names.uuid("customer", i)}
 		w.wallets = append(w.wallets, budgetSpec{id: id, buckets: 1, funded: storeCredit, wallet: true})
@@ -77,40 +78,44 @@ func (w storefront) preload(ctx context.Context, t Target, _ func(done, total in
 	if !ok {
 		return fmt.Errorf("workload storefront does not run on the target %s (allowed: node, http, server, postgres)", w.cfg.Target)
 	}
-	return target.createTenthOff(ctx, w.specs[0].id, w.code(), 1)
+	if err := target.launch(ctx, w.promotions()); err != nil {
+		return err
+	}
+
+	// Other nodes learn of an automatic campaign within a second.
+	mayHaveOtherNodes := w.cfg.Nodes > 1 || w.cfg.Target == "server"
+	if mayHaveOtherNodes {
+		pause.For(ctx, time.Second)
+	}
+	return ctx.Err()
 }
 
-// task shows a cart, reloads it two or three times, and adds a pair of socks. Every second cart is abandoned.
+func (w storefront) promotions() promotions {
+	return promotions{campaign: w.specs[0].id, code: w.code(), shipping: *w.shipping, tag: w.names.prefix}
+}
+
+// task shows a cart, reloads it two or three times, and adds a pair of socks. Six shoppers in ten then go to pay, and five
+// of them do.
 func (w storefront) task(i uint64) task {
 	reloads := 2 + int(i/2%2)
-	abandoned := i%2 == 1
+	pays, givesUp := i%2 == 0, i%10 == 1
 	cart := w.cart(i)
 
-	t := task{cart.show("hold"), cart.show("reload")}
-
+	t := task{cart.view(), cart.view()}
 	cart.socks++
-	t = append(t, cart.show("revise"))
-	for range reloads - 1 {
-		t = append(t, cart.show("reload"))
+	for range reloads {
+		t = append(t, cart.view())
 	}
 
-	if abandoned {
-		return w.abandon(t)
+	switch {
+	case pays:
+		return append(t, cart.hold(), cart.pay(w.names.uuid("payment", i)))
+	case givesUp:
+		hold := cart.hold()
+		hold.cart.request.Ttl = durationpb.New(unpaidTTL)
+		hold.effects = nil // it expires within the run
+		return append(t, hold)
 	}
-	return append(t, cart.pay(w.names.uuid("payment", i)))
-}
-
-// abandon makes the holds of a task expire within the run, soon after its last call. The first call sets their end. The
-// others state a TTL that gains no time, so that they renew nothing, like the reloads of a cart with the default TTL.
-func (w storefront) abandon(t task) task {
-	for i := range t {
-		t[i].cart.request.Ttl = durationpb.New(time.Second)
-		t[i].effects = nil // nothing stays held
-	}
-
-	paused := time.Duration(len(t)-1) * w.cfg.Pause
-	t[0].cart.request.Ttl = durationpb.New(paused + unpaidTTL)
-
 	return t
 }
 
@@ -120,6 +125,7 @@ func (w storefront) cart(i uint64) *shownCart {
 
 	return &shownCart{
 		order:    w.order(w.names.uuid("order", i), customer, i),
+		tag:      w.promotions().tag,
 		customer: customer,
 		address:  fmt.Sprintf("10.%d.%d.%d", byte(i>>16), byte(i>>8), byte(i)),
 		shoes:    8000 + 10*w.rand(i).Int64N(400),
@@ -136,7 +142,13 @@ func (w storefront) check(ctx context.Context, t Target, tally *tally) ([]Check,
 	}
 
 	paidInFull := checkf("paid carts get their benefits", tally.short == 0, "%d commits spent less than their revision", tally.short)
-	return []Check{balances, paidInFull, w.checkSecondCart(ctx, t)}, nil
+	checks := []Check{balances, paidInFull, w.checkSecondCart(ctx, t)}
+
+	// A tenant can have only a few automatic campaigns, and each round launches its own.
+	if target, ok := t.(cartTarget); ok {
+		err = target.endSale(ctx, *w.shipping)
+	}
+	return checks, err
 }
 
 // awaitBalances compares what is spent and held with the responses, once the abandoned carts have expired.
@@ -164,20 +176,20 @@ func (w storefront) checkSecondCart(ctx context.Context, target Target) Check {
 		return checkf(name, false, "the target does not serve HoldCart")
 	}
 
-	// The customer has no wallet, so only the code can lower the price.
-	show := func(order string) *cartCall {
+	// The customer has no wallet, so only the code can lower the price of the goods.
+	hold := func(order string) *cartCall {
 		cart := w.cart(0)
 		cart.order.key.Order, cart.customer, cart.credit = w.names.prefix+order, w.names.prefix+"returning", 0
-		return cart.show("hold").cart
+		return cart.hold().cart
 	}
 
-	if r := t.holdCart(ctx, show("first")); r.Code != "" {
+	if r := t.sendCart(ctx, hold("first")); r.Code != "" {
 		return checkf(name, false, "a customer's first cart failed: %v", r.err())
 	}
 
-	second := show("second")
-	second.due = totalOf(second.request.GetLines())
-	if r := t.holdCart(ctx, second); r.Code != "" {
+	second := hold("second")
+	second.due = totalOf(second.request.GetLines()) - shippingCost
+	if r := t.sendCart(ctx, second); r.Code != "" {
 		return checkf(name, false, "a customer's second cart failed: %v", r.err())
 	}
 
@@ -187,6 +199,7 @@ func (w storefront) checkSecondCart(ctx context.Context, target Target) Check {
 // shownCart builds the steps of one shopper. Amounts are in minor units.
 type shownCart struct {
 	order             *checkoutOrder
+	tag               string
 	customer, address string
 	shoes             int64 // their price
 	socks             int64 // their quantity
@@ -195,30 +208,41 @@ type shownCart struct {
 	payment *ledger.OrderCommand
 }
 
-// show returns a HoldCart of the cart as it is now.
-func (c *shownCart) show(op string) step {
+// call returns the cart as it is now, and the discount of its code.
+func (c *shownCart) call() (call *cartCall, discount int64) {
 	lines := []*cofferv1.CartLine{
 		{LineId: "shoes", Quantity: 1, PriceMinor: new(c.shoes)},
 		{LineId: "hat", Quantity: 1, PriceMinor: new(int64(4000))},
 		{LineId: "socks", Quantity: c.socks, PriceMinor: new(2000 * c.socks)},
 	}
-	total := totalOf(lines)
-	discount := total / 10
+	goods := totalOf(lines)
+	discount = goods / 10
 
-	// The effects replace the earlier holds instead of stating the difference. A shopper whose reload is refused leaves,
-	// and the check then allows for those holds to expire.
-	released := c.order.release().effects
-	s := c.order.hold(op, discount, c.credit)
-	s.effects = append(released, effect{budget: c.order.budget, held: discount}, effect{budget: c.order.wallet, held: c.credit})
-
-	s.cart = &cartCall{payment: c.payment, due: total - discount - c.credit, request: &cofferv1.HoldCartRequest{
-		OrderId: c.order.key.Order, Currency: currency, Lines: lines,
+	request := &cofferv1.HoldCartRequest{
+		OrderId: c.order.key.Order, Currency: currency, Tags: []string{c.tag},
+		Lines:    append(lines, &cofferv1.CartLine{LineId: "post", Quantity: 1, PriceMinor: new(int64(shippingCost)), Shipping: true}),
 		Customer: c.customer, Address: c.address, Codes: []string{c.order.code}, UseWallet: true,
-	}}
+	}
+	return &cartCall{request: request, due: goods - discount - c.credit}, discount
+}
+
+// view returns a PriceCart of the cart as it is now.
+func (c *shownCart) view() step {
+	call, _ := c.call()
+	return step{op: "view", commands: []ledger.Command{{Key: c.order.key}}, cart: call}
+}
+
+// hold returns a HoldCart of the cart as it is now.
+func (c *shownCart) hold() step {
+	call, discount := c.call()
+	call.payment = c.payment
+
+	s := c.order.hold("hold", discount, c.credit)
+	s.cart = call
 	return s
 }
 
-// pay returns the commit of the revision that was shown last.
+// pay returns the commit of the revision that was held last.
 func (c *shownCart) pay(id string) step {
 	s := c.order.commit()
 	s.commands[0].ID, s.commands[0].Order = id, c.payment

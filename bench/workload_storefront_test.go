@@ -12,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/bench/pgserver"
 	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 func openStorefront(t *testing.T, target string) *Bench {
@@ -71,10 +72,10 @@ func TestStorefrontCalls(t *testing.T) {
 	}
 
 	for i, want := range []string{
-		"hold reload revise reload commit",
-		"hold:35s reload:1s revise:1s reload:1s",
-		"hold reload revise reload reload commit",
-		"hold:45s reload:1s revise:1s reload:1s reload:1s",
+		"view view view view hold commit",
+		"view view view view hold:5s",
+		"view view view view view hold commit",
+		"view view view view view",
 	} {
 		var calls []string
 		for _, s := range w.task(uint64(i)) {
@@ -94,8 +95,8 @@ func TestStorefrontHasACustomerForEachCart(t *testing.T) {
 	cfg.Tasks = 0
 	wantEqual(t, "at the rate max", cfg.customers(), float64(cfg.Budgets))
 
-	// Five pauses of 8 s and the minute of the run have 10,000 arrivals on average.
-	cfg.Rate, cfg.Pause = 100, 8*time.Second
+	// Six pauses of 5 s and a run of 70 s have 10,000 arrivals on average.
+	cfg.Rate, cfg.Pause, cfg.Duration = 100, 5*time.Second, 70*time.Second
 	wantEqual(t, "at a rate", cfg.customers(), 10_610)
 
 	cfg.Duration = maxDuration
@@ -118,7 +119,7 @@ func TestStorefrontOnEachTarget(t *testing.T) {
 			}
 
 			wantEqual(t, "served tasks", r.Demand.Served, 40)
-			for op, want := range map[string]uint64{"hold": 40, "reload": 100, "revise": 40, "commit": 20} {
+			for op, want := range map[string]uint64{"view": 180, "hold": 24, "commit": 20} {
 				wantEqual(t, "calls of "+op, r.Operations[op].Count, want)
 			}
 			wantBalances(t, b, w.wallets[0].id, 0, storeCredit)
@@ -140,31 +141,37 @@ func checkStorefrontRules(t *testing.T, b *Bench) {
 	cart := w.cart(0)
 	cart.shoes = 10_000
 
-	// 100.00 + 40.00 + 2 × 20.00, less a tenth and 30.00 of store credit.
-	wantEqual(t, "the first view", sendStep(t, b, cart.show("hold")).Code, "")
+	// 100.00 + 40.00 + 2 × 20.00, less a tenth and 30.00 of store credit. Shipping is free.
+	wantEqual(t, "the first view", sendStep(t, b, cart.view()).Code, "")
+	wantBalances(t, b, campaign, 0, 0)
+	wantEqual(t, "the hold", sendStep(t, b, cart.hold()).Code, "")
+	wantEqual(t, "a view of the held cart", sendStep(t, b, cart.view()).Code, "")
+	wantBalances(t, b, *w.shipping, shippingCost, 0)
 	wantEqual(t, "due", *cart.payment.Amount, 13_200)
 	first := cart.payment.Revision
 
-	wantEqual(t, "a reload", sendStep(t, b, cart.show("reload")).Code, "")
+	wantEqual(t, "a reload", sendStep(t, b, cart.hold()).Code, "")
 	wantEqual(t, "the revision after a reload", cart.payment.Revision, first)
 	wantBalances(t, b, campaign, 1800, 0)
 	wantBalances(t, b, wallet, storeCredit, 0)
 
 	cart.socks++
-	wantEqual(t, "a change", sendStep(t, b, cart.show("revise")).Code, "")
+	wantEqual(t, "a change", sendStep(t, b, cart.hold()).Code, "")
 	wantEqual(t, "due after the change", *cart.payment.Amount, 15_000)
 	wantEqual(t, "a change has a later revision", cart.payment.Revision > first, true)
 
 	wantEqual(t, "the payment", sendStep(t, b, cart.pay("p")), Reply{})
 	wantEqual(t, "the same payment", sendStep(t, b, cart.pay("p")), Reply{Replayed: true})
-	wantEqual(t, "a view of the paid cart", sendStep(t, b, cart.show("reload")).Code, ledger.OrderPaid)
+	wantEqual(t, "a hold of the paid cart", sendStep(t, b, cart.hold()).Code, ledger.OrderPaid)
 	wantBalances(t, b, campaign, 0, 2000)
 	wantBalances(t, b, wallet, 0, storeCredit)
 
 	// The customer has used the code and emptied the wallet.
 	again := w.cart(0)
 	again.order.key.Order, again.shoes = "again", 10_000
-	wantEqual(t, "a second cart", sendStep(t, b, again.show("hold")).err().Error(), "the cart leaves 18000 to pay instead of 13200")
+	for _, s := range []step{again.view(), again.hold()} {
+		wantEqual(t, "a second cart's "+s.op, sendStep(t, b, s).err().Error(), "the cart leaves 18000 to pay instead of 13200")
+	}
 }
 
 // careless changes the calls of a storefront on their way to the ledger.
@@ -180,18 +187,20 @@ func (c careless) Do(ctx context.Context, cmds []ledger.Command) []Reply {
 	return c.remote.Do(ctx, cmds)
 }
 
-func (c careless) holdCart(ctx context.Context, call *cartCall) Reply {
+func (c careless) sendCart(ctx context.Context, call *cartCall) Reply {
 	if c.dropsTTLs {
 		call.request.Ttl = nil
 	}
-	return c.remote.holdCart(ctx, call)
+	return c.remote.sendCart(ctx, call)
 }
 
-func (c careless) createTenthOff(ctx context.Context, budget ledger.BudgetID, text string, uses int64) error {
-	if c.dropsLimits {
-		uses = 0
+func (c careless) launch(ctx context.Context, p promotions) error {
+	if err := c.remote.launch(ctx, p); err != nil || !c.dropsLimits {
+		return err
 	}
-	return c.remote.createTenthOff(ctx, budget, text, uses)
+
+	_, err := c.client.UpdateBudget(ctx, &cofferv1.UpdateBudgetRequest{Budget: p.campaign.String(), IdempotencyKey: "drop", Limits: &cofferv1.BudgetLimits{}})
+	return err
 }
 
 // Each of these ledgers is consistent, so only the workload's checks can notice.
@@ -256,19 +265,20 @@ func TestPostgresCarts(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	wantEqual(t, "the first view writes", writes(cart.show("hold")), true)
+	wantEqual(t, "a view writes", writes(cart.view()), false)
+	wantEqual(t, "the first hold writes", writes(cart.hold()), true)
 
 	exec("UPDATE coffer_bench.shown_cart SET ends = now() + interval '1 hour'")
-	wantEqual(t, "a reload that gains no time writes", writes(cart.show("reload")), false)
+	wantEqual(t, "a reload that gains no time writes", writes(cart.hold()), false)
 
 	exec("UPDATE coffer_bench.shown_cart SET ends = now() + interval '13 min 59 s'")
-	wantEqual(t, "a reload that gains a minute writes", writes(cart.show("reload")), true)
-	wantEqual(t, "the next reload writes", writes(cart.show("reload")), false)
+	wantEqual(t, "a reload that gains a minute writes", writes(cart.hold()), true)
+	wantEqual(t, "the next reload writes", writes(cart.hold()), false)
 	wantEqual(t, "the revision", cart.payment.Revision, 1)
 
 	exec("UPDATE coffer_bench.shown_cart SET ends = now() - interval '1 s'")
 	exec("SELECT coffer_bench.lapse_carts(1)")
-	wantEqual(t, "a view of the expired cart", sendStep(t, b, cart.show("hold")).Code, "")
+	wantEqual(t, "a hold of the expired cart", sendStep(t, b, cart.hold()).Code, "")
 	wantBalances(t, b, cart.order.wallet, storeCredit, 0)
 	if _, err := b.Audit(t.Context()); err != nil {
 		t.Error(err)
