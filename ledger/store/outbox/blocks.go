@@ -60,7 +60,7 @@ func (s *Outbox) ReadPages(ctx context.Context, cursors []event.Position, limit 
 	unfenced := db.WithTerm(ctx, 0) // nothing is written, and the fence would cost a round trip
 	err = s.db.Transact(unfenced, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		window, bytesLeft := bundles.NewWindow(len(cursors), maxPageBlocks), db.BatchSize(ctx, maxBlockBytes)
-		pages, err = db.Gather(tx.Snapshot(), cursors, func(r kv.Reader, after event.Position) (BlockPage, error) {
+		pages, err = db.Gather(s.shareTrimPoints(tx.Snapshot()), cursors, func(r kv.Reader, after event.Position) (BlockPage, error) {
 			page := pageBuilder{limit: limit, until: until, bytesLeft: &bytesLeft}
 			err := s.fillPage(share{tx: tx, reader: r, bundles: window}, after, &page)
 			return page.BlockPage, err

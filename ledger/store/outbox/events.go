@@ -49,7 +49,10 @@ func New(d *db.DB, c *cases.Cases, source string) *Outbox {
 	if source == event.DefaultSource {
 		source = ""
 	}
-	return &Outbox{db: d, keys: &d.Keys, cases: c, source: source, reads: gatherer{snapshot: true}}
+
+	s := &Outbox{db: d, keys: &d.Keys, cases: c, source: source}
+	s.reads.readerOf = func(tx kv.Tx) kv.Reader { return s.shareTrimPoints(tx.Snapshot()) }
+	return s
 }
 
 // Now returns the ledger's current time.

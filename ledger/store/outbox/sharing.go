@@ -38,7 +38,8 @@ type share struct {
 
 // A gatherer forms groups from calls of one kind.
 type gatherer struct {
-	snapshot bool // whether their reads are snapshot reads
+	// readerOf returns the reader that the calls share. If it is nil, they read from the transaction.
+	readerOf func(kv.Tx) kv.Reader
 
 	mu   sync.Mutex
 	open *group
@@ -115,8 +116,8 @@ func (q *gatherer) seal(g *group) {
 func (q *gatherer) transact(ctx context.Context, d *db.DB, calls ...func(share) error) error {
 	return d.Run(ctx, func(tx kv.Tx, attempt kv.Attempt) error {
 		var r kv.Reader = tx
-		if q.snapshot {
-			r = tx.Snapshot()
+		if q.readerOf != nil {
+			r = q.readerOf(tx)
 		}
 
 		window := bundles.NewWindow(len(calls), MaxEventBlocks)

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"bytes"
 	"cmp"
 
 	"github.com/coffer-ledger/coffer/ledger/event"
@@ -13,7 +12,7 @@ import (
 // Unread reports, for each cursor, whether ReadBlocks would return blocks, a new position or an error. It checks all
 // cursors in one round of reads, so that callers can skip idle partitions cheaply.
 func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
-	r := tx.Snapshot()
+	r := s.shareTrimPoints(tx.Snapshot())
 	trimPointReads, pointerReads := make([]kv.Value, len(cursors)), make([]kv.Rows, len(cursors))
 	for i, at := range cursors {
 		trimPointReads[i] = r.Get(s.keys.Trimmed(at.Partition))
@@ -54,12 +53,12 @@ func (s *Outbox) Unread(tx kv.Tx, cursors []event.Position) ([]bool, error) {
 // cursors. If one is absent, Lagging returns the start of that partition, and sets missing. If one is damaged, it returns
 // the others with that error.
 func (s *Outbox) Lagging(tx kv.Tx, cursorKey func(partition uint64) schema.Key, partitions []uint64) (lagging []event.Position, missing bool, err error) {
-	rowOf := readPartitionRows(tx.Snapshot(), cursorKey)
+	r := sharePartitionRows(tx.Snapshot(), cursorKey)
 
 	var cursors []event.Position
 	var damage error
 	for _, p := range partitions {
-		at, err := s.keys.AwaitPosition(rowOf(p), p)
+		at, err := s.keys.AwaitPosition(r.Get(cursorKey(p)), p)
 		switch {
 		case schema.IsCorrupt(err):
 			damage = err
@@ -79,26 +78,4 @@ func (s *Outbox) Lagging(tx kv.Tx, cursorKey func(partition uint64) schema.Key, 
 		}
 	}
 	return lagging, missing, cmp.Or(err, damage)
-}
-
-// readPartitionRows issues one read for the adjacent rows of all partitions, and returns a function that selects one.
-func readPartitionRows(r kv.Reader, key func(partition uint64) schema.Key) func(partition uint64) kv.Value {
-	all := r.Range(kv.Range{Begin: key(0), End: key(schema.Partitions)}, kv.RangeOptions{})
-	return func(partition uint64) kv.Value { return rowInRange{all, key(partition)} }
-}
-
-// rowInRange is a point read that a range read answers.
-type rowInRange struct {
-	rows kv.Rows
-	key  []byte
-}
-
-func (v rowInRange) Wait() ([]byte, bool, error) {
-	rows, _, err := v.rows.Wait()
-	for _, row := range rows {
-		if bytes.Equal(row.Key, v.key) {
-			return row.Value, true, nil
-		}
-	}
-	return nil, false, err
 }
