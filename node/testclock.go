@@ -127,11 +127,6 @@ type lookahead struct{ *store.Store }
 // Now implements scan.Index.
 func (l lookahead) Now() time.Time { return l.Store.Now().Add(ledger.RenewalSpread) }
 
-// DueBlocks implements scan.Index.
-func (l lookahead) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, n int) ([]schema.DueBlock, error) {
-	return l.BlocksDueBy(ctx, l.Now(), slot, after, n)
-}
-
 // DropDue keeps the rows for the expiry scanner, because they may list something that is not yet due.
 func (lookahead) DropDue(context.Context, []schema.DueBlock) error { return nil }
 

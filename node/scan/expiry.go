@@ -21,10 +21,9 @@ type Executor interface {
 type Index interface {
 	// Now returns the time against which due times are compared.
 	Now() time.Time
-	// DueBlocks returns up to limit due rows of a slot (a shard of the index), oldest first. It starts after the given
-	// row or, if that is the zero value, at the beginning of the slot. Fewer than limit rows mean that there are no
-	// more.
-	DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error)
+	// BlocksDueBy returns, for each cursor, up to limit rows of its slot (a shard of the index) that are due by the given
+	// time, oldest first. Fewer than limit rows mean that the slot has no more.
+	BlocksDueBy(ctx context.Context, by time.Time, cursors []schema.DueCursor, limit int) ([][]schema.DueBlock, error)
 	// DropDue deletes rows, ignoring missing ones.
 	DropDue(ctx context.Context, blocks []schema.DueBlock) error
 	// OldestDue returns the earliest due time, or false if the index is empty.
@@ -49,6 +48,8 @@ type Expiry struct {
 	// lastCall is the duration of the last executor call. Unlike the store's round trip, it includes the time to sync a
 	// commit and to forward a command, which bound the scanner's rate too.
 	lastCall time.Duration
+	// behind is set if the current pass has read a row that is overdue by more than Config.CatchUpAfter.
+	behind bool
 
 	mu           sync.Mutex
 	oldest       time.Time // due time of the oldest row, as last read
@@ -137,13 +138,6 @@ func (e *Expiry) refreshOldest(ctx context.Context) error {
 
 // Ready returns an error if the scanner is running but has stalled.
 func (e *Expiry) Ready() error { return e.loop.ready() }
-
-// hasDueRows reports whether the oldest row is due, with one second of slack because the index stores whole seconds.
-func (e *Expiry) hasDueRows() bool {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return !e.oldest.IsZero() && e.idx.Now().Sub(e.oldest) > -time.Second
-}
 
 // overdue returns how long the oldest row has been due. e.mu must be held.
 func (e *Expiry) overdue() time.Duration {

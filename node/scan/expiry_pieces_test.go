@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // A bucket whose commits time out costs a pass only one batch and does not delay other buckets.
@@ -58,6 +59,26 @@ func TestEndInTheMiddleOfARow(t *testing.T) {
 		}
 		if s := e.Status(t.Context()); w.left() != 0 || s.Expired+s.Skipped != 256 || w.states["255"].State != ledger.StateExpired {
 			t.Errorf("status %+v, %d rows left", s, w.left())
+		}
+	})
+}
+
+func TestPassReadsAllSlotsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld()
+		for slot := range uint64(schema.ExpirySlots) {
+			w.hold(slot, time.Now(), fmt.Sprint("o", slot))
+		}
+
+		e := w.expiry(t, DefaultConfig())
+		if err := e.Pass(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if w.reads != 1 {
+			t.Errorf("%d reads of the index, want 1", w.reads)
+		}
+		if expired := e.Status(t.Context()).Expired; expired != schema.ExpirySlots {
+			t.Errorf("%d holds have expired, want %d", expired, schema.ExpirySlots)
 		}
 	})
 }

@@ -30,9 +30,10 @@ type fakeLedger struct {
 	sent     map[string]int
 	maxBatch int // size of the largest DoAll call
 	calls    int
+	reads    int // calls of BlocksDueBy
 	broken   error
 	order    map[rowID]int // insertion order of all rows, from 1
-	stuck    chan struct{} // blocks DueBlocks while not nil
+	stuck    chan struct{} // blocks BlocksDueBy while not nil
 	panics   []string      // orders whose command panics
 }
 
@@ -67,7 +68,7 @@ func idOf(b schema.DueBlock) rowID {
 
 func (*fakeLedger) Now() time.Time { return time.Now() }
 
-func (w *fakeLedger) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error) {
+func (w *fakeLedger) BlocksDueBy(ctx context.Context, by time.Time, cursors []schema.DueCursor, limit int) ([][]schema.DueBlock, error) {
 	w.mu.Lock()
 	stuck := w.stuck
 	w.mu.Unlock()
@@ -80,10 +81,13 @@ func (w *fakeLedger) DueBlocks(ctx context.Context, slot uint64, after schema.Du
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	var out []schema.DueBlock
-	for _, b := range w.rows[slot] {
-		if !b.Due.After(time.Now()) && len(out) < limit && w.order[idOf(b)] > w.order[idOf(after)] {
-			out = append(out, b)
+	w.reads++
+	out := make([][]schema.DueBlock, len(cursors))
+	for i, c := range cursors {
+		for _, b := range w.rows[c.Slot] {
+			if !b.Due.After(by) && len(out[i]) < limit && w.order[idOf(b)] > w.order[idOf(c.After)] {
+				out[i] = append(out[i], b)
+			}
 		}
 	}
 	return out, w.broken

@@ -247,9 +247,7 @@ func (e *Expiry) countExtended(ctx context.Context, b schema.DueBlock, notDue []
 
 // rate returns the current limit on expiries per second.
 func (e *Expiry) rate() int {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.overdue() > e.cfg.CatchUpAfter {
+	if e.behind {
 		return e.cfg.CatchUpRate
 	}
 	return e.cfg.Rate

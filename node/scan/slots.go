@@ -5,13 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 const (
-	// maxReads is the number of concurrent transactions in which the expiry scanner reads.
+	// maxReads is the number of concurrent transactions in which the expiry scanner checks its rows.
 	maxReads = 32
 	// minPageRows is the number of rows that a slot may read even if it shares PageRows with many others.
 	minPageRows = 8
@@ -43,11 +44,7 @@ type dueRow struct {
 // due rows, and expires the rows of all slots together, so its round trips do not depend on the number of slots. more
 // reports whether due rows may remain.
 func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
-	// Usually nothing is due, and reading the oldest row is enough to find that out. If that read fails, scan the slots
-	// anyway: one corrupt row must not block the others.
-	if err := e.refreshOldest(ctx); err == nil && !e.hasDueRows() {
-		return false, nil
-	}
+	e.behind = false
 	var slots []uint64
 	for i := range uint64(schema.ExpirySlots) {
 		slots = append(slots, (e.next+i)%schema.ExpirySlots)
@@ -76,7 +73,7 @@ func (e *Expiry) pass(ctx context.Context) (more bool, err error) {
 	return len(slots) > 0, err
 }
 
-// readPages reads the next due rows of each slot.
+// readPages reads the next due rows of each slot, in one transaction unless that fails. The pages hold the errors.
 func (e *Expiry) readPages(ctx context.Context, slots []uint64) []*slotPage {
 	share := max(e.cfg.PageRows/len(slots), minPageRows)
 	limit := db.BatchSize(ctx, min(share, e.cfg.PageRows))
@@ -84,16 +81,36 @@ func (e *Expiry) readPages(ctx context.Context, slots []uint64) []*slotPage {
 	for i, slot := range slots {
 		pages[i] = &slotPage{slot: slot}
 	}
-	_ = db.Overlap(ctx, len(pages), maxReads, func(i int) error { // the pages hold the errors
-		p := pages[i]
-		p.err = db.Safely(func() (err error) {
-			p.rows, err = e.idx.DueBlocks(ctx, p.slot, e.cursors[p.slot].after, limit)
-			return err
-		})
-		p.untried, p.last = len(p.rows), len(p.rows) < limit
-		return nil
+
+	now := e.idx.Now()
+	_ = db.Together(ctx, pages, func(pages []*slotPage) error {
+		err := db.Safely(func() error { return e.fillPages(ctx, now, pages, limit) })
+		for _, p := range pages {
+			p.err = err
+		}
+		return err
 	})
+
+	isLate := func(p *slotPage) bool { return len(p.rows) > 0 && now.Sub(p.rows[0].Due) > e.cfg.CatchUpAfter }
+	e.behind = e.behind || slices.ContainsFunc(pages, isLate)
 	return pages
+}
+
+func (e *Expiry) fillPages(ctx context.Context, now time.Time, pages []*slotPage, limit int) error {
+	cursors := make([]schema.DueCursor, len(pages))
+	for i, p := range pages {
+		cursors[i] = schema.DueCursor{Slot: p.slot, After: e.cursors[p.slot].after}
+	}
+
+	bySlot, err := e.idx.BlocksDueBy(ctx, now, cursors, limit)
+	if err != nil {
+		return err
+	}
+	for i, p := range pages {
+		p.rows = bySlot[i]
+		p.untried, p.last = len(p.rows), len(p.rows) < limit
+	}
+	return nil
 }
 
 // expirePages expires the rows of pages in groups, until it has processed limit reservations, and returns their number.

@@ -354,6 +354,13 @@ type DueBlock struct {
 	Key []byte // the row's own key in the store
 }
 
+// DueCursor is a position in a slot of the expiry index.
+type DueCursor struct {
+	Slot uint64
+	// After is the last row that was read, or zero for the beginning of the slot.
+	After DueBlock
+}
+
 // DecodeDue decodes a row of the expiry index.
 func (s *Keys) DecodeDue(k, v []byte) (DueBlock, error) {
 	b := DueBlock{Key: append([]byte(nil), k...)}

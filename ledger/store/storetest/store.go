@@ -283,3 +283,12 @@ func (s *Store) AllEntries(id ledger.BudgetID) (all []views.Entry) {
 		}
 	}
 }
+
+// DueBlocks returns up to limit of the due rows that follow a row in one slot of the expiry index.
+func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, limit int) ([]schema.DueBlock, error) {
+	bySlot, err := s.BlocksDueBy(ctx, s.Now(), []schema.DueCursor{{Slot: slot, After: after}}, limit)
+	if err != nil {
+		return nil, err
+	}
+	return bySlot[0], nil
+}

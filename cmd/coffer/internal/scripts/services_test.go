@@ -187,10 +187,6 @@ type lookahead struct{ *store.Store }
 
 func (l lookahead) Now() time.Time { return l.Store.Now().Add(ledger.RenewalSpread) }
 
-func (l lookahead) DueBlocks(ctx context.Context, slot uint64, after schema.DueBlock, n int) ([]schema.DueBlock, error) {
-	return l.BlocksDueBy(ctx, l.Now(), slot, after, n)
-}
-
 func (lookahead) DropDue(context.Context, []schema.DueBlock) error { return nil }
 
 // reconcile does what a server does in the background: it evaluates open facts again, and reconciles the orders.
