@@ -81,7 +81,7 @@ var settingDocs = map[string]string{
 
 	"relay.lease":            "Time without a heartbeat before other relays take over a relay's partitions (duration).",
 	"relay.poll":             "Polling interval for new events and sink changes that no watch reports (duration).",
-	"relay.watch":            "Use store watches to detect new events immediately.",
+	"relay.watch":            "Use store watches to detect the events of a quiet store immediately.",
 	"relay.batch":            "Maximum events in flight per partition and sink (events).",
 	"relay.deliver_timeout":  "Timeout for delivering one event (duration).",
 	"relay.tries":            "Rejections of an event before it and later events with its key are parked (attempts).",

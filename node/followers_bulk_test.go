@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/event"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/lists"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -153,4 +155,153 @@ func TestFollowersShareACommitButNotALostLease(t *testing.T) {
 			s.want("deliveries of another partition", int(c.Delivered), 2)
 		}
 	})
+}
+
+// trickle holds n charges, each in a batch of its own, at 50 a second.
+func (s *flashSale) trickle(first, n int) {
+	for i := range n {
+		s.meterCalls(ledger.OpHold, first+i, 1)
+		time.Sleep(20 * time.Millisecond)
+	}
+}
+
+func (s *flashSale) signals() int {
+	heads, err := s.store.Outbox.ReadHeads(s.Context(), []uint64{0})
+	s.check(err)
+	return int(heads.Signal)
+}
+
+// listedCharges counts the charges of trickle that the order index has.
+func (s *flashSale) listedCharges() (n int) {
+	for i := range s.wallets {
+		page, err := s.store.Lists.List(s.Context(), lists.Query{Budget: walletBucket(i).Budget}, db.Page{Size: 100})
+		s.check(err)
+		n += len(page.Found)
+	}
+	return n
+}
+
+// Most commits of a busy node have no signal, and the last of a burst has no successor either.
+func TestFollowersDeliverWithinATickOnABusyCluster(t *testing.T) {
+	long.Test(t)
+	onFlashSale(t, 50, func(s *flashSale) {
+		s.cfg.Relay.Poll = time.Minute
+		s.startCluster()
+
+		earlier, held := s.distinctEvents(), 0
+		for _, burst := range []int{10, 20, 33, 100, 7} {
+			s.trickle(held, burst)
+			held += burst
+
+			time.Sleep(400 * time.Millisecond)
+			s.want(fmt.Sprint("events after a burst of ", burst), s.distinctEvents()-earlier, held)
+		}
+	})
+}
+
+func TestFollowersNeedFewSignalsAfterTheRaise(t *testing.T) {
+	long.Test(t)
+	onFlashSaleAt(t, schema.OldestFormat, 50, func(s *flashSale) {
+		s.cfg.Cluster.MaxFormat = schema.OldestFormat
+		s.startNode("old")
+		s.cfg.Cluster.MaxFormat = 0
+		s.startCluster()
+
+		earlier, held := s.distinctEvents(), 0
+		signalsOf := func(calls int) int {
+			before := s.signals()
+			s.trickle(held, calls)
+			held += calls
+			return s.signals() - before
+		}
+
+		s.want("signals for the nodes of the last release", signalsOf(100), 100)
+
+		s.nodes[0].stop()
+		for s.till.ledger.DB().KnownFormat() < schema.Format10 && held < 5000 {
+			signalsOf(10)
+		}
+		signalsOf(50)
+		s.want("signals in two seconds after the raise", signalsOf(100), 4)
+
+		s.settle()
+		s.want("distinct events", s.distinctEvents()-earlier, held)
+		s.want("listed charges", s.listedCharges(), held)
+		s.store.Audit()
+	})
+}
+
+// The signal is only a hint. The last release does not write it for a narrow batch, and a restore sets it back.
+func TestFollowersMissNothingWithoutTheSignal(t *testing.T) {
+	long.Test(t)
+	onFlashSale(t, 50, func(s *flashSale) {
+		s.startCluster()
+		earlier := s.distinctEvents()
+
+		_, silent := s.assemble("silent", unsignaled{s.engine})
+		defer silent.exec.Drain(context.Background())
+		s.till = silent
+
+		before := s.signals()
+		for i := range 3 {
+			s.meterCalls(ledger.OpHold, i, 1)
+			time.Sleep(s.cfg.Relay.Poll)
+			synctest.Wait()
+			s.want("events after a poll", s.distinctEvents()-earlier, i+1)
+
+			time.Sleep(7 * time.Second)
+		}
+		s.want("signals", s.signals(), before)
+	})
+}
+
+// unsignaled drops atomic additions. The hold of a charge adds only to the signal.
+type unsignaled struct{ kv.Store }
+
+func (s unsignaled) Begin(ctx context.Context) (kv.Tx, error) {
+	tx, err := s.Store.Begin(ctx)
+	return unsignaledTx{tx}, err
+}
+
+type unsignaledTx struct{ kv.Tx }
+
+func (unsignaledTx) Add(_, _ []byte) {}
+
+// A node dies, or the store gets a new incarnation, while events wait for a tick and cursors for their save.
+func TestFollowersSkipNothingBetweenTicks(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	kill := func(victim int) func(*flashSale) {
+		return func(s *flashSale) {
+			s.nodes[victim].kill()
+			s.nodes[victim].stop()
+		}
+	}
+
+	for name, disturb := range map[string]func(*flashSale){
+		"kill":             kill(0),
+		"change of leader": kill(2),
+		"restore": func(s *flashSale) {
+			_, _, err := s.store.Cluster.NextIncarnation(s.Context())
+			s.check(err)
+			_, err = s.store.Cluster.GoLive(s.Context())
+			s.check(err)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onFlashSale(t, 50, func(s *flashSale) {
+				s.startCluster()
+				earlier := s.distinctEvents()
+
+				s.trickle(0, 115)
+				disturb(s)
+				s.trickle(115, 85)
+				s.settle()
+
+				s.want("distinct events", s.distinctEvents()-earlier, 200)
+				s.want("listed charges", s.listedCharges(), 200)
+				s.store.Audit()
+			})
+		})
+	}
 }

@@ -48,7 +48,22 @@ func TestFollowersCostOfAnIdleSecond(t *testing.T) {
 		m := s.startMetered()
 
 		time.Sleep(seconds * time.Second)
-		m.expect(s.T, seconds, storeCost{"transactions": 28, "commits": 6, "reads": 270})
+		m.expect(s.T, seconds, storeCost{"transactions": 27, "commits": 6, "reads": 175})
+	})
+}
+
+// Each batch has one call, as on a cluster that serves single shoppers. The counts include the relay.
+func TestFollowersCostOfATrickle(t *testing.T) {
+	long.Test(t)
+	onFlashSale(t, 500, func(s *flashSale) {
+		const calls = 1000
+		m := s.startMetered()
+		earlier := s.distinctEvents()
+
+		s.trickle(0, calls)
+		time.Sleep(time.Second)
+		m.expect(s.T, calls, storeCost{"transactions": 1.25, "commits": 0.32, "reads": 19})
+		s.want("distinct events", s.distinctEvents()-earlier, calls)
 	})
 }
 
@@ -71,7 +86,7 @@ func TestFollowersCostOfATask(t *testing.T) {
 				time.Sleep(tick)
 			},
 			entries: 2,
-			limits:  storeCost{"transactions": 0.3, "commits": 0.06, "reads": 11, "writes": 5.3},
+			limits:  storeCost{"transactions": 0.27, "commits": 0.05, "reads": 10.5, "writes": 5.3},
 		},
 		"checkout": {
 			run: func(s *flashSale, _ int) {
@@ -79,7 +94,7 @@ func TestFollowersCostOfATask(t *testing.T) {
 				time.Sleep(2 * tick)
 			},
 			entries: 4,
-			limits:  storeCost{"transactions": 0.35, "commits": 0.065, "reads": 14.5, "writes": 7.3},
+			limits:  storeCost{"transactions": 0.32, "commits": 0.055, "reads": 13.2, "writes": 7.3},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -46,12 +46,17 @@ type flashSale struct {
 }
 
 func onFlashSale(t *testing.T, wallets int, run func(*flashSale)) {
+	onFlashSaleAt(t, schema.MaxFormat, wallets, run)
+}
+
+// onFlashSaleAt begins with a store of the given format.
+func onFlashSaleAt(t *testing.T, format uint64, wallets int, run func(*flashSale)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		counter := kvtest.Counting(testengine.Embedded(t, vfs.NewMem(), nil))
 		s := &flashSale{T: t, cfg: DefaultConfig(), engine: counter, counts: counter.Counts, wallets: wallets, events: map[event.Position]bool{}}
 		s.cfg.Reconcile.Grace = 5 * time.Second
-		s.store = storetest.Open(t, counter, store.Options{Now: time.Now})
+		s.store = storetest.Open(t, counter, store.Options{Now: time.Now, MaxFormat: format})
 
 		_, s.till = s.assemble("till", counter)
 		defer s.till.exec.Drain(context.Background())
@@ -114,17 +119,21 @@ func (s *flashSale) createSink() {
 func (s *flashSale) startCluster() {
 	s.createSink()
 	for i := range 3 {
-		o := &trioNode{id: fmt.Sprint("n", i), wire: &peerLink{}, store: &killableStore{Store: s.engine}}
-		n, p := s.assemble(o.id, o.store)
-		o.parts = p
-		o.running = start(s.T, n, func(ctx context.Context) error {
-			return n.serve(ctx, &silentListener{closed: make(chan struct{})}, p)
-		})
-
-		s.nodes = append(s.nodes, o)
-		time.Sleep(time.Second)
+		s.startNode(fmt.Sprint("n", i))
 	}
 	s.settle()
+}
+
+func (s *flashSale) startNode(id string) {
+	o := &trioNode{id: id, wire: &peerLink{}, store: &killableStore{Store: s.engine}}
+	n, p := s.assemble(o.id, o.store)
+	o.parts = p
+	o.running = start(s.T, n, func(ctx context.Context) error {
+		return n.serve(ctx, &silentListener{closed: make(chan struct{})}, p)
+	})
+
+	s.nodes = append(s.nodes, o)
+	time.Sleep(time.Second)
 }
 
 // settle waits for a change of the leader, and then for a pass of every follower.

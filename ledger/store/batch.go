@@ -228,6 +228,11 @@ func (b *batch) flush() (writes attemptWrites) {
 	milestones := b.rows.Milestones()
 	b.usage.FlushAlerts(&milestones)
 	milestones.Put(b.s.keys, b.tx, b.incarnation, len(writes.blocks), b.now)
+
+	hasEvents := len(writes.blocks) > 0 || !milestones.IsEmpty()
+	if hasEvents {
+		b.s.db.Signal(b.tx)
+	}
 	return writes
 }
 

@@ -5,7 +5,7 @@
 //	load     read the budget, the buckets and one row per command, concurrently
 //	decide   call the pure function ledger.Decide for each command in turn
 //	overlay  apply each decision in memory, where the next command sees it
-//	flush    write rows, buckets, blocks, outbox pointers, signals and expiry rows
+//	flush    write rows, buckets, blocks, outbox pointers, expiry rows and the signal
 //
 // Apply is the only way to change a balance. ApplyShared is Apply for unrelated budgets, and may leave commands out. Preview
 // takes the same steps but aborts instead of flushing.
@@ -103,13 +103,14 @@
 //     commit and duplicate would then need a second, dependent read.
 //   - Code batches slow down beside commands. Their random keys cause compactions, which occupy a processor and the
 //     disk.
-//   - Each bucket writes its own block, balances, outbox pointer, signal and expiry row. That lets buckets commit on
+//   - Each bucket writes its own block, balances, outbox pointer and expiry row. That lets buckets commit on
 //     different nodes, but makes extra buckets a cost on one node.
 //
 // # Events
 //
 // Ledger blocks double as the outbox: entries contain all event data, and pointers list the blocks in commit order.
-// An event therefore exists if and only if its transition committed.
+// An event therefore exists if and only if its transition committed. Readers find new events at the outbox's heads. The
+// signal only makes them look sooner, so a busy process seldom writes it ([db.DB.Signal]).
 //
 // # Expiry
 //

@@ -16,7 +16,7 @@ type Config struct {
 	Lease time.Duration `yaml:"lease"`
 	// Poll is the polling interval for changes that no watch reports.
 	Poll time.Duration `yaml:"poll"`
-	// Watch enables store watches, which detect new events immediately.
+	// Watch enables store watches, which detect the events of a quiet store immediately.
 	Watch bool `yaml:"watch"`
 	// Batch limits the events in flight per partition and sink.
 	Batch int `yaml:"batch"`
@@ -93,12 +93,10 @@ const (
 	// partition.
 	maxWindow = 4096
 	maxEvents = 1 << 16
-	// deliveredSaveInterval is how often the cursor is written during deliveries, so that many share one transaction.
-	deliveredSaveInterval = 500 * time.Millisecond
-	// saveInterval applies instead if an event must be parked or the sink's status has changed.
-	// idleSaveInterval applies while the cursor moves only past events that the sink's filter excludes.
-	saveInterval     = 50 * time.Millisecond
-	idleSaveInterval = time.Second
+	// saveInterval is how often a cursor that moves is written, so that many deliveries share one transaction.
+	saveInterval = time.Second
+	// urgentSaveInterval applies instead if an event must be parked or the sink's status has changed.
+	urgentSaveInterval = 50 * time.Millisecond
 	// errorSaveInterval is how often a sink's error status is saved if only the message has changed.
 	errorSaveInterval = 10 * time.Second
 	// syncInterval is the minimum time between checks for operator changes, such as a rewind or a retry request.

@@ -42,10 +42,10 @@
 //
 // # Cost
 //
-// Without a running sink, the relay watches and polls one key, and holds no lease. Otherwise it also keeps a watch on each
-// idle partition, regardless of the number of sinks, and polls all keys in one transaction. A cursor is saved after
-// Config.Batch deliveries or 500 ms. While many partitions change together, their pumps wake and save at the same ticks, and
-// share those transactions (outbox.WithSharing).
+// Without a running sink, the relay watches and polls one key, and holds no lease. Otherwise its [Signals] also watch the
+// signal of events, and read the heads of all its partitions in one transaction, regardless of the number of sinks. On a quiet
+// store, each commit wakes its pumps at once. On a busy one, they wake at ticks of 400 ms, and share their transactions
+// (outbox.WithSharing). A cursor is saved after Config.Batch deliveries or a second.
 //
 // After a crash, all events beyond the stored cursor are delivered again: those delivered since it was saved, and those
 // delivered while an earlier event was still in flight. The sink's limits bound the events in flight; maxWindow and

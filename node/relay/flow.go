@@ -82,7 +82,7 @@ func (f *flow) read(ctx context.Context) error {
 	if f.sink.full() {
 		blocks = 1
 	}
-	if f.r.signals.state(f.partition).busy { // so other pumps read now too
+	if f.r.signals.busy.Load() { // so other pumps read now too
 		ctx = outbox.WithSharing(ctx)
 	}
 	page, err := f.r.st.ReadEvents(ctx, f.readPos, &f.sink.Filter, blocks)

@@ -305,11 +305,11 @@ type killableStore struct {
 
 var errKilled = errors.New("the process was killed")
 
-func (m *killableStore) ReadSignals(ctx context.Context, signals []uint64) ([]uint64, error) {
+func (m *killableStore) ReadHeads(ctx context.Context, partitions []uint64) (outbox.Heads, error) {
 	if m.dead.Load() {
-		return nil, errKilled
+		return outbox.Heads{}, errKilled
 	}
-	return m.Store.ReadSignals(ctx, signals)
+	return m.Store.ReadHeads(ctx, partitions)
 }
 
 func (m *killableStore) BeatRelay(ctx context.Context, b outbox.RelayBeat) ([]schema.RelayLease, error) {

@@ -118,7 +118,7 @@ func TestFailingSinkRests(t *testing.T) {
 				s, end := w.openShop()
 				_, stop := w.run(DefaultConfig(), w.st.Outbox, "n1")
 				w.pace("early", 100)
-				time.Sleep(2 * maxRest) // a success after the first failure would rightly park its key
+				time.Sleep(2 * tick) // a success after the first failure would rightly park its key
 				s.failOn("", f.handle, f.instead)
 				w.pace("late", 300)
 				time.Sleep(2 * time.Minute)

@@ -9,22 +9,18 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 )
 
-// saveAfter reports whether the cursor must be saved, and how long after the previous save. The delay is short if
-// events were delivered, because they would be delivered again after a crash. It is longer if the cursor has only
-// passed events that the sink's filter excludes, because reading those again is harmless.
+// saveAfter reports whether the cursor must be saved, and how long after the previous save.
 func (f *flow) saveAfter() (after time.Duration, needed bool) {
 	blockedReason := f.blockedReason()
 	switch {
 	case f.unsaved >= f.r.cfg.Batch:
 		return 0, true
 	case f.headMustPark() && f.parkCapacity() > 0, (blockedReason == "") != (f.cursor.Trouble == ""):
-		return saveInterval, true
-	case f.unsaved > 0:
-		return nextTick(f.saved, deliveredSaveInterval).Sub(f.saved), true
+		return urgentSaveInterval, true
+	case f.unsaved > 0, f.donePos != f.cursor.At:
+		return nextTick(f.saved, saveInterval).Sub(f.saved), true
 	case f.headMustPark():
-		return idleSaveInterval, true
-	case f.donePos != f.cursor.At:
-		return nextTick(f.saved, idleSaveInterval).Sub(f.saved), true
+		return saveInterval, true
 	case blockedReason != f.cursor.Trouble:
 		return errorSaveInterval, true
 	default:
@@ -76,7 +72,7 @@ func (f *flow) save(ctx context.Context, now time.Time) error {
 		f.saved = now
 		return nil
 	}
-	if after > 0 && f.r.signals.state(f.partition).busy { // so other pumps save at the same tick
+	if after > 0 && f.r.signals.busy.Load() { // so other pumps save at the same tick
 		ctx = outbox.WithSharing(ctx)
 	}
 	err := f.advance(ctx, a)

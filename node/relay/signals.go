@@ -2,74 +2,74 @@ package relay
 
 import (
 	"context"
-	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/pause"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 const (
+	// tick is the time between looks at an active outbox, and so the longest wait of an event.
+	tick = 400 * time.Millisecond
+	// activeFor is how long the outbox counts as active after a change. A busy writer's next events have no signal.
+	activeFor = 2 * db.SignalInterval
+	// busyStreak is the number of changes that an active outbox gets looks of their own for. It is then busy, and its events
+	// wait for the ticks, where they share transactions.
+	busyStreak = 16
 	// maxIdlePolls is the number of polls after which waiters are woken anyway. Those that have left do not wait again.
 	maxIdlePolls = 30
-	// watchLifetime is how long a watch can outlast its waiters.
-	watchLifetime = 5 * time.Minute
 )
 
-// Each wakeup costs transactions, and one batch of checkouts writes to most partitions. So after a wakeup, a
-// partition rests for up to restPerPartition for each other one that has changed within maxRest, and at most that long.
-const (
-	restPerPartition = 50 * time.Millisecond
-	maxRest          = 200 * time.Millisecond
-)
-
-// SignalSource has the signals of the outbox, which are numbers that change with each write. *outbox.Outbox implements it.
+// SignalSource tells when the outbox or the sinks have changed. *outbox.Outbox implements it.
 type SignalSource interface {
-	// ReadSignals reads signals in one transaction.
-	ReadSignals(ctx context.Context, signals []uint64) ([]uint64, error)
-	// WatchSignal sets a watch, calls onSet, and blocks until the signal may have changed.
-	WatchSignal(ctx context.Context, signal uint64, onSet func()) error
+	// ReadHeads reads the heads of the sinks and of some partitions, in one transaction.
+	ReadHeads(ctx context.Context, partitions []uint64) (outbox.Heads, error)
+	// WatchEvents and WatchSinks set a watch on the signal of events, and on the head of the sinks.
+	WatchEvents(ctx context.Context) (kv.Watch, error)
+	WatchSinks(ctx context.Context) (kv.Watch, error)
 }
 
-// Signals wakes a node's event consumers. It keeps a watch on each quiet partition that has a waiter, and polls all of
-// them in one transaction. It is idle while there are no waiters.
+// Signals wakes a node's event consumers. It looks at all of their partitions in one transaction: when a watch fires, at each
+// tick while the outbox is active, and otherwise at each poll. It reads nothing while there are no waiters.
 type Signals struct {
 	source SignalSource
 	poll   time.Duration
 	watch  bool
-	wakeup chan struct{}  // makes Run look for signals to read
-	tasks  sync.WaitGroup // reads and watches
+	// subscribed makes Run look at a topic that is newly wanted.
+	subscribed chan struct{}
+	// busy is set while consumers are woken only at ticks, and thus together.
+	busy atomic.Bool
 
-	mu      sync.Mutex
-	signals [outbox.SignalOfSinks + 1]signal
+	mu     sync.Mutex
+	topics [sinksTopic + 1]topic
+	heads  outbox.Heads // as last read
 }
 
-// signal is what a node knows of one of the outbox's signals.
-type signal struct {
+// sinksTopic is the topic of changes to sinks. The others are the partitions.
+const sinksTopic = schema.Partitions
+
+type topic struct {
 	waiters chan struct{} // closed to wake waiters; nil if there are none
-	value   uint64
-	// stale is set if the stored value may differ.
-	stale            bool
-	reading, watched bool
-
-	changed, restsUntil time.Time
-	// busy is set if the last change came together with others, and soon after still others.
-	busy bool
+	// wanted stays set between two waits of a consumer.
+	wanted bool
 }
 
-func (g *signal) wakeWaiters() {
-	if g.waiters != nil {
-		close(g.waiters)
-		g.waiters = nil
+func (t *topic) wake() {
+	if t.waiters != nil {
+		close(t.waiters)
+		t.waiters = nil
 	}
 }
 
-// NewSignals returns Signals that check for new events once per pollInterval. If watch is set, they also use store
-// watches.
+// NewSignals returns Signals that check for new events at least once per pollInterval. If watch is set, they also use
+// store watches.
 func NewSignals(source SignalSource, pollInterval time.Duration, watch bool) *Signals {
-	return &Signals{source: source, poll: pollInterval, watch: watch, wakeup: make(chan struct{}, 1)}
+	return &Signals{source: source, poll: pollInterval, watch: watch, subscribed: make(chan struct{}, 1)}
 }
 
 // Wait returns a channel that is closed when a partition may have new events. Call it before reading, so that no
@@ -78,139 +78,67 @@ func (s *Signals) Wait(partition uint64) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	g := &s.signals[partition]
-	if g.waiters == nil {
-		covered := g.watched && s.signals[outbox.SignalToAll].watched
-		g.stale = g.stale || !covered
-		g.waiters = make(chan struct{})
-		s.wake()
+	t := &s.topics[partition]
+	if t.waiters == nil {
+		t.waiters = make(chan struct{})
 	}
-	return g.waiters
-}
-
-func (s *Signals) wake() {
-	select {
-	case s.wakeup <- struct{}{}:
-	default:
+	if !t.wanted {
+		t.wanted = true
+		select {
+		case s.subscribed <- struct{}{}:
+		default:
+		}
 	}
+	return t.waiters
 }
 
-func (s *Signals) state(id uint64) signal {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.signals[id]
-}
-
-// Run watches the partitions until ctx is done.
+// Run wakes the waiters until ctx is done.
 func (s *Signals) Run(ctx context.Context) error {
-	defer s.tasks.Wait()
-	poll := time.NewTimer(s.poll)
-	defer poll.Stop()
+	events, sinks := watcher{set: s.source.WatchEvents}, watcher{set: s.source.WatchSinks}
+	defer events.cancel()
+	defer sinks.cancel()
 
-	for polls := 0; ; {
+	var recent activity
+	for renewed := time.Now(); ctx.Err() == nil; {
+		if time.Since(renewed) >= maxIdlePolls*s.poll {
+			s.renewTopics()
+			renewed = time.Now()
+		}
+
+		partitions, anyWanted := s.wanted()
+		active := recent.isActive()
+		s.busy.Store(active && recent.streak >= busyStreak)
+
+		// A watch misses what came before it, so the look follows it.
+		if s.watch && anyWanted {
+			sinks.ensure(ctx)
+		}
+		if s.watch && len(partitions) > 0 && !s.busy.Load() {
+			events.ensure(ctx)
+		}
+		if anyWanted && s.look(ctx, partitions) {
+			recent.addChange()
+			active = true
+		}
+
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-s.wakeup:
-		case <-poll.C:
-			polls++
-			s.startPoll(polls%maxIdlePolls == 0)
-			poll.Reset(s.poll)
-		}
-
-		// A read does not wait for an earlier one, which would delay its events.
-		if due := s.takeDue(); len(due) > 0 {
-			s.tasks.Go(func() { s.read(ctx, due) })
+		case <-s.subscribed:
+		case <-events.fired():
+			events.cancel()
+		case <-sinks.fired():
+			sinks.cancel()
+		case <-time.After(s.untilNextLook(active)):
 		}
 	}
+	return nil
 }
 
-func (s *Signals) startPoll(wakeAll bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for id := range s.signals {
-		s.signals[id].stale = true
-		if wakeAll {
-			s.signals[id].wakeWaiters()
-		}
+func (s *Signals) untilNextLook(active bool) time.Duration {
+	if active {
+		return min(s.poll, time.Until(nextTick(time.Now(), tick)))
 	}
-}
-
-// takeDue returns the signals that the caller must read.
-func (s *Signals) takeDue() (due []uint64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	now := time.Now()
-	for id := range s.signals {
-		g := &s.signals[id]
-		wanted := g.stale && g.waiters != nil
-		if wanted && !g.reading && !now.Before(g.restsUntil) {
-			g.stale, g.reading = false, true
-			due = append(due, uint64(id))
-		}
-	}
-	return due
-}
-
-// read wakes the waiters of the signals that have changed, and watches the others. So a busy partition needs no watch.
-func (s *Signals) read(ctx context.Context, ids []uint64) {
-	values, err := s.source.ReadSignals(ctx, ids)
-	if err != nil {
-		pause.For(ctx, s.poll) // and then let the waiters poll
-	}
-
-	defer s.wake()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-
-	var changed []uint64
-	for i, id := range ids {
-		g := &s.signals[id]
-		g.reading = false
-
-		switch {
-		case err != nil:
-			g.wakeWaiters()
-		case values[i] == g.value:
-			s.startWatch(ctx, id)
-		default:
-			g.value = values[i]
-			g.wakeWaiters()
-			changed = append(changed, id)
-		}
-	}
-	s.rest(slices.DeleteFunc(changed, func(id uint64) bool { return id == outbox.SignalOfSinks }))
-}
-
-// rest starts the rests of partitions that have just changed. The caller holds s.mu.
-func (s *Signals) rest(partitions []uint64) {
-	now := time.Now()
-	for _, p := range partitions {
-		g, rest := &s.signals[p], s.restOf(p, now)
-		g.busy = rest > 0 && len(partitions) > 1
-		if rest > 0 {
-			g.restsUntil = nextTick(now, rest)
-			time.AfterFunc(g.restsUntil.Sub(now), s.wake)
-		}
-	}
-
-	// Only now, so that one batch on a quiet cluster causes no rest.
-	for _, p := range partitions {
-		s.signals[p].changed = now
-	}
-}
-
-func (s *Signals) restOf(partition uint64, now time.Time) (rest time.Duration) {
-	for other := range uint64(schema.Partitions) {
-		// A partition that has changed again during its rest was last seen to change a whole rest ago.
-		g := &s.signals[other]
-		active := now.Sub(g.changed) <= maxRest || g.busy && now.Sub(g.restsUntil) <= maxRest
-		if active && other != partition {
-			rest += restPerPartition
-		}
-	}
-	return min(rest, maxRest)
+	return s.poll
 }
 
 // nextTick returns the first multiple of period after t. Work that waits for it falls due together, and can share a
@@ -219,52 +147,125 @@ func nextTick(t time.Time, period time.Duration) time.Time {
 	return t.Add(period - t.Sub(t.Truncate(period)))
 }
 
-// startWatch sets the watches that a signal lacks. The caller holds s.mu.
-func (s *Signals) startWatch(ctx context.Context, id uint64) {
-	if id < schema.Partitions {
-		s.startWatch(ctx, outbox.SignalToAll)
-	}
-	if !s.watch || s.signals[id].watched {
-		return
-	}
-
-	s.signals[id].watched = true
-	s.tasks.Go(func() {
-		watching, cancel := context.WithTimeout(ctx, watchLifetime)
-		defer cancel()
-
-		err := s.source.WatchSignal(watching, id, func() { s.setWatched(id, true) })
-		if err != nil {
-			pause.For(ctx, s.poll)
-		}
-		s.setWatched(id, false)
-	})
-}
-
-// setWatched records that a watch is set or has ended. Both need a read, because a watch misses what came before it.
-func (s *Signals) setWatched(id uint64, watched bool) {
-	defer s.wake()
+// wanted returns the partitions that have consumers, and whether any topic has one.
+func (s *Signals) wanted() (partitions []uint64, anyWanted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.signals[id].watched, s.signals[id].stale = watched, true
-	if id == outbox.SignalToAll {
-		for p := range schema.Partitions {
-			s.signals[p].stale = true
+	for p := range uint64(schema.Partitions) {
+		if s.topics[p].wanted {
+			partitions = append(partitions, p)
 		}
+	}
+	return partitions, len(partitions) > 0 || s.topics[sinksTopic].wanted
+}
+
+// renewTopics forgets the topics without waiters, and makes the waiters of the others wait again.
+func (s *Signals) renewTopics() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for i := range s.topics {
+		t := &s.topics[i]
+		t.wanted = t.waiters != nil
+		t.wake()
 	}
 }
 
-// waitSinks blocks until the sinks' signal differs from lastSeen or the timeout elapses, and returns the signal.
+// look wakes the waiters whose heads have changed, and reports whether the outbox has.
+func (s *Signals) look(ctx context.Context, partitions []uint64) (changed bool) {
+	heads, err := s.source.ReadHeads(ctx, partitions)
+	if err != nil {
+		pause.For(ctx, s.poll)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if err != nil { // the waiters poll, and so meet the error themselves
+		for i := range s.topics {
+			s.topics[i].wake()
+		}
+		return false
+	}
+
+	if heads.Sinks != s.heads.Sinks {
+		s.topics[sinksTopic].wake()
+	}
+	for _, p := range partitions {
+		if heads.Partitions[p] != s.heads.Partitions[p] {
+			s.topics[p].wake()
+			changed = true
+		}
+	}
+
+	changed = changed || heads.Signal != s.heads.Signal
+	s.heads = heads
+	return changed
+}
+
+// activity describes the latest changes of the outbox.
+type activity struct {
+	last time.Time
+	// streak counts the changes since the outbox became active.
+	streak int
+}
+
+func (a *activity) isActive() bool { return time.Since(a.last) < activeFor }
+
+func (a *activity) addChange() {
+	if !a.isActive() {
+		a.streak = 0
+	}
+	a.last = time.Now()
+	a.streak++
+}
+
+// A watcher holds at most one watch.
+type watcher struct {
+	set   func(context.Context) (kv.Watch, error)
+	watch kv.Watch
+}
+
+// ensure sets the watch unless it is set. If that fails, the polls find the changes.
+func (w *watcher) ensure(ctx context.Context) {
+	if w.watch != nil {
+		return
+	}
+	if watch, err := w.set(ctx); err == nil {
+		w.watch = watch
+	}
+}
+
+func (w *watcher) fired() <-chan struct{} {
+	if w.watch == nil {
+		return nil
+	}
+	return w.watch.Done()
+}
+
+func (w *watcher) cancel() {
+	if w.watch != nil {
+		w.watch.Cancel()
+		w.watch = nil
+	}
+}
+
+func (s *Signals) sinksHead() uint64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.heads.Sinks
+}
+
+// waitSinks blocks until the head of the sinks differs from lastSeen or the timeout elapses, and returns the head.
 func (r *Relay) waitSinks(ctx context.Context, lastSeen uint64, timeout time.Duration) (uint64, error) {
-	s := r.signals
-	changed := s.Wait(outbox.SignalOfSinks)
-	if s.state(outbox.SignalOfSinks).value == lastSeen {
+	changed := r.signals.Wait(sinksTopic)
+	if r.signals.sinksHead() == lastSeen {
 		select {
 		case <-ctx.Done():
 		case <-changed:
 		case <-time.After(timeout):
 		}
 	}
-	return s.state(outbox.SignalOfSinks).value, ctx.Err()
+	return r.signals.sinksHead(), ctx.Err()
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -133,8 +135,8 @@ func TestCartsChangeOnAnotherNode(t *testing.T) {
 	})
 }
 
-// A batch with many wallets writes one signal, which the readers of every partition notice.
-func TestOneSignalWakesAllPartitions(t *testing.T) {
+// A batch with many wallets writes one bundle, which the readers of every partition notice.
+func TestOneBundleMovesAllHeads(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.budget("A", 1, 1000)
@@ -144,22 +146,19 @@ func TestOneSignalWakesAllPartitions(t *testing.T) {
 		cart = append(cart, card(fmt.Sprint("W", i), 1))
 	}
 
-	signals := func() (all [schema.Partitions]uint64) {
-		for p := range all {
-			signal, err := s.Outbox.WaitEvents(t.Context(), uint64(p), 0, 0, false)
-			if err != nil {
-				t.Fatal(err)
-			}
-			all[p] = signal
+	heads := func() [schema.Partitions]outbox.Head {
+		all, err := s.Outbox.ReadHeads(t.Context(), db.Owned(t.Context()))
+		if err != nil {
+			t.Fatal(err)
 		}
-		return all
+		return all.Partitions
 	}
 
-	before := signals()
+	before := heads()
 	s.must(hold("o", 1, cart...))
-	for p, signal := range signals() {
-		if signal == before[p] {
-			t.Errorf("the signal of partition %d has not changed", p)
+	for p, head := range heads() {
+		if head == before[p] {
+			t.Errorf("the head of partition %d has not moved", p)
 		}
 	}
 }

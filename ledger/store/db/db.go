@@ -24,6 +24,7 @@ type DB struct {
 	// Ahead is the time.Duration that the test clock adds to the machine's time. Clock includes it.
 	Ahead atomic.Int64
 
-	format atomic.Uint64 // see KnownFormat
-	last   lastCommit
+	format  atomic.Uint64 // see KnownFormat
+	last    lastCommit
+	signals signalLimit
 }

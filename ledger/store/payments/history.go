@@ -137,6 +137,7 @@ func (d *paymentTxn) announce(tx kv.Tx, view *payment.View, old *payment.Payment
 	var milestones schema.Milestones
 	milestones.AddOfOrder(new(d.history.Row()), m)
 	milestones.Put(d.store.keys, tx, incarnation, 0, d.now)
+	d.store.db.Signal(tx)
 	return nil
 }
 

@@ -208,6 +208,7 @@ func (s *Store) save(tx kv.Tx, task schema.Erasure, changed uint64) error {
 	incarnation, err := s.db.Incarnation(tx)
 	erased := event.Milestone{Kind: event.CustomerErased, Sequence: 1, Correlation: task.ID}
 	s.keys.PutMilestones(tx, incarnation, 0, task.Ended, map[string][]event.Milestone{task.Tenant: {erased}})
+	s.db.Signal(tx)
 	return err
 }
 

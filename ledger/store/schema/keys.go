@@ -223,11 +223,9 @@ func (s *Keys) SessionsFrom(hash [32]byte) kv.Range {
 	return kv.Range{Begin: s.Session(hash), End: s.Table(tableSession).All().End}
 }
 
-// Signal returns the key of a counter that changes with each new event of a partition, for watches.
-func (s *Keys) Signal(partition uint64) Key { return s.Table(tableSignal).Uint(partition) }
-
-// SignalToAll returns the key of a signal that stands for those of all partitions (format 5).
-func (s *Keys) SignalToAll() Key { return s.Signal(Partitions) }
+// SignalToAll returns the key of a counter that changes with new events, for watches. The keys before it are the signals
+// that earlier releases write for single partitions.
+func (s *Keys) SignalToAll() Key { return s.Table(tableSignal).Uint(Partitions) }
 
 // Outbox returns an outbox pointer's key with a versionstamp placeholder, and the placeholder's offset. userVersion is
 // the part of the versionstamp that orders the pointers of one transaction.

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"maps"
 	"slices"
 	"time"
@@ -39,8 +38,6 @@ func streamOf(o *order.Row) milestoneStream {
 // Milestones collects the milestones of one transaction. The zero value is empty.
 type Milestones struct {
 	byStream map[milestoneStream][]event.Milestone
-	// spread is set if an order has its own partition, and the store thus has format 8.
-	spread bool
 }
 
 // AddOfOrder adds milestones of an order or its payments.
@@ -53,7 +50,6 @@ func (m *Milestones) AddOfOrder(o *order.Row, added ...event.Milestone) {
 	}
 
 	stream := streamOf(o)
-	m.spread = m.spread || o.OwnPartition
 	m.byStream[stream] = append(m.byStream[stream], added...)
 }
 
@@ -62,38 +58,24 @@ func (m *Milestones) Add(tenant string, added ...event.Milestone) {
 	m.AddOfOrder(&order.Row{Tenant: tenant}, added...)
 }
 
+// IsEmpty reports whether no milestone has been added.
+func (m *Milestones) IsEmpty() bool { return len(m.byStream) == 0 }
+
 // Put appends the milestones to the outbox (format 4). pointers is the number of outbox rows that the transaction has
-// written so far.
+// written so far. The caller signals them.
 func (m *Milestones) Put(keys *Keys, tx kv.Tx, incarnation uint64, pointers int, at time.Time) {
-	if len(m.byStream) == 0 {
+	if m.IsEmpty() {
 		return
 	}
 
-	signals := map[uint64][]byte{}
 	for _, stream := range slices.SortedFunc(maps.Keys(m.byStream), milestoneStream.compare) {
-		var value []byte
 		for rest := m.byStream[stream]; len(rest) > 0; pointers++ {
+			var value []byte
 			value, rest = EncodeMilestones(stream.tenant, at, rest)
 			key, offset := keys.Outbox(incarnation, stream.partition, uint16(pointers))
 			tx.SetStampedKey(key, offset, value)
 		}
-
-		sum := sha256.Sum256(value)
-		signals[m.signalOf(stream)] = sum[:8] // a new value each time, so that watches fire
 	}
-
-	for signal, value := range signals {
-		tx.Set(keys.Signal(signal), value)
-	}
-}
-
-// signalOf returns the signal that wakes a stream's readers. The orders of a busy batch share [Keys.SignalToAll].
-func (m *Milestones) signalOf(stream milestoneStream) uint64 {
-	const fewStreams = Partitions / 4
-	if m.spread && len(m.byStream) > fewStreams {
-		return Partitions
-	}
-	return stream.partition
 }
 
 // PutMilestones is like [Milestones.Put] for milestones that belong in their tenant's partition.

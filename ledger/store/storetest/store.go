@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -292,3 +293,7 @@ func (s *Store) DueBlocks(ctx context.Context, slot uint64, after schema.DueBloc
 	}
 	return bySlot[0], nil
 }
+
+// IsSignal reports whether a key is the signal of events. A meter should ignore it, because whether a transaction writes it
+// depends on the time since the earlier ones.
+func IsSignal(key []byte) bool { return bytes.HasSuffix(key, new(schema.Keys).SignalToAll()) }

@@ -150,15 +150,15 @@ func TestCostOfCartWithStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.giveCredit("ann")
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 18, writes: 13, commits: 1})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 18, writes: 11, commits: 1})
 		s.wantCost("a reload", s.show("ann", 1000, 700), cartCost{trips: 4, reads: 12})
-		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 6, commits: 1})
+		s.wantCost("a change", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 5, commits: 1})
 
 		s.pause(59 * time.Second)
 		s.wantCost("a reload within a minute", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12})
 
 		s.pause(time.Second)
-		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 11, commits: 1})
+		s.wantCost("a renewal", s.show("ann", 2000, 1600), cartCost{trips: 4, reads: 12, writes: 9, commits: 1})
 	})
 }
 
@@ -175,7 +175,7 @@ func TestReloadWaitsForNoSync(t *testing.T) {
 
 func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
-		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 16, writes: 8, commits: 1})
+		s.wantCost("the first call", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 16, writes: 7, commits: 1})
 		s.wantCost("a reload", s.show("ann", 1000, 900), cartCost{trips: 4, reads: 10})
 
 		s.show("TEN", 1000, 900) // the customer has the name of a campaign
@@ -184,7 +184,7 @@ func TestCostOfCartWithoutStoreCredit(t *testing.T) {
 			OrderId: "ben", Customer: "ben", Currency: "BRL", Codes: []string{"SAVE10"},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 		}
-		s.wantCost("a call that uses no wallet", s.hold(900, withoutWallet), cartCost{trips: 2, reads: 12, writes: 8, commits: 1})
+		s.wantCost("a call that uses no wallet", s.hold(900, withoutWallet), cartCost{trips: 2, reads: 12, writes: 7, commits: 1})
 
 		plain := &cofferv1.HoldCartRequest{OrderId: "cy", Customer: "cy", Currency: "BRL", Lines: withoutWallet.GetLines()}
 		s.wantCost("a call without a benefit", s.hold(1000, plain), cartCost{trips: 4, reads: 5, writes: 4, commits: 1})
@@ -198,7 +198,7 @@ func TestCostOfCartWithGoodwill(t *testing.T) {
 		s.must(nil, err)
 		s.giveCredit(wallet)
 
-		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 20, writes: 13, commits: 1})
+		s.wantCost("the first call", s.show("ann", 1000, 700), cartCost{trips: 5, reads: 20, writes: 11, commits: 1})
 	})
 }
 
@@ -228,7 +228,7 @@ func TestCostOfCartWithUniqueCode(t *testing.T) {
 			OrderId: "ann", Customer: "ann", UseWallet: true, Currency: "BRL", Codes: []string{secretCode},
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(1000))}},
 		}
-		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 28, writes: 12, commits: 2})
+		s.wantCost("the first call", s.hold(700, cart), cartCost{trips: 5, reads: 28, writes: 10, commits: 2})
 		s.wantCost("a reload", s.hold(700, cart), cartCost{trips: 4, reads: 21})
 	})
 }
@@ -288,7 +288,9 @@ func (t keyCountingTx) Set(key, value []byte) {
 }
 
 func (t keyCountingTx) Add(key, operand []byte) {
-	t.counter.writes.Add(1)
+	if !storetest.IsSignal(key) {
+		t.counter.writes.Add(1)
+	}
 	t.Tx.Add(key, operand)
 }
 

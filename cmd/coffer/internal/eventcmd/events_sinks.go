@@ -89,8 +89,7 @@ func (sinkCreate) Help() string {
 
 Delivery starts with new events unless a flag selects another position.
 
-Durations in the configuration do not accept days. Each sink polls its 16 partitions every
-relay.poll, even when idle.
+Durations in the configuration do not accept days.
 
 A NATS sink needs an existing stream; the subject coffer.TENANT.> covers its events and
 pings. Deduplicate by ce-id, because Nats-Msg-Id differs between sinks and rewinds.

@@ -297,28 +297,38 @@ func TestEventsAtATime(t *testing.T) {
 	}
 }
 
-// A read sees all earlier commits, and a commit ends a wait.
-func TestWaitEvents(t *testing.T) {
+// A commit fires the watch, and moves the head of its own partition only.
+func TestCommitMovesTheHeadOfItsPartition(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.Must(create("a", 1, ledger.Policy{}))
-	p := schema.PartitionOf(ledger.BucketID{Budget: budgetID("a")})
-	now, err := b.Outbox.WaitEvents(context.Background(), p, 0, time.Hour, true)
-	if err != nil || now == 0 {
-		t.Fatalf("signal is %d (%v)", now, err)
+	own := schema.PartitionOf(ledger.BucketID{Budget: budgetID("a")})
+	other := (own + 1) % schema.Partitions
+	readHeads := func() outbox.Heads {
+		heads, err := b.Outbox.ReadHeads(t.Context(), []uint64{own, other})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return heads
 	}
-	done := make(chan uint64)
-	go func() {
-		n, _ := b.Outbox.WaitEvents(context.Background(), p, now, time.Hour, true)
-		done <- n
-	}()
+
+	before := readHeads()
+	watch, err := b.Outbox.WatchEvents(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
 	b.Must(onBudget(ledger.OpFund, "a", "f", 10))
-	next := <-done
-	if next == now {
-		t.Errorf("signal is %d after a commit, as it was", next)
+	<-watch.Done()
+
+	after := readHeads()
+	if after.Signal != before.Signal+1 {
+		t.Errorf("the signal is %d, want %d", after.Signal, before.Signal+1)
 	}
-	if got, err := b.Outbox.WaitEvents(context.Background(), p, next, 0, false); err != nil || got != next {
-		t.Errorf("signal is %d (%v), want %d", got, err, next)
+	if after.Partitions[own] == before.Partitions[own] {
+		t.Error("the head of the budget's partition has not moved")
+	}
+	if after.Partitions[other] != before.Partitions[other] {
+		t.Error("the head of another partition has moved")
 	}
 }
 

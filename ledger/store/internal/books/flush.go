@@ -44,7 +44,7 @@ func (b *Books) Flush(incarnation uint64) (written []BlockRef) {
 	b.flushDue()
 	b.flushLots()
 	commitTime := b.commitTimestamp()
-	signals := map[uint64][]byte{}
+	partitions := map[uint64]bool{}
 	pointers := make([]schema.BundledPointer, 0, len(b.modified))
 	for _, k := range b.modified {
 		k.Value.Time = commitTime
@@ -62,21 +62,17 @@ func (b *Books) Flush(incarnation uint64) (written []BlockRef) {
 			})
 			written = append(written, block.BlockRef)
 		}
-		signals[partition] = k.Value.Hash[:8] // a new value each time, so that watches fire
+		partitions[partition] = true
 	}
 
-	// The wallets of a busy batch reach most partitions. One row then holds their pointers, and one wakes all readers.
-	if len(signals) > wideBatch {
+	// The wallets of a busy batch reach most partitions. One row then holds their pointers.
+	if len(partitions) > wideBatch {
 		b.bundlePointers(incarnation, commitTime, pointers)
-		b.tx.Set(b.keys.SignalToAll(), b.modified[0].Value.Hash[:8])
 		return written
 	}
 
 	for _, p := range pointers {
 		b.putPointer(incarnation, p)
-	}
-	for partition, value := range signals {
-		b.tx.Set(b.keys.Signal(partition), value)
 	}
 	return written
 }
