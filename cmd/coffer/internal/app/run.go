@@ -41,7 +41,7 @@ func Run(ctx context.Context, p Process) (code int) {
 	c.Screen = terminal.NewScreen(p.Stdout, p.Stderr, c.NoColor())
 	c.Measure(p.Stdout)
 	args := normalizeArgs(c.Args)
-	k, err := newReader(c, ProgramName(p.Args[0]), args[0], helpPrinter(c)).Read(args)
+	k, err := newReader(c, ProgramName(p.Args[0]), neededBy(c.Args), helpPrinter(c)).Read(args)
 	c.JSON = c.JSON || err != nil && slices.Contains(args, "--json") // parsing may have stopped before --json
 	c.Quiet = c.JSON
 	if err != nil {
@@ -85,20 +85,35 @@ func Model() *kong.Application { return Reader().Parser.Model }
 // Reader returns a reader of all commands that discards help and never exits. It validates command lines without
 // running them, and is not safe for concurrent use.
 func Reader() *commandline.Reader {
-	r := newReader(&cli.Context{Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}, "coffer", "", kong.DefaultHelpPrinter)
+	r := newReader(&cli.Context{Screen: terminal.Screen{Out: io.Discard, Err: io.Discard}}, "coffer", everyCommand, kong.DefaultHelpPrinter)
 	r.Parser.Exit = func(int) {}
 	return r
 }
 
-// grammar returns the options that add the commands to a parser. Building the whole grammar dominates startup time,
-// so if firstArg names a command, the other commands are added as empty stubs. Shell completion is the exception: it
-// needs the whole grammar.
-func grammar(firstArg string) (options []kong.Option) {
-	all := append(everydayCommands(), otherCommands()...)
-	isCalled := func(c command) bool { return c.name == firstArg || firstArg != "" && aliases[c.name] == firstArg }
-	stubOthers := firstArg != "completion" && slices.ContainsFunc(all, isCalled)
-	for _, c := range all {
-		if stubOthers && !isCalled(c) {
+func everyCommand(command) bool { return true }
+
+// neededBy selects the commands whose grammar a command line needs, because building all of it dominates startup time.
+func neededBy(typed []string) func(command) bool {
+	args := normalizeArgs(typed)
+	asksForEveryday := slices.Equal(args, []string{"--help"}) && !asksForAll(typed)
+	if asksForEveryday {
+		return func(command) bool { return false }
+	}
+
+	first := args[0]
+	isCalled := func(c command) bool { return c.name == first || first != "" && aliases[c.name] == first }
+	if first != "completion" && slices.ContainsFunc(allCommands(), isCalled) {
+		return isCalled
+	}
+	return everyCommand
+}
+
+func allCommands() []command { return append(everydayCommands(), otherCommands()...) }
+
+// grammar returns the options that add the commands to a parser. Those that are not needed are empty stubs.
+func grammar(needed func(command) bool) (options []kong.Option) {
+	for _, c := range allCommands() {
+		if !needed(c) {
 			c.grammar = new(struct{})
 		}
 		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar, fmt.Sprintf("aliases:%q", aliases[c.name])))
@@ -106,9 +121,9 @@ func grammar(firstArg string) (options []kong.Option) {
 	return options
 }
 
-// newReader returns a reader for command lines that start with firstArg.
-func newReader(c *cli.Context, program, firstArg string, help kong.HelpPrinter) *commandline.Reader {
-	parser, err := kong.New(&c.Globals, append(grammar(firstArg),
+// newReader returns a reader for the command lines that need only some commands.
+func newReader(c *cli.Context, program string, needed func(command) bool, help kong.HelpPrinter) *commandline.Reader {
+	parser, err := kong.New(&c.Globals, append(grammar(needed),
 		kong.Name(program),
 		kong.Description(description),
 		kong.Bind(c),
