@@ -43,7 +43,23 @@ func (b *batch) confirmsBenefit(c *ledger.Command, o *rows.Order, benefit *ledge
 		return false, nil
 	}
 
-	// Marketing has lowered the code from 20 % to 10 %. The next cart of 100.00 must cost 90.00 on every node.
+	if has, err := b.hasStatedTerms(c, benefit); !has {
+		return false, err
+	}
+
+	// A check accepts a code that the order holds, even if it is paused or used up since. A new customer needs a new hold.
+	if held := b.attemptWithCode(c, benefit.CodeID); held != nil {
+		return slices.Equal(held.Attributes, c.Attributes), nil
+	}
+
+	accepted, err := b.decideFirst(benefit.Reserve(c))
+	return accepted != nil, err
+}
+
+// hasStatedTerms reports whether the code of a benefit of c has the terms that the benefit states.
+//
+// Marketing has lowered the code from 20 % to 10 %. The next cart of 100.00 must cost 90.00 on every node.
+func (b *batch) hasStatedTerms(c *ledger.Command, benefit *ledger.CartBenefit) (bool, error) {
 	code, err := b.presentedCode(c, benefit.CodeID)
 	if err != nil || code == nil {
 		return false, err
@@ -53,43 +69,42 @@ func (b *batch) confirmsBenefit(c *ledger.Command, o *rows.Order, benefit *ledge
 	}
 
 	campaign, err := b.books.Budget(code.Budget)
-	if campaign == nil || ledger.CodeTerms(code.Payload, campaign.Policy.Discount) != benefit.Terms {
+	if campaign == nil {
 		return false, err
 	}
-
-	// A check accepts a code that the order holds, even if it is paused or used up since. A new customer needs a new hold.
-	if held := b.attemptWithCode(c, benefit.CodeID); held != nil {
-		return slices.Equal(held.Attributes, c.Attributes), nil
-	}
-	return b.wouldHold(benefit.Reserve(c))
+	return ledger.CodeTerms(code.Payload, campaign.Policy.Discount) == benefit.Terms, nil
 }
 
-// wouldHold reports whether the batch would accept a reserve with a code as the first of its benefit. It records nothing,
-// but may move funds into the reserve's bucket.
-func (b *batch) wouldHold(reserve ledger.Command) (bool, error) {
+// decideFirst decides a reserve as the first of its benefit, and returns nil unless the batch would accept it. It records
+// nothing, but may move funds into the reserve's bucket.
+func (b *batch) decideFirst(reserve ledger.Command) (*ledger.Decision, error) {
 	reserve.Attempt, reserve.Quote = 1, nil
 	row := new(rows.Row)
 	row.Value.Key = reserve.Key
 
 	v, err := b.resetView(&reserve, row, 0)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 
 	bucket, _, err := b.findBucket(&reserve, v)
 	if err != nil || bucket == nil {
-		return false, err
+		return nil, err
 	}
 	target := benefitRows{reservation: row, bucket: bucket}
 	if err := b.loadBucket(v, &target); err != nil {
-		return false, err
+		return nil, err
 	}
 
-	if err := b.codes.Evaluate(&reserve, v); err != nil {
-		return false, err
+	if reserve.CodeID != "" {
+		if err := b.codes.Evaluate(&reserve, v); err != nil {
+			return nil, err
+		}
 	}
 
-	var d ledger.Decision
-	err = b.reachDecision(&reserve, v, &target, &d)
-	return err == nil && d.Rejection == nil, err
+	d := new(ledger.Decision)
+	if err := b.reachDecision(&reserve, v, &target, d); err != nil || d.Rejection != nil {
+		return nil, err
+	}
+	return d, nil
 }

@@ -3,16 +3,17 @@ package store
 import (
 	"context"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/usage"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 const (
@@ -20,9 +21,9 @@ const (
 	maxMemoryAge = time.Second
 	// maxMemories bounds a cartMemory, which is cleared when it is full.
 	maxMemories = 1024
-	// ampleCarts is the number of carts for which a campaign must have room, if its remembered balances are to count.
+	// ampleCarts is the number of carts for which a campaign must have room, if views are to assume its funds and uses.
 	//
-	// A campaign had 20,000.00 a moment ago, so it still has this cart's 10.00. With 500.00, the view reads its funds.
+	// A campaign had 20,000.00 a moment ago, so it still has this cart's 10.00. With 500.00, the view is exact.
 	ampleCarts = 1000
 )
 
@@ -47,52 +48,78 @@ type memory struct {
 	done chan struct{}
 	err  error
 
-	// terms has the rows that only staff change. all also has the funds and the total uses.
-	terms, all *knownRows
-	// room is the largest amount of which ampleCarts would fit.
-	room int64
+	// locks is for a tenant.
+	locks redeem.Locks
+
+	// The other fields are for a campaign. room is the largest amount of which ampleCarts would fit.
+	campaign *ledger.Budget
+	limits   ledger.ActiveLimits
+	code     *coupon.Code // nil unless the key names one
+	// totals has those of their maximums that apply to all shoppers together.
+	totals []ledger.LimitView
+	room   int64
 }
 
-// recallRows returns the rows that a hold shares with those of other shoppers. None is older than maxMemoryAge.
-func (s *Store) recallRows(ctx context.Context, hold *ledger.Command) ([]*knownRows, error) {
-	type need struct {
-		*memory
-		amount int64
+// recalled is what a quick trial takes from memory.
+type recalled struct {
+	locks redeem.Locks
+	// campaigns has an element for each benefit of the hold. That of a gift card or wallet is nil.
+	campaigns []*memory
+}
+
+// recallFor returns what a hold shares with those of other shoppers, or nil if the hold needs an exact trial.
+func (s *Store) recallFor(ctx context.Context, hold *ledger.Command) (*recalled, error) {
+	if !isPlain(hold) {
+		return nil, nil
 	}
 
-	now, tenant := s.db.Now(), hold.Key.Tenant
-	needs := []need{{memory: s.recall(ctx, memoryKey{tenant: tenant}, now)}}
+	now, tenant, benefits := s.db.Now(), hold.Key.Tenant, hold.Order.Benefits
+	shared := &recalled{campaigns: make([]*memory, len(benefits))}
 
-	for _, b := range hold.Order.Benefits {
-		if isWallet := b.UpTo; isWallet {
+	// The reads of all memories run at once.
+	var ofTenant *memory
+	for i, b := range benefits {
+		if b.CodeID != "" && ofTenant == nil {
+			ofTenant = s.recall(ctx, memoryKey{tenant: tenant}, now)
+		}
+		if !b.Wallet {
+			shared.campaigns[i] = s.recall(ctx, s.memoryKeyOf(tenant, &b), now)
+		}
+	}
+
+	for i, m := range shared.campaigns {
+		if m == nil {
 			continue
 		}
-
-		key := memoryKey{tenant: tenant, campaign: b.Budget}
-		if _, isShared := s.sharedCodes.Get(redeem.Key{Tenant: tenant, ID: b.CodeID}); isShared {
-			key.codeID = b.CodeID
-		}
-		needs = append(needs, need{s.recall(ctx, key, now), b.Amount})
-	}
-
-	rows := make([]*knownRows, 0, len(needs)+1)
-	for _, n := range needs {
-		select {
-		case <-n.done:
-		case <-ctx.Done():
-			return nil, db.Rejection(kv.ContextError(ctx, "read"))
-		}
-
-		switch {
-		case n.err != nil:
-			return nil, n.err
-		case n.amount <= n.room:
-			rows = append(rows, n.all)
-		default:
-			rows = append(rows, n.terms)
+		if err := m.await(ctx); err != nil || benefits[i].Amount > m.room {
+			return nil, err
 		}
 	}
-	return rows, nil
+
+	if ofTenant != nil {
+		if err := ofTenant.await(ctx); err != nil {
+			return nil, err
+		}
+		shared.locks = ofTenant.locks
+	}
+	return shared, nil
+}
+
+func (s *Store) memoryKeyOf(tenant string, b *ledger.CartBenefit) memoryKey {
+	key := memoryKey{tenant: tenant, campaign: b.Budget}
+	if _, isShared := s.sharedCodes.Get(redeem.Key{Tenant: tenant, ID: b.CodeID}); isShared {
+		key.codeID = b.CodeID
+	}
+	return key
+}
+
+func (m *memory) await(ctx context.Context) error {
+	select {
+	case <-m.done:
+		return m.err
+	case <-ctx.Done():
+		return db.Rejection(kv.ContextError(ctx, "read"))
+	}
 }
 
 // recall returns a memory whose read has begun within the last second, and may still be running.
@@ -129,84 +156,71 @@ func (s *Store) readMemory(ctx context.Context, key memoryKey, m *memory) (err e
 	defer rejectPanic(&err)
 
 	return s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		reads := newSharedReads(tx.Snapshot())
-		reads.assumeAbsent(s.keys.TenantCutoff(key.tenant)) // it only dates blocks
-		b := s.newDryBatch(sharingTx{dryTx{tx}, reads}, s.db.Now(), "")
-
-		if !key.campaign.IsZero() {
-			return b.rememberCampaign(reads, key, m)
+		if key.campaign.IsZero() {
+			m.locks, err = redeem.ReadLocks(tx.Snapshot(), s.keys, key.tenant)
+			return err
 		}
 
-		reads.Get(s.keys.Meta(schema.MetaIncarnation))
-		reads.Range(s.keys.GuessLocks(key.tenant).All(), kv.RangeOptions{})
-		m.all, err = reads.keep()
+		reads := newSharedReads(tx.Snapshot())
+		reads.assumeAbsent(s.keys.TenantCutoff(key.tenant)) // it only dates blocks
+		b := s.newDryBatch(sharingTx{tx, reads}, s.db.Now(), "")
+
+		if err := b.readTerms(key, m); err != nil {
+			return err
+		}
+
+		// The shop's own discount may name a budget that is yet to be created, or a wallet.
+		if m.campaign == nil || m.campaign.Kind == ledger.KindWallet {
+			return nil
+		}
+
+		m.totals = totalsOf(m.code, m.limits)
+		m.room, err = b.readRoom(reads, m.campaign, m.totals)
 		return err
 	})
 }
 
-// rememberCampaign fills m. The batch reads through reads.
-func (b *batch) rememberCampaign(reads *sharedReads, key memoryKey, m *memory) (err error) {
-	campaign, totals, err := b.readTerms(key)
-	if err != nil {
+// readTerms reads a campaign, with its limits and its code.
+func (b *batch) readTerms(key memoryKey, m *memory) (err error) {
+	b.books.PrefetchAll(key.campaign)
+
+	if key.codeID != "" {
+		if m.code, err = b.codes.Latest(redeem.Key{Tenant: key.tenant, ID: key.codeID}); err != nil {
+			return err
+		}
+	}
+	if m.campaign, err = b.books.Budget(key.campaign); m.campaign == nil {
 		return err
 	}
 
-	// The shop's own discount may name a budget that is yet to be created, or a wallet.
-	if campaign == nil || campaign.Kind == ledger.KindWallet {
-		m.terms = &knownRows{}
-		return nil
-	}
-
-	if m.terms, err = reads.keep(); err != nil {
-		return err
-	}
-	if m.room, err = b.readRoom(reads, campaign, totals); err != nil {
-		return err
-	}
-
-	b.saveHints()
-	m.all, err = reads.keep()
+	m.limits, err = b.usage.Active(m.campaign)
 	return err
 }
 
-// readTerms reads a campaign, which may be nil, with its limits and its code. totals has those of their maximums that
-// apply to all shoppers together.
-func (b *batch) readTerms(key memoryKey) (campaign *ledger.Budget, totals []ledger.LimitView, err error) {
-	b.books.PrefetchBudget(key.campaign)
-
-	if key.codeID != "" {
-		code, err := b.codes.Latest(redeem.Key{Tenant: key.tenant, ID: key.codeID})
-		if err != nil {
-			return nil, nil, err
-		}
-		if code != nil {
-			use := ledger.CodeUse(code.ID, true)
-			totals = append(totals, ledger.LimitView{Limit: new(code.Limit(&use)), Use: use})
-		}
+func totalsOf(code *coupon.Code, limits ledger.ActiveLimits) (totals []ledger.LimitView) {
+	if code != nil && code.Kind == coupon.Shared {
+		use := ledger.CodeUse(code.ID, true)
+		totals = append(totals, ledger.LimitView{Limit: new(code.Limit(&use)), Use: use})
 	}
 
-	campaign, err = b.books.Budget(key.campaign)
-	if campaign == nil {
-		return nil, nil, err
-	}
-
-	limits, err := b.usage.Active(campaign)
 	for _, view := range limits {
-		if len(view.Limit.By) == 0 {
+		if isGlobal := len(view.Limit.By) == 0; isGlobal {
 			totals = append(totals, view)
 		}
 	}
-	return campaign, totals, err
+	return totals
 }
 
 // readRoom reads the funds and the totals of a campaign, and returns the largest amount of which ampleCarts would fit.
 func (b *batch) readRoom(reads *sharedReads, campaign *ledger.Budget, totals []ledger.LimitView) (int64, error) {
+	isUnlimited := func(total ledger.LimitView) bool { return total.Limit.Max == ledger.MaxSum }
+	totals = slices.DeleteFunc(slices.Clone(totals), isUnlimited)
+
 	buckets := make([]ledger.BucketID, campaign.Buckets())
 	for i := range buckets {
 		buckets[i] = ledger.BucketID{Budget: campaign.ID, Index: uint16(i)}
 	}
 
-	b.books.PrefetchAll(campaign.ID)
 	for i := range totals {
 		shares := b.s.keys.Shares(campaign.ID.Tenant, &totals[i].Use)
 		reads.cover(kv.Range{Begin: shares, End: shares.All().End})

@@ -3,7 +3,7 @@ package store
 import (
 	"context"
 	"errors"
-	"slices"
+	"maps"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -11,21 +11,19 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// A view of a cart runs the cart's hold in a batch that writes nothing, so it has no rules of its own. It does so in up to
-// two trials.
+// A view of a cart tries the cart's hold in a batch that writes nothing, so the ledger's own rules decide it.
 //
-// The quick trial takes the rows that all shoppers share from cartMemory, and treats the order as new. So it reads only
-// the shopper's counters and wallets. Its result counts only if each benefit gets all that it asks for.
-//
-// The exact trial reads everything. It decides every refusal, and every amount that the order's own hold could raise.
+// The quick trial of cart_quick.go reads only the shopper's counters and wallets, and says yes only if each benefit would get
+// its whole amount. The exact trial reads everything, and runs the whole command. It decides every refusal, and every
+// amount that the order's own hold could raise.
 
 // CartView tries the holds of one view of a cart. It is not safe for concurrent use.
 type CartView struct {
 	s *Store
 	// expected is the argument of Expect, or nil.
 	expected *ledger.Command
-	// ownRows holds what CustomerWallet has read, or is nil.
-	ownRows *knownRows
+	// ownRows holds what CustomerWallet has read, by key.
+	ownRows map[string]kv.Value
 }
 
 // NewCartView begins the view of a cart. It reads nothing yet.
@@ -40,34 +38,34 @@ func (v *CartView) Expect(ctx context.Context, hold ledger.Command) {
 
 // CustomerWallet is like [views.Views.CustomerWallet]. The quick trials of TryHold use the same rows.
 func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer string) (wallet *views.Budget, err error) {
-	var shared []*knownRows
+	var shared *recalled
 	if v.expected != nil {
-		if shared, err = v.s.recallRows(ctx, v.expected); err != nil {
+		if shared, err = v.s.recallFor(ctx, v.expected); err != nil {
 			return nil, err
 		}
 	}
 
-	var notFound error
+	var rejection error
 	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		reads := newSharedReads(tx.Snapshot(), shared...)
-		if v.expected != nil {
-			if _, err := v.loadQuickly(tx, reads, v.expected); err != nil {
+		reads := newSharedReads(tx.Snapshot())
+		if shared != nil {
+			if err := v.s.newQuickTrial(sharingTx{tx, reads}, v.expected, shared).prefetch(); err != nil {
 				return err
 			}
 		}
 
-		wallet, notFound = v.s.ReadCustomerWallet(reads, tenant, customer)
-		if _, rejected := errors.AsType[*ledger.Rejection](notFound); notFound != nil && !rejected {
-			return notFound
+		wallet, rejection = v.s.ReadCustomerWallet(reads, tenant, customer)
+		if _, rejected := errors.AsType[*ledger.Rejection](rejection); !rejected && rejection != nil {
+			return rejection
 		}
 
-		v.ownRows, err = reads.keep()
+		v.ownRows, err = reads.copyValues()
 		return err
 	})
 	if err != nil {
 		return nil, db.Rejection(err)
 	}
-	return wallet, notFound
+	return wallet, rejection
 }
 
 // TryHold returns the reply that a HoldOrder would get. It writes nothing, except to tell other regions of a shortage.
@@ -78,18 +76,14 @@ func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledg
 		return ledger.Reply{Err: err}
 	}
 
-	known, err := v.s.recallRows(ctx, &hold)
+	shared, err := v.s.recallFor(ctx, &hold)
 	if err != nil {
 		return ledger.Reply{Err: err}
 	}
-	if v.ownRows != nil {
-		known = append(known, v.ownRows)
-	}
 
 	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		// Rows of different ages can contradict each other. The exact trial repeats any other error.
-		reply, err = v.tryQuickly(tx, known, &hold)
-		if err == nil && holdsAll(&hold, &reply) {
+		if shared != nil && v.passesQuickly(tx, &hold, shared) {
+			reply = ledger.Reply{Result: wholeResult(&hold)}
 			return nil
 		}
 
@@ -111,75 +105,13 @@ func (v *CartView) prepare(ctx context.Context, hold *ledger.Command) error {
 	return v.s.IdentifyCode(ctx, hold)
 }
 
-func (v *CartView) tryQuickly(tx kv.Tx, known []*knownRows, hold *ledger.Command) (ledger.Reply, error) {
-	b, err := v.loadQuickly(tx, newSharedReads(tx.Snapshot(), known...), hold)
-	if err != nil {
-		return ledger.Reply{}, err
-	}
-	return b.tryHold(hold)
-}
+// passesQuickly reports whether the quick trial says yes. After an error it says no, and the exact trial repeats the error.
+func (v *CartView) passesQuickly(tx kv.Tx, hold *ledger.Command, shared *recalled) bool {
+	reads := newSharedReads(tx.Snapshot())
+	maps.Copy(reads.values, v.ownRows)
 
-// loadQuickly returns the batch of a quick trial, which has issued its reads.
-func (v *CartView) loadQuickly(tx kv.Tx, reads *sharedReads, hold *ledger.Command) (*batch, error) {
-	keys, tenant, order := v.s.keys, hold.Key.Tenant, hold.Key.Order
-	reads.assumeEmpty(keys.OrderPrefix(tenant, order).All())
-	reads.assumeEmpty(keys.HistoryOf(tenant, order).All())
-	reads.assumeAbsent(keys.Order(tenant, order))
-
-	b := v.s.newDryBatch(sharingTx{dryTx{tx}, reads}, v.s.db.Now(), "")
-	if err := b.skipUnlockedGuesses(reads, hold); err != nil {
-		return nil, err
-	}
-	b.predictBuckets(hold)
-	return b, b.load(nil, []*ledger.Command{hold})
-}
-
-// predictBuckets issues the reads of a hold's budgets, and of the buckets to which this node would route it.
-func (b *batch) predictBuckets(hold *ledger.Command) {
-	for _, request := range holdRequests([]*ledger.Command{hold}) {
-		b.books.PrefetchBudget(request.budget)
-		if budget := b.s.hints.of(request.budget).budget; budget != nil {
-			b.books.PrefetchBucket(budget.Route(request.key))
-		}
-	}
-}
-
-// skipUnlockedGuesses saves the reads of a shopper's wrong guesses unless they may have reached their limit.
-func (b *batch) skipUnlockedGuesses(reads *sharedReads, hold *ledger.Command) error {
-	// Nodes of release 0.9.0 mark no locks.
-	hasCode := slices.ContainsFunc(hold.Order.Benefits, func(b ledger.CartBenefit) bool { return b.CodeID != "" })
-	if !hasCode || !b.hasFormat10() {
-		return nil
-	}
-
-	subjects := b.s.guesses.Subjects(hold)
-	locked, err := b.codes.MayBeLocked(hold.Key.Tenant, subjects)
-	if err != nil || locked {
-		return err
-	}
-
-	for _, subject := range subjects {
-		reads.assumeAbsent(b.s.keys.Guesses(hold.Key.Tenant, subject.Hash))
-	}
-	return nil
-}
-
-// holdsAll reports whether each benefit of a hold has got its whole amount.
-//
-// A wallet of 50.00 gives a new order only 20.00, because 30.00 are on hold. If they are this order's, it gives all 50.00.
-func holdsAll(hold *ledger.Command, reply *ledger.Reply) bool {
-	if reply.Err != nil {
-		return false
-	}
-
-	var missing int64
-	for _, b := range hold.Order.Benefits {
-		missing += b.Amount
-	}
-	for _, b := range reply.Result.Order.Benefits {
-		missing -= b.Leg.Held
-	}
-	return missing == 0
+	passes, err := v.s.newQuickTrial(sharingTx{tx, reads}, hold, shared).passes(tx.Snapshot())
+	return passes && err == nil
 }
 
 func (v *CartView) tryExactly(tx kv.Tx, hold *ledger.Command) (ledger.Reply, error) {
@@ -194,30 +126,23 @@ func (v *CartView) tryExactly(tx kv.Tx, hold *ledger.Command) (ledger.Reply, err
 		return ledger.Reply{}, err
 	}
 
-	reply, err := b.tryHold(hold)
-	if err != nil {
-		return reply, err
+	// A real hold is routed to the bucket in which it confirms the terms of its code.
+	var confirming []ledger.Command
+	for _, benefit := range hold.Order.Benefits {
+		if benefit.Terms != "" {
+			confirming = append(confirming, benefit.Reserve(hold))
+		}
+	}
+	if err := b.loadSteps(confirming); err != nil {
+		return ledger.Reply{}, err
+	}
+
+	var out Applied
+	if err := b.run(hold, &out); err != nil {
+		return ledger.Reply{}, err
 	}
 
 	b.saveHints()
 	writeDemand(tx, b.demand)
-	return reply, nil
-}
-
-// tryHold runs a hold in a dry batch that has loaded it.
-func (b *batch) tryHold(hold *ledger.Command) (ledger.Reply, error) {
-	// A real hold is routed to the bucket in which it confirms the terms of its code.
-	for i := range hold.Order.Benefits {
-		benefit := &hold.Order.Benefits[i]
-		if benefit.Terms == "" {
-			continue
-		}
-		if err := b.loadSteps([]ledger.Command{benefit.Reserve(hold)}); err != nil {
-			return ledger.Reply{}, err
-		}
-	}
-
-	var out Applied
-	err := b.run(hold, &out)
-	return out.Reply, err
+	return out.Reply, nil
 }

@@ -14,9 +14,6 @@ type sharedReads struct {
 	ranges map[rangeRead]kv.Rows
 	// covers holds the ranges that answer all reads within them.
 	covers []partOfRows
-	// known holds results of earlier transactions, and empty the ranges that are taken to have no rows. Neither is read.
-	known []*knownRows
-	empty []kv.Range
 }
 
 type rangeRead struct {
@@ -24,15 +21,12 @@ type rangeRead struct {
 	opt        kv.RangeOptions
 }
 
-func newSharedReads(source kv.Reader, known ...*knownRows) *sharedReads {
-	return &sharedReads{source: source, known: known, values: map[string]kv.Value{}, ranges: map[rangeRead]kv.Rows{}}
+func newSharedReads(source kv.Reader) *sharedReads {
+	return &sharedReads{source: source, values: map[string]kv.Value{}, ranges: map[rangeRead]kv.Rows{}}
 }
 
 // assumeAbsent saves the read of a key that is never stored, or cannot change the result.
 func (s *sharedReads) assumeAbsent(key []byte) { s.values[string(key)] = absent{} }
-
-// assumeEmpty is like assumeAbsent for the reads of exactly this range.
-func (s *sharedReads) assumeEmpty(r kv.Range) { s.empty = append(s.empty, r) }
 
 // cover reads a short range, so that later reads within it cost nothing.
 func (s *sharedReads) cover(r kv.Range) {
@@ -56,11 +50,6 @@ func (s *sharedReads) Get(key []byte) kv.Value {
 	if v != nil {
 		return v
 	}
-	for _, known := range s.known {
-		if v := known.values[string(key)]; v != nil {
-			return v
-		}
-	}
 
 	if rows := s.covered(kv.KeyRange(key)); rows != nil {
 		v = onlyRow{rows}
@@ -72,20 +61,10 @@ func (s *sharedReads) Get(key []byte) kv.Value {
 }
 
 func (s *sharedReads) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
-	isSame := func(empty kv.Range) bool { return bytes.Equal(empty.Begin, r.Begin) && bytes.Equal(empty.End, r.End) }
-	if slices.ContainsFunc(s.empty, isSame) {
-		return knownRange{}
-	}
-
 	id := rangeRead{string(r.Begin), string(r.End), opt}
 	rows := s.ranges[id]
 	if rows != nil {
 		return rows
-	}
-	for _, known := range s.known {
-		if rows := known.ranges[id]; rows != nil {
-			return rows
-		}
 	}
 
 	if opt == (kv.RangeOptions{}) {
@@ -97,6 +76,27 @@ func (s *sharedReads) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 	s.ranges[id] = rows
 	return rows
 }
+
+// copyValues waits for all point reads, and returns results that outlast the transaction.
+func (s *sharedReads) copyValues() (map[string]kv.Value, error) {
+	copies := make(map[string]kv.Value, len(s.values))
+	for key, read := range s.values {
+		value, exists, err := read.Wait()
+		switch {
+		case err != nil:
+			return nil, err
+		case exists:
+			copies[key] = present(bytes.Clone(value))
+		default:
+			copies[key] = absent{}
+		}
+	}
+	return copies, nil
+}
+
+type present []byte
+
+func (v present) Wait() ([]byte, bool, error) { return v, true, nil }
 
 type absent struct{}
 

@@ -67,7 +67,7 @@ func TestGuestsViewOfASaleReadsNothing(t *testing.T) {
 		s.launch("SALE", ampleFunds, &cofferv1.Discount{Percent: 20, Automatic: true})
 
 		product := shoes("", true)
-		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 6, reads: 6})
+		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 5, reads: 4})
 		s.wantCost("a product page", s.view(800, product), cartCost{})
 
 		cart := shoes("guest", true)
@@ -80,11 +80,11 @@ func TestViewOfAScarceSaleReadsItsFunds(t *testing.T) {
 	inFarShop(t, func(s *farShop) {
 		s.launch("SALE", 400, &cofferv1.Discount{Percent: 20, Automatic: true})
 		s.view(800, shoes("passer-by", true))
-		s.wantCost("a view", s.view(800, shoes("ann", true)), cartCost{trips: 2, reads: 1})
+		s.wantCost("a view", s.view(800, shoes("ann", true)), cartCost{trips: 2, reads: 7})
 
 		s.hold(800, shoes("ben", true))
 		s.hold(800, shoes("cy", true))
-		s.wantCost("a view once it is sold out", s.view(1000, shoes("ann", true)), cartCost{trips: 3, reads: 8})
+		s.wantCost("a view once it is sold out", s.view(1000, shoes("ann", true)), cartCost{trips: 2, reads: 7})
 		s.view(800, shoes("ben", true))
 	})
 }
@@ -96,7 +96,7 @@ func TestViewWithASecretCodeWritesNothing(t *testing.T) {
 		s.view(800, shoesWithCode("passer-by", secretCode))
 
 		// The commit is that of the check, which keeps a right guess from overtaking the wrong ones.
-		s.wantCost("a view", s.view(800, shoesWithCode("ann", secretCode)), cartCost{trips: 6, reads: 21, commits: 1})
+		s.wantCost("a view", s.view(800, shoesWithCode("ann", secretCode)), cartCost{trips: 6, reads: 20, commits: 1})
 	})
 }
 

@@ -36,7 +36,7 @@ func TestViewsPriceLikeHolds(t *testing.T) {
 		t.Run(fmt.Sprint("walk ", walk), func(t *testing.T) {
 			w, staff := twoDesks(t)
 			s := &viewWalk{helpDesk: w, random: rand.New(rand.NewPCG(seed, walk)), paid: map[string]int{}, seen: seen}
-			s.open()
+			s.open(walk%2 == 0)
 
 			for range steps {
 				s.step(staff)
@@ -53,12 +53,18 @@ func TestViewsPriceLikeHolds(t *testing.T) {
 }
 
 // open creates campaigns with ample and with scarce funds and uses, two gift cards, and store credit for every second shopper.
-func (s *viewWalk) open() {
+// If the automatic sale is scarce, few views can do with a quick trial.
+func (s *viewWalk) open(scarce bool) {
+	saleFunds := int64(ampleFunds)
+	if scarce {
+		saleFunds = 9000
+	}
+
 	perCustomer := &cofferv1.Limit{Limit: "each", By: []string{"customer"}, Currency: "BRL", Max: new(int64(2500)), SkipMissing: true}
 	inTotal := &cofferv1.Limit{Limit: "total", Currency: "BRL", Max: new(int64(4000))}
 
 	s.launch("SHIP", ampleFunds, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 9000, Automatic: true, Combines: true})
-	s.launch("DOOR", 9000, &cofferv1.Discount{Percent: 15, Automatic: true}, perCustomer)
+	s.launch("DOOR", saleFunds, &cofferv1.Discount{Percent: 15, Automatic: true}, perCustomer)
 	s.launch("ONCE", ampleFunds, &cofferv1.Discount{Percent: 20}, oncePer("customer"))
 	s.launch("CAPPED", ampleFunds, &cofferv1.Discount{Percent: 10, Combines: true}, inTotal)
 

@@ -89,6 +89,16 @@ func TestViewShowsAChangeWithinASecond(t *testing.T) {
 	}
 }
 
+func TestViewCountsALimitOfTwoCampaigns(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.New(t))
+	w.launch("FIRST", ampleFunds, &cofferv1.Discount{Percent: 10, Automatic: true, Combines: true}, oncePer("customer"))
+	w.launch("SECOND", ampleFunds, &cofferv1.Discount{AmountMinor: 500, Automatic: true, Combines: true}, oncePer("customer"))
+
+	w.view(shoesAndSocks("o", "ann"), 9500, notAvailable)
+	w.hold(shoesAndSocks("o", "ann"), 9500, notAvailable)
+}
+
 func TestHoldIsExactAfterAView(t *testing.T) {
 	t.Parallel()
 	w, other := twoDesks(t)

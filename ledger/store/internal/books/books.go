@@ -251,6 +251,15 @@ func (b *Books) Own(ids ...ledger.BucketID) error {
 	return nil
 }
 
+// Assume is like Own for a budget and a bucket that are not read. It is for a dry run.
+func (b *Books) Assume(budget *ledger.Budget, bucket ledger.Bucket) {
+	b.budgetRow(budget.ID).Fill(budget, cell.Serializable)
+
+	k := b.bucketRow(bucket.ID)
+	k.Fill(bucket, cell.Serializable)
+	k.owned = true
+}
+
 // Owned returns a bucket that was passed to Own, or nil for any other bucket.
 func (b *Books) Owned(id ledger.BucketID) *Bucket {
 	if b.lastBucket == nil || b.lastBucket.Value.ID != id {

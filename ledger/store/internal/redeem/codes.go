@@ -34,6 +34,8 @@ type Codes struct {
 	Tried
 	// Guesser, if set, names a caller who cannot redeem. Its failed guesses count against itself, not against customers.
 	Guesser string
+	// Unlocked is set if the subjects of all commands are known to have guesses left. Nothing may then record a guess.
+	Unlocked bool
 
 	tx     kv.Tx
 	keys   *schema.Keys
@@ -83,6 +85,11 @@ func (s *Codes) load(k Key) (*codeRow, error) {
 		}
 		return code, nil
 	})
+}
+
+// Assume makes code the one that has the text which commands present as k, without a read. It is for a dry run.
+func (s *Codes) Assume(k Key, code *coupon.Code) {
+	s.codes.Get(k, func() *codeRow { return &codeRow{} }).Fill(code, cell.Serializable)
 }
 
 // Code returns a code, or nil if it does not exist.

@@ -1,8 +1,6 @@
 package redeem
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -52,6 +50,10 @@ func decodeGuesses(raw []byte) ([]coupon.Guess, error) {
 // checkGuesses returns TOO_MANY_GUESSES if one of the command's subjects is rate limited, unless its customer has made
 // no wrong guess.
 func (s *Codes) checkGuesses(c *ledger.Command) error {
+	if s.Unlocked {
+		return nil
+	}
+
 	var longest *ledger.Rejection // the rejection with the longest wait
 	blameless := false
 	for _, subject := range s.accountable(s.policy.Subjects(c)) {
@@ -118,32 +120,6 @@ func (s *Codes) addGuess(c *ledger.Command, codeID string) {
 			s.locks = append(s.locks, s.keys.GuessLock(c.Key.Tenant, subject.Hash))
 		}
 	}
-}
-
-// HasLocked reports whether a guess of the transaction has used up the limit of one of its subjects.
-func (s *Codes) HasLocked() bool { return len(s.locks) > 0 }
-
-// MayBeLocked reports whether one of the subjects may be rate limited. Its read is the same for all subjects of a tenant,
-// so that they can share it.
-func (s *Codes) MayBeLocked(tenant string, subjects []coupon.Subject) (bool, error) {
-	locks, _, err := s.tx.Snapshot().Range(s.keys.GuessLocks(tenant).All(), kv.RangeOptions{}).Wait()
-	if err != nil || len(locks) == 0 {
-		return false, err
-	}
-
-	byKey := func(row kv.KeyValue, key schema.Key) int { return bytes.Compare(row.Key, key) }
-	for _, subject := range subjects {
-		i, found := slices.BinarySearchFunc(locks, s.keys.GuessLock(tenant, subject.Hash), byKey)
-		if !found {
-			continue
-		}
-
-		last, _ := decodeGuesses(locks[i].Value)
-		if len(last) > 0 && s.now.Sub(last[0].At) < s.policy.Window {
-			return true, nil
-		}
-	}
-	return false, nil
 }
 
 // RecordDryRun applies the rate limit on guesses to a dry run of c, and counts the codes that the dry run refused. It

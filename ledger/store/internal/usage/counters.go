@@ -2,6 +2,7 @@
 package usage
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -23,6 +24,7 @@ type Counters struct {
 
 	limits      cell.Map[limitID, cell.Cell[*ledger.Limit]]
 	active      map[*ledger.Budget]ledger.ActiveLimits // a changed budget has a new address
+	ample       []string                               // the names of limits; see Assume
 	counters    cell.Map[counterID, counter]
 	pools       cell.Map[periodID, pool]
 	past        cell.Map[string, cell.Cell[schema.PastUse]] // by key
@@ -104,6 +106,10 @@ func (s *Counters) Remaining(v *ledger.LimitView, claim Claim) (int64, error) {
 		left, err := s.remainingOfSubject(v, &claim)
 		return left + credit, err
 	}
+	if slices.Contains(s.ample, v.Use.Limit) {
+		return claim.Amount, nil
+	}
+
 	left, err := s.remainingWithCredit(v, &claim, credit)
 	if err == nil && claim.UpTo && left > 0 && left < claim.Amount {
 		claim.Amount = left // a global limit allocates nothing if the request is too large

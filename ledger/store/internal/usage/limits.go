@@ -87,6 +87,19 @@ func (s *Counters) Active(budget *ledger.Budget) (ledger.ActiveLimits, error) {
 	return s.active[budget], nil
 }
 
+// Assume sets a budget's active limits without a read, and takes the pooled limits in ample to have room. It is for a dry
+// run.
+func (s *Counters) Assume(budget *ledger.Budget, active ledger.ActiveLimits, ample []ledger.LimitView) {
+	if s.active == nil {
+		s.active = map[*ledger.Budget]ledger.ActiveLimits{}
+	}
+	s.active[budget] = active
+
+	for i := range ample {
+		s.ample = append(s.ample, ample[i].Use.Limit)
+	}
+}
+
 // MarkAttached increments a marker for each limit that a command attaches to a budget, so that a concurrent deletion of
 // the limit notices the attachment.
 func (s *Counters) MarkAttached(c *ledger.Command) {
