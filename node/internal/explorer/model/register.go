@@ -13,7 +13,7 @@ func (s *State) start(e Event) Response {
 	case n <= old.registered, old.status != Waiting && (old.status != InFlight || !same):
 		return Response{Refused: conflict}
 	}
-	if n := e.Revision; n > old.revision && n <= s.Last && n != s.Current && !s.isPinned(n) {
+	if n := e.Revision; n > old.revision && n <= s.Last && n != s.Current && !s.isPinned(n) && !s.awaitsMoney(n) {
 		return Response{Refused: stale}
 	}
 	next := *s
@@ -44,6 +44,17 @@ func (s *State) start(e Event) Response {
 	}
 	*s = next
 	return Response{}
+}
+
+// awaitsMoney reports whether revision n is the one that was bought last, and a payment for it is still in flight. A shop
+// that commits before it charges may replace that payment, also while an edit is on offer.
+func (s *State) awaitsMoney(n int8) bool {
+	for _, p := range s.payments {
+		if p.pins && p.revision == n {
+			return n == s.paid
+		}
+	}
+	return false
 }
 
 // Supersedes reports whether a StartPayment of the given payment names the other one as superseded.
