@@ -60,6 +60,7 @@ type BudgetReceipt struct {
 	Forfeited int64
 	Voids     GrantVoids
 	Refunds   GrantRefunds
+	Returns   CardReturns
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string
 }

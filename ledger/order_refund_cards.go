@@ -56,6 +56,12 @@ func (r *RefundRequest) checkCards(tenant string) *Rejection {
 	return nil
 }
 
+// CardReturns is what the receipt of a gift card's sale records of the returns that stand, of all orders (store format 10).
+type CardReturns struct {
+	// Value is the part of the card that they have taken back, and Price what their lines had paid for it.
+	Value, Price int64
+}
+
 // Sale returns the amount of a FUND, and what its buyer has paid in the given currency. price is 0 if that is unknown.
 func (r *BudgetReceipt) Sale(wallet *Budget, currency string) (amount, price int64) {
 	amount, _ = r.Amount()

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,22 +16,12 @@ import (
 
 // A return voids the sales of its gift cards in its own transaction, so a card cannot be spent between the check and the void.
 
-// returnsKey returns how the keys of the voids begin that returns make of a card, and those of their undos.
-func returnsKey(card ledger.BudgetID) string { return "return-" + hashText(card.String()) }
-
-// orderReturnsKey is like returnsKey, for the returns of one order.
-func orderReturnsKey(card ledger.BudgetID, order string) string {
-	return returnsKey(card) + hashText(order)
-}
-
-func hashText(s string) string { return fmt.Sprintf("%016x", ledger.Hash64(0, s)) }
-
 // cardChange returns the void that the return c makes of a card, or the opposite if c is an undo.
 func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.Command {
 	card := ledger.ParseBudget(c.Key.Tenant, wallet)
 	change := &ledger.Command{
 		Op: ledger.OpVoidGrant, Budget: card, Amount: amount,
-		ID: orderReturnsKey(card, c.Key.Order) + hashText(c.ID), Terms: &ledger.Terms{Name: grant},
+		ID: "return-" + hashText(card.String()) + hashText(c.Key.Order) + hashText(c.ID), Terms: &ledger.Terms{Name: grant},
 		Correlation: c.Correlation, By: c.By,
 	}
 
@@ -42,6 +31,8 @@ func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.C
 	}
 	return change
 }
+
+func hashText(s string) string { return fmt.Sprintf("%016x", ledger.Hash64(0, s)) }
 
 // SoldCards implements order.Transaction.
 func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, error) {
@@ -65,49 +56,14 @@ func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, err
 		return nil, err
 	}
 
-	takenElsewhere, err := t.takenByOtherOrders(c.Key, trials)
-	if err != nil {
-		return nil, err
-	}
-
 	o := t.rows.Order(c.Key)
 	currency := o.History.Standing(o.Benefits).Account.Price.Currency
 	for i, trial := range trials {
-		if err := t.describeSale(&cards[i], trial, currency); err != nil {
+		if err := t.describeSale(&cards[i], trial, currency, c.Order.Refund.Cards.Override); err != nil {
 			return nil, err
 		}
-		cards[i].Voided = max(0, cards[i].Voided-takenElsewhere[i])
 	}
 	return cards, nil
-}
-
-// takenByOtherOrders returns what the returns of other orders have voided of each card. If two orders have bought a card
-// of 40 each, the void of one card must not answer for both.
-func (b *batch) takenByOtherOrders(order ledger.OrderKey, cards []*ledger.Command) ([]int64, error) {
-	return db.Gather(b.tx, cards, func(r kv.Reader, card *ledger.Command) (taken int64, err error) {
-		all := b.s.keys.Receipts(order.Tenant, returnsKey(card.Budget))
-		own := b.s.keys.Receipts(order.Tenant, orderReturnsKey(card.Budget, order.Order))
-
-		rows, _, err := r.Range(all, kv.RangeOptions{}).Wait()
-		if err != nil {
-			return 0, err
-		}
-
-		for _, row := range rows {
-			receipt, err := schema.DecodeBudgetReceipt(order.Tenant, row.Value)
-			isOwn := bytes.Compare(own.Begin, row.Key) <= 0 && bytes.Compare(row.Key, own.End) < 0
-			switch {
-			case err != nil:
-				return 0, schema.Corrupt("receipt of wallet "+card.Budget.String(), err)
-			case isOwn:
-			case receipt.Op == ledger.OpUndoVoid:
-				taken -= receipt.Removed
-			default:
-				taken += receipt.Removed
-			}
-		}
-		return taken, nil
-	})
 }
 
 // saleKeys returns the key of each wallet's first grant, or "" if the wallet is no gift card.
@@ -173,7 +129,7 @@ func (b *batch) firstGrant(id ledger.BudgetID, rows []kv.KeyValue) (string, erro
 }
 
 // describeSale fills in a card from the receipt of its sale, and from a trial of its void.
-func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, currency string) error {
+func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, currency string, withExpired bool) error {
 	grant := trial.NamedGrant()
 	if grant == "" {
 		return nil
@@ -186,7 +142,7 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 	}
 
 	wallet, _ := b.books.Cached(trial.Budget)
-	card.Grant = grant
+	card.Grant, card.Returns = grant, sale.Returns
 	card.Value, card.Price = sale.Sale(wallet, currency)
 
 	balance, err := b.books.Bucket(ledger.BucketID{Budget: trial.Budget})
@@ -200,13 +156,21 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 		return nil
 	}
 
+	card.IsHeld = balance.Value.Reserved > 0
+
 	trial.Amount = card.Value
 	card.Unspent, err = b.lossBy(trial)
 
-	hasNothingToVoid := errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget})
-	if hasNothingToVoid {
+	hasNothingUnspent := errors.Is(err, &ledger.Rejection{Code: ledger.InsufficientBudget})
+	if err != nil && !hasNothingUnspent {
+		return err
+	}
+	if !withExpired {
 		return nil
 	}
+
+	trial.Terms.IntoDebt = true
+	_, card.Expired, err = b.tryVoid(trial)
 	return err
 }
 
@@ -214,13 +178,16 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCard) error {
 	var changes []*ledger.Command
 	for _, card := range cards {
-		if card.Voided > 0 {
-			changes = append(changes, cardChange(c, card.Wallet, card.Grant, card.Voided))
-		}
+		change := cardChange(c, card.Wallet, card.Grant, card.Voided)
+
+		// Only this kind of void reaches expired value. It leaves no debt, because the amount has nothing that is spent.
+		change.Terms.IntoDebt = c.Op == ledger.OpRefundOrder && c.Order.Refund.Cards.Override
+		changes = append(changes, change)
 	}
 	if err := t.loadCardChanges(changes); err != nil {
 		return err
 	}
+	changes = slices.DeleteFunc(changes, func(change *ledger.Command) bool { return change.Amount == 0 })
 
 	// A rejection after the first card has changed would abort the whole batch.
 	for _, change := range changes {
@@ -235,7 +202,24 @@ func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCar
 			return t.abort(err)
 		}
 	}
+
+	for _, card := range cards {
+		t.countReturn(c, card)
+	}
 	return nil
+}
+
+// countReturn adds the return c to the receipt of a card's sale, or subtracts it if c is its undo.
+func (b *batch) countReturn(c *ledger.Command, card revision.TakenCard) {
+	if c.Op == ledger.OpUndoRefund {
+		card.Value, card.Price = -card.Value, -card.Price
+	}
+
+	row := b.rows.Receipt(c.Key.Tenant, card.Grant)
+	sale := *row.Value
+	sale.Returns.Value += card.Value
+	sale.Returns.Price += card.Price
+	row.Set(&sale)
 }
 
 // loadCardChanges reads the wallets, receipts and lots of all changes together.

@@ -50,8 +50,8 @@ func (b *batch) unusableRefunds(o *rows.Order) (found []casefile.Case) {
 	return found
 }
 
-// unpaidCards returns a case for the gift cards that each return has left valid, and one for those that a reversal has left unpaid. As with
-// unusableRefunds, only the command that changes this list opens a case.
+// unpaidCards returns a case for the gift cards that each return or goodwill has left valid, and one for those that a reversal
+// has left unpaid. As with unusableRefunds, only the command that changes this list opens a case.
 func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
 	if b.dryRun {
 		return nil
@@ -59,13 +59,16 @@ func (b *batch) unpaidCards(o *rows.Order) (found []casefile.Case) {
 
 	for _, cards := range o.History.UnpaidCards(o.Benefits) {
 		c := casefile.Case{
-			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID + "/" + cards.Cause,
+			Tenant: o.Tenant, Kind: casefile.SoldCardUnpaid, Order: o.ID, Subject: o.ID + "/" + cards.Cause.ID,
 			Amount: cards.Price, Currency: cards.Currency,
 		}
 
 		cause := "a payment has gone back for"
-		if cards.IsReturn {
-			cause = "return " + ledger.Excerpt(cards.Cause) + " has taken back"
+		switch r := cards.Cause; {
+		case r.Request.Goodwill > 0:
+			cause = "goodwill " + ledger.Excerpt(r.ID) + " gives back the price of"
+		case r.Return != nil:
+			cause = "return " + ledger.Excerpt(r.ID) + " has taken back"
 		}
 
 		const format = "%s gift cards of %s (line %s), which Coffer has not voided; void their sale (coffer wallet void), " +

@@ -28,21 +28,27 @@ func (b *batch) runReplacement(fund *ledger.Command, out *Applied) error {
 
 // lossBy returns by how much a void would lower its wallet's balance, or its rejection. It does not apply the void.
 func (b *batch) lossBy(void *ledger.Command) (int64, error) {
+	loss, _, err := b.tryVoid(void)
+	return loss, err
+}
+
+// tryVoid is like lossBy, and also returns how much the void would take that has expired.
+func (b *batch) tryVoid(void *ledger.Command) (loss, expired int64, _ error) {
 	v := ledger.BudgetView{Now: b.now}
 	if err := b.loadBudgetView(void, &v); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 
 	var d ledger.BudgetDecision
 	if err := b.books.WithLots(func() { d = ledger.DecideBudget(&v, void) }); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
 
 	switch {
 	case d.Rejection != nil:
-		return 0, d.Rejection
+		return 0, 0, d.Rejection
 	case d.Result.Replayed:
-		return 0, nil
+		return 0, 0, nil
 	}
-	return v.Buckets[0].Available - d.Result.Totals.Available, nil
+	return v.Buckets[0].Available - d.Result.Totals.Available, d.Result.Outcome.Expired, nil
 }

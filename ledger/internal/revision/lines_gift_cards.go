@@ -1,6 +1,8 @@
 package revision
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
@@ -10,24 +12,28 @@ import (
 
 // UnpaidCards are gift cards that an order has sold, and whose price has gone back.
 type UnpaidCards struct {
-	// Cause is the ID of their return. Unless IsReturn is set, it is that of the last reversal, or of a refund of the whole order.
-	Cause    string
-	IsReturn bool
+	// Cause is their return or goodwill, or else the last reversal, or a refund of the whole order.
+	Cause *Refund
 	// Line is the ID of the first of their lines.
 	Line     string
 	Price    int64
 	Currency string
 }
 
-// UnpaidCards returns the gift cards that each return has left valid, and then those that the customer still has without paying for them.
+// UnpaidCards returns the gift cards that each return or goodwill has left valid, and then those that the customer still has without paying for them.
 func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 	var kept UnpaidCards
 
-	for r := range each(h.Refunds) {
-		switch {
+	for i := range h.Refunds {
+		switch r := &h.Refunds[i]; {
+		case r.isReturnInEffect() && r.Request.Goodwill > 0:
+			if cards := h.cardsPaidBack(i, benefits); cards.Price > 0 {
+				all = append(all, cards)
+			}
+
 		case r.isReturnInEffect() && r.Return.CardsLeft(&r.Request) > 0:
 			cards := h.describeCards(r.Return.Listed.GiftCards(), r.Return.Revision)
-			cards.Cause, cards.IsReturn, cards.Price = r.ID, true, r.Return.CardsLeft(&r.Request)
+			cards.Cause, cards.Price = r, r.Return.CardsLeft(&r.Request)
 			all = append(all, cards)
 
 		case r.reversesNow() || r.Whole():
@@ -35,7 +41,7 @@ func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 			// person who has dismissed a dispute of 10 must hear of one for the other 190.
 			if cards := h.cardsLeftUnpaid(r, benefits); cards.Price >= kept.Price {
 				kept = cards
-				kept.Cause = r.ID
+				kept.Cause = r
 			}
 		}
 	}
@@ -44,6 +50,46 @@ func (h *History) UnpaidCards(benefits Benefits) (all []UnpaidCards) {
 		all = append(all, kept)
 	}
 	return all
+}
+
+// cardsPaidBack returns the gift cards that the customer still has, with the part of their price that the goodwill at the
+// given index gives back.
+func (h *History) cardsPaidBack(index int, benefits Benefits) UnpaidCards {
+	r := &h.Refunds[index]
+	bought := h.Revisions.Find(r.Return.Revision)
+	if !bought.hasLines() || !bought.Basket.HasGiftCard() {
+		return UnpaidCards{}
+	}
+
+	// An order has shoes for 100 and a card of 200. Goodwill of 30 is for the shoes, but 50 of 150 can only be for the card.
+	amount := r.Request.Goodwill
+	if !r.isForGiftCard(bought) {
+		amount -= h.otherGoodsBefore(index, bought)
+	}
+
+	cards := h.describeCards(Lines{h.Standing(benefits), bought}.unreturned().GiftCards(), bought.Number)
+	cards.Cause, cards.Price = r, min(amount, cards.Price)
+	return cards
+}
+
+// otherGoodsBefore returns what the lines that are no gift cards still cost before the refund at the given index.
+func (h *History) otherGoodsBefore(index int, bought *Revision) int64 {
+	withoutCards := func(t *basket.Table) int64 { return t.Price() - t.GiftCards().Price() }
+
+	price := withoutCards(&bought.Basket.Table)
+	for i := range index {
+		r := &h.Refunds[i]
+		if r.isReturnInEffect() && !slices.Contains(bought.Basket.Returned, i) && !r.isForGiftCard(bought) {
+			price -= withoutCards(r.Return.Table) + r.Request.Goodwill
+		}
+	}
+	return max(0, price)
+}
+
+// isForGiftCard reports whether r is goodwill that names the line of a gift card.
+func (r *Refund) isForGiftCard(bought *Revision) bool {
+	line := bought.Basket.Line(r.Request.GoodwillLine)
+	return line != nil && line.GiftCard
 }
 
 // cardsLeftUnpaid returns the gift cards that were bought when r gave money back, unless they are paid for all the same.

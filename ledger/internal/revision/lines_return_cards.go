@@ -2,8 +2,10 @@ package revision
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 	"github.com/coffer-ledger/coffer/ledger/money"
 )
 
@@ -16,9 +18,14 @@ const cardsField = "gift_card_wallets"
 type SoldCard struct {
 	// Wallet is the name in the request. Grant is the key of the sale, or empty if the wallet is no gift card that was sold.
 	Wallet, Grant string
-	// Value is what the sale has put on the card. Voids have got back Voided of that, not counting the returns of
-	// other orders, and could take Unspent now.
+	// Value is what the sale has put on the card. Voids have got back Voided of that, and could take Unspent now.
 	Value, Voided, Unspent int64
+	// Expired is set only for an override, which takes that too. An extension of the card would otherwise bring it back.
+	Expired int64
+	// IsHeld is set if a cart holds some of the card.
+	IsHeld bool
+	// Returns is what the returns of all orders have counted against the sale.
+	Returns ledger.CardReturns
 	// Price is what the buyer has paid, in the order's currency.
 	Price int64
 }
@@ -71,51 +78,64 @@ func (l Lines) PlanCards(goods *Return, request *ledger.RefundRequest, sold []So
 }
 
 func (l Lines) planCard(goods *Return, request *ledger.RefundRequest, card SoldCard) *ledger.Rejection {
-	uncovered, counted := goods.uncovered(), l.takenOf(card)
+	uncovered, override := goods.uncovered(), request.Cards.Override
 	switch {
 	case card.Grant == "" || card.Price == 0:
 		return unfitCard(card, "is not the wallet of a gift card that was sold in the order's currency")
 	case uncovered == 0:
 		return unfitCard(card, "is a card more than the returned lines have bought")
-	case counted == card.Value: // one void card must not answer for two lines
-		return unfitCard(card, "has been taken back by another return of the order")
+	case card.Returns.Value == card.Value: // one void card must not answer for two lines, or for two orders
+		return unfitCard(card, "has been taken back by another return")
 	}
 
-	// A card of 50 was sold for 45, so 45 take all of it. A card of 200 for two units of 100 loses 100 with each.
-	value := card.Value - counted
-	if uncovered < card.Price {
+	// A card of 50 was sold for 45, so 45 take all of it.
+	value, price := card.Value-card.Returns.Value, max(0, card.Price-card.Returns.Price)
+	alreadyVoid := max(0, card.Voided-card.Returns.Value)
+
+	switch rest := price - uncovered; {
+	case rest <= 0:
+
+	// A card of 200 for two units of 100 loses 100 with each.
+	case l.keepsCardFor(rest, goods):
 		value = min(value, ledger.RoundUp.Round(card.Value, uncovered, card.Price))
+
+	// A line of 100 comes back with a card that was sold for 110. If the line has bought it, the customer must not keep 10.
+	// If it is somebody else's, it must lose nothing.
+	case alreadyVoid < value && !override:
+		r := unfitCard(card, "was sold for "+money.Text(card.Price, l.revision.Price.Currency)+", which is more than the order has paid for it")
+		r.Instead = "check the wallet; if the card was sold below its value without price_minor, void its sale first (coffer wallet void)"
+		return r
 	}
 
-	void := min(value, max(0, card.Voided-counted))
-	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Voided: min(value-void, card.Unspent)}
+	void := min(value, alreadyVoid)
+	taken := TakenCard{Wallet: card.Wallet, Grant: card.Grant, Voided: min(value-void, card.Unspent+card.Expired), Price: min(uncovered, price)}
 	taken.Value = void + taken.Voided
-	taken.Price = min(uncovered, ledger.RoundUp.Round(card.Price, taken.Value, card.Value))
+
+	isComplete := taken.Value == value
+	if !isComplete {
+		taken.Price = min(taken.Price, ledger.RoundUp.Round(card.Price, taken.Value, card.Value))
+	}
 	goods.Cards = append(goods.Cards, taken)
 
-	if taken.Value == value || request.Cards.Override {
+	// A person can give up 30 that are spent. If a cart holds them, they would be back on the card in minutes.
+	if isComplete || override && !card.IsHeld {
 		return nil
 	}
 	return &ledger.Rejection{
 		Code: ledger.IllegalState, Field: cardsField, Value: ledger.Excerpt(card.Wallet),
-		Message: "is a gift card whose value is partly spent, held, expired, or returned with another order",
-		Instead: "release any cart that holds the card, or else refuse the return, or have a person set gift_card_override, with a reason (--gift-card-override)",
+		Message: "is a gift card whose value is partly spent, held or expired",
+		Instead: "release any cart that holds the card; for the rest, refuse the return, or have a person set gift_card_override, with a reason (--gift-card-override)",
 	}
 }
 
-// takenOf returns the value of a card that the order's returns have taken back so far.
-func (l Lines) takenOf(card SoldCard) (value int64) {
-	for r := range each(l.standing.history.Refunds) {
-		if !r.isReturnInEffect() {
-			continue
-		}
-		for _, taken := range r.Return.Cards {
-			if taken.Grant == card.Grant {
-				value += taken.Value
-			}
-		}
-	}
-	return value
+// keepsCardFor reports whether a return leaves the customer a unit of a gift card that costs at most the given price.
+func (l Lines) keepsCardFor(price int64, goods *Return) bool {
+	kept := l.listed()
+	kept.Remove(goods.Listed)
+
+	return slices.ContainsFunc(kept.GiftCards().Lines, func(line basket.Line) bool {
+		return line.Quantity > 0 && kept.PriceOf(&line)/line.Quantity <= price
+	})
 }
 
 func unfitCard(card SoldCard, message string) *ledger.Rejection {

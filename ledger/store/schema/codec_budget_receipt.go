@@ -12,6 +12,7 @@ const (
 	receiptScheduledSold  // format 8
 	receiptPlansSold      // format 8
 	receiptForfeited      // format 8
+	receiptReturns        // format 10
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.
@@ -87,6 +88,10 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.grantRefunds(&r.Refunds)
 	e.receiptPrices(r)
 	e.tagged(receiptForfeited, r.Forfeited != 0, func() { e.svarint(r.Forfeited) })
+	e.tagged(receiptReturns, r.Returns != ledger.CardReturns{}, func() {
+		e.svarint(r.Returns.Value)
+		e.svarint(r.Returns.Price)
+	})
 	return e
 }
 
@@ -136,6 +141,7 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	d.grantRefunds(&r.Refunds)
 	d.receiptPrices(r)
 	d.tagged(receiptForfeited, func() { r.Forfeited = d.svarint() })
+	d.tagged(receiptReturns, func() { r.Returns.Value, r.Returns.Price = d.svarint(), d.svarint() })
 	return r, d.end()
 }
 

@@ -182,11 +182,6 @@ func (s *Keys) Absolute(k []byte) []byte { return append(slices.Clone(s.Prefix),
 // Receipt returns the key of a budget command's receipt.
 func (s *Keys) Receipt(tenant, id string) Key { return s.Table(TableReceipt).Str(tenant).Str(id) }
 
-// Receipts returns the range of the receipts whose IDs start with prefix.
-func (s *Keys) Receipts(tenant, prefix string) kv.Range {
-	return kv.Range{Begin: s.Receipt(tenant, prefix), End: s.Receipt(tenant, prefix+"\xff")}
-}
-
 // Leader returns the key of the leader's row.
 func (s *Keys) Leader() Key { return s.Table(tableLeader) }
 
