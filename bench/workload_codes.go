@@ -61,7 +61,7 @@ func (w *redemptions) code(i uint64) string {
 func (w *redemptions) task(i uint64) task {
 	t := w.hot.task(i)
 	c := &t[0].commands[0]
-	c.Budget, c.Code = ledger.BudgetID{}, w.code(i)
+	c.Budget, c.Code, c.CodeType = ledger.BudgetID{}, w.code(i), ledger.CodeTypeCoupon
 	return t
 }
 

@@ -228,7 +228,7 @@ func TestCodeWorkloadsAddOnlyTheCode(t *testing.T) {
 			if c.Code == "" || !c.Budget.IsZero() {
 				t.Errorf("%s has the code %q and the budget %v", name, c.Code, c.Budget)
 			}
-			if c.Code, c.Budget = "", plain.Budget; fmt.Sprint(c) != fmt.Sprint(plain) {
+			if c.Code, c.CodeType, c.Budget = "", 0, plain.Budget; fmt.Sprint(c) != fmt.Sprint(plain) {
 				t.Errorf("%s without its code is %+v, want %+v", name, c, plain)
 			}
 		}

@@ -139,12 +139,14 @@ type Command struct {
 	BudgetGuessed bool
 	// NeedsLive makes a restored store refuse the command until it is live. It is not part of the canonical request.
 	NeedsLive bool
-	// Omitted names a field that the caller has left out although it has no safe default, or is empty. Such a command can
-	// only repeat an earlier one. It is not part of the canonical request.
+	// Omitted names a field that the caller has left out although it has no safe default, or is empty. Where the default
+	// would be wrong, such a command can only repeat an earlier one. It is not part of the canonical request.
 	Omitted string
 	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
 	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string
+	// CodeType is what that code must be. It is not part of the canonical request.
+	CodeType CodeType
 	// Attributes, sorted by name, identify the customer or other subject whose limits a new attempt counts against.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.

@@ -36,7 +36,7 @@ func decide(v *View, c *Command) Decision {
 		return reject(v.Row.Archived())
 	}
 
-	if r := refuseOmittedCost(v, c); r != nil {
+	if r := refuseOmitted(v, c); r != nil {
 		return reject(r)
 	}
 

@@ -35,6 +35,7 @@ func TestCodesAreForwarded(t *testing.T) {
 		}
 		res, err := c.Execute(t.Context(), []*cofferv1.Command{{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
 			OrderId: order, BenefitKey: "stolen", Code: "sp7k2m9qxd", AmountMinor: 1, Currency: "BRL", Ttl: ttl, Attributes: attributes,
+			CodeType: cofferv1.CodeType_CODE_TYPE_COUPON,
 		}}}})
 		if d := res[0].GetError().GetDetail(); err != nil || d.GetReason() != string(ledger.CodeRefused) || d.GetCodeReason() != "" {
 			t.Fatalf("%v, %v", res, err)

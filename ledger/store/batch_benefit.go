@@ -31,6 +31,10 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 	}
 
 	row := b.rows.Row(c.Key)
+	if r := b.checkSingleCommit(c, row); r != nil {
+		return r
+	}
+
 	err := b.decide(row.Value.Retarget(c), row, row.Value.Fence, out)
 
 	if out.Reroute != nil {
@@ -40,6 +44,19 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 		b.rerouted[c.Key] = out
 	}
 	return err
+}
+
+// checkSingleCommit rejects a caller's new Commit of one benefit, if the order has money due.
+func (b *batch) checkSingleCommit(c *ledger.Command, row *rows.Row) *ledger.Rejection {
+	if c.Op != ledger.OpCommit || c.Omitted == "" || c.Repeats(&row.Value) {
+		return nil
+	}
+
+	o := b.rows.Order(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
+	if o == nil || o.Unusable != nil {
+		return nil
+	}
+	return o.History.Folded(o.Benefits).CheckSingleCommit()
 }
 
 // decide decides and applies a command on one benefit, as if its row had the given fence. The command is a caller's, or a
@@ -107,7 +124,12 @@ func (b *batch) resolveBudget(c *ledger.Command, v *ledger.View) (*ledger.Comman
 	if hasBucket(v.Row.Attempt(c.Attempt)) {
 		return c.WithoutGuesses(), nil
 	}
-	return b.withImpliedBudgets(c)
+
+	c, err := b.withImpliedBudgets(c)
+	if err != nil {
+		return nil, err
+	}
+	return b.withoutMistypedCode(c)
 }
 
 // hasBucket reports whether an attempt, which may be nil, is bound to a bucket.

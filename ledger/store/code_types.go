@@ -27,6 +27,20 @@ func (b *batch) withoutMistypedCodes(c *ledger.Command) (*ledger.Command, error)
 	return c, nil
 }
 
+// withoutMistypedCode is like withoutMistypedCodes, for a command on one benefit.
+func (b *batch) withoutMistypedCode(c *ledger.Command) (*ledger.Command, error) {
+	if c.CodeType == 0 || c.CodeID == "" {
+		return c, nil
+	}
+
+	code, err := b.presentedCode(c, c.CodeID)
+	if isMistyped(code, c.CodeType) {
+		c = new(*c)
+		c.CodeID = unknownCodeID(c.Key.Tenant, c.CodeID)
+	}
+	return c, err
+}
+
 // isMistyped reports whether a code, which may be nil, is not of the type that its caller expects.
 func isMistyped(code *coupon.Code, want ledger.CodeType) bool {
 	return code != nil && want != 0 && (code.Kind == coupon.GiftCard) != (want == ledger.CodeTypeGiftCard)

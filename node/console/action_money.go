@@ -230,7 +230,8 @@ func (v *visit) reclaimRequest(r *cofferv1.Reservation) (m *cofferv1.ReclaimRequ
 		OrderId: r.GetOrderId(), BenefitKey: r.GetBenefitKey(), Attempt: r.GetAttempt(), Budget: r.GetBudget(), OperationId: cmp.Or(v.arg("payment"), "console-"+v.key),
 	}
 	if v.arg("amount") != "" {
-		if m.AmountMinor, err = v.amountArg(r.GetCurrency()); err != nil {
+		m.AmountMinor = new(int64)
+		if *m.AmountMinor, err = v.amountArg(r.GetCurrency()); err != nil {
 			return nil, err
 		}
 	}

@@ -39,6 +39,7 @@ func (w *world) catchUp() {
 func redeem(ctx context.Context, c *client.Client, order, customer, code string) error {
 	_, err := c.Reserve(ctx, &cofferv1.ReserveRequest{
 		OrderId: order, BenefitKey: "coupon", Code: code, AmountMinor: 2000, Currency: "BRL", Ttl: durationpb.New(time.Hour), Attributes: map[string]string{"customer": customer},
+		CodeType: cofferv1.CodeType_CODE_TYPE_COUPON,
 	})
 	if err == nil {
 		_, err = c.Commit(ctx, &cofferv1.CommitRequest{OrderId: order, BenefitKey: "coupon"})

@@ -124,7 +124,10 @@ func Command(m *cofferv1.ExecuteBulkRequest, row int) *cofferv1.Command {
 		r.OrderId, r.BenefitKey, r.AmountMinor, r.Attributes = order, benefit, amount, Attributes(m, row)
 	}
 	if r := c.GetCommit(); r != nil {
-		r.OrderId, r.BenefitKey, r.AmountMinor, r.PaymentId = order, benefit, amount, id
+		r.OrderId, r.BenefitKey, r.PaymentId = order, benefit, id
+		if len(m.GetAmountsMinor()) > 0 {
+			r.AmountMinor = &amount
+		}
 	}
 	if r := c.GetRelease(); r != nil {
 		r.OrderId, r.BenefitKey, r.OperationId = order, benefit, id

@@ -138,7 +138,7 @@ func TestBadInputElsewhere(t *testing.T) {
 	ctx := t.Context()
 	_, err := c.Reverse(ctx, &cofferv1.ReverseRequest{OrderId: "o", BenefitKey: "b", AmountMinor: 1})
 	try("no refund id", err, "refund_id", `""`, idLimit)
-	_, err = c.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "b", AmountMinor: -1})
+	_, err = c.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "b", AmountMinor: new(int64(-1))})
 	try("negative commit", err, "amount_minor", "-1", "0 to 9223372036854775807 minor units")
 	_, err = c.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "b", Partial: true})
 	try("partial commit of nothing", err, "amount_minor", "0", amountLimit)
@@ -334,7 +334,7 @@ func TestUnreadableMessages(t *testing.T) {
 // The rejection of an unknown field names it and suggests similar fields.
 func TestUnknownFields(t *testing.T) {
 	w := newEnv(t)
-	reserve := "order_id, benefit_key, attempt, budget, amount_minor, currency, ttl, quote, attributes, up_to, zero_cost, wallet, code, correlation_id"
+	reserve := "order_id, benefit_key, attempt, budget, amount_minor, currency, ttl, quote, attributes, up_to, zero_cost, wallet, code, code_type, correlation_id"
 	for body, want := range map[string]struct{ call, message, field, limit string }{
 		`{"order":"o"}`:                                 {"Reserve", "ReserveRequest", "order", "order_id"},
 		`{"amount":5}`:                                  {"Reserve", "ReserveRequest", "amount", "amount_minor"},

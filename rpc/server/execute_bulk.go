@@ -22,6 +22,8 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	if r != nil {
 		return nil, convert.Within("template", r)
 	}
+	markOmittedInCommand(ctx, s.store, m.GetTemplate(), &template)
+
 	rows := len(m.GetOrderIds())
 	s.metrics.batch.Observe(float64(rows))
 	cmds := make([]ledger.Command, rows)
@@ -68,6 +70,9 @@ func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command, cmds
 		*c = *template
 		c.Key.Order, c.Key.Benefit, c.ID = k.order, k.benefit, k.id
 		c.Amount = bulk.Cell(m.GetAmountsMinor(), row, c.Amount)
+		if c.Op == ledger.OpCommit && c.Omitted != "" && len(m.GetAmountsMinor()) > 0 {
+			c.Omitted = omittedOfCommit(&c.Amount)
+		}
 		if len(m.GetAttributes()) > 0 {
 			c.Attributes = convert.AttributesOf(bulk.Attributes(m, row))
 		}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -24,7 +25,7 @@ func markOmitted(ctx context.Context, st *store.Store, m proto.Message, c *ledge
 
 	c.Omitted = omittedField(m, c)
 	if c.Omitted == "" && hasFormat10Defaults(st) {
-		c.Omitted = omittedAmount(m)
+		c.Omitted = cmp.Or(omittedAmount(m), omittedOfBenefit(m))
 	}
 }
 
@@ -39,6 +40,12 @@ func markOmittedInCommand(ctx context.Context, st *store.Store, m *cofferv1.Comm
 		markOmitted(ctx, st, m.Settle, c)
 	case *cofferv1.Command_Charge:
 		markOmitted(ctx, st, m.Charge, c)
+	case *cofferv1.Command_Reserve:
+		markOmitted(ctx, st, m.Reserve, c)
+	case *cofferv1.Command_Commit:
+		markOmitted(ctx, st, m.Commit, c)
+	case *cofferv1.Command_Reclaim:
+		markOmitted(ctx, st, m.Reclaim, c)
 	}
 }
 
@@ -78,6 +85,35 @@ func omittedAmount(m proto.Message) string {
 	return ""
 }
 
+// omittedOfBenefit returns what a request on one benefit leaves open. A client of release 0.9.0 cannot state that.
+func omittedOfBenefit(m proto.Message) string {
+	switch m := m.(type) {
+	case *cofferv1.ReserveRequest:
+		namesPayer := m.GetBudget() != "" || m.GetWallet() != ""
+		if !namesPayer && m.GetCodeType() == 0 {
+			return ledger.OmitsTypeOfCode
+		}
+
+	case *cofferv1.CommitRequest:
+		return omittedOfCommit(m.AmountMinor)
+
+	case *cofferv1.ReclaimRequest:
+		if isZero(m.AmountMinor) {
+			return ledger.StatesZero
+		}
+	}
+	return ""
+}
+
+func omittedOfCommit(amount *int64) string {
+	if isZero(amount) {
+		return ledger.StatesZero
+	}
+	return ledger.OmitsPayment
+}
+
+func isZero(amount *int64) bool { return amount != nil && *amount == 0 }
+
 // checkAmounts rejects a request that is no command on an order or a charge, if it confuses an absent amount with 0.
 func checkAmounts(ctx context.Context, st *store.Store, m proto.Message) *ledger.Rejection {
 	if callerFrom(ctx).Resent || !hasFormat10Defaults(st) {
@@ -109,12 +145,18 @@ func checkAmounts(ctx context.Context, st *store.Store, m proto.Message) *ledger
 
 	// Here an absent amount means all. A refund whose share of a pack of 1,000 rounds to 0 must not void the whole pack.
 	case *cofferv1.VoidGrantRequest:
-		if m != nil && m.AmountMinor != nil && m.GetAmountMinor() == 0 {
-			return zeroIsNotAll()
+		if m != nil && isZero(m.AmountMinor) {
+			return ledger.ZeroIsNotAll("the whole grant")
 		}
 	case *cofferv1.UndoVoidRequest:
-		if m != nil && m.AmountMinor != nil && m.GetAmountMinor() == 0 {
-			return zeroIsNotAll()
+		if m != nil && isZero(m.AmountMinor) {
+			return ledger.ZeroIsNotAll("the whole grant")
+		}
+
+	// A gift card has paid for the returned goods, so the bank's share is 0. That must not refund a payment of 90.
+	case *cofferv1.RefundPaymentRequest:
+		if isZero(m.AmountMinor) {
+			return ledger.ZeroIsNotAll("all that is left of the payment")
 		}
 	}
 	return nil
@@ -130,12 +172,6 @@ func refuseExceptions(list string, all []*cofferv1.LimitException) *ledger.Rejec
 
 func maxRequired(field string) *ledger.Rejection {
 	return ledger.Required(field, "the maximum, or 0 to allow nothing", "send the call again with the maximum")
-}
-
-func zeroIsNotAll() *ledger.Rejection {
-	r := ledger.Invalid("amount_minor", "0", "a positive amount, or none for the whole grant", "moves no credits")
-	r.Instead = "skip the call, or leave the amount out if you mean the whole grant"
-	return r
 }
 
 // firstOf returns the path of a field in the first item of a list that lacks it, such as "lines[2].price_minor", or "".

@@ -178,6 +178,52 @@ func TestVoidOfZeroIsNotTheWholeGrant(t *testing.T) {
 	wantFieldRefused(t, err, "amount_minor")
 }
 
+func TestZeroIsNotTheWholeHoldOrPayment(t *testing.T) {
+	t.Parallel()
+	w, _ := withWork(t, schema.Format10)
+	ctx, c, zero := t.Context(), w.client(t), new(int64(0))
+
+	reserve := func(order string, amount int64) error {
+		return onlyError(c.Reserve(ctx, &cofferv1.ReserveRequest{
+			OrderId: order, BenefitKey: "c", Budget: "SPRING", AmountMinor: amount, ZeroCost: amount == 0, Currency: "BRL",
+			Ttl: durationpb.New(time.Hour),
+		}))
+	}
+	err := errors.Join(
+		onlyError(c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"})),
+		onlyError(c.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "SPRING", AmountMinor: 100, Currency: "BRL", IdempotencyKey: "fund"})),
+		reserve("held", 10), reserve("released", 10), reserve("free", 0),
+		onlyError(c.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "released", BenefitKey: "c"})),
+	)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	commit := &cofferv1.CommitRequest{OrderId: "held", BenefitKey: "c", AmountMinor: zero}
+	wantFieldRefused(t, onlyError(c.Commit(ctx, commit)), "amount_minor")
+
+	reclaim := &cofferv1.ReclaimRequest{OrderId: "released", BenefitKey: "c", AmountMinor: zero}
+	wantFieldRefused(t, onlyError(c.Reclaim(ctx, reclaim)), "amount_minor")
+
+	refund := &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: zero}
+	wantFieldRefused(t, onlyError(c.RefundPayment(ctx, refund)), "amount_minor")
+
+	bulk, err := c.ExecuteBulk(ctx, &cofferv1.ExecuteBulkRequest{
+		Template: &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{BenefitKey: "c"}}},
+		OrderIds: []string{"held"}, AmountsMinor: []int64{0},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := len(bulk.GetErrors()); got != 1 {
+		t.Errorf("ExecuteBulk has refused %d rows, want 1", got)
+	}
+
+	if _, err := c.Commit(ctx, &cofferv1.CommitRequest{OrderId: "free", BenefitKey: "c", AmountMinor: zero}); err != nil {
+		t.Errorf("a benefit without a cost: %v", err)
+	}
+}
+
 // A node of release 0.9.0 forwards no 0, and marks no omission.
 func TestForwardedZeroIsAbsent(t *testing.T) {
 	t.Parallel()
@@ -187,6 +233,8 @@ func TestForwardedZeroIsAbsent(t *testing.T) {
 	for _, c := range []ledger.Command{
 		{Op: ledger.OpSettle, Key: ledger.ChargeKey("shop", "j")},
 		{Op: ledger.OpCharge, Key: ledger.ChargeKey("shop", "j"), Delivered: true},
+		{Op: ledger.OpCommit, Key: ledger.OrderKey{Tenant: "shop", Order: "o", Benefit: "c"}},
+		{Op: ledger.OpReclaim, Key: ledger.OrderKey{Tenant: "shop", Order: "o", Benefit: "c"}},
 		{Op: ledger.OpHoldOrder, Key: key, Order: free},
 	} {
 		m := convert.ForwardedOf(&c)

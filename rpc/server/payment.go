@@ -6,6 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/payment"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/due"
 	paymentstore "github.com/coffer-ledger/coffer/ledger/store/payments"
@@ -37,6 +38,7 @@ type Payments interface {
 type paymentService struct {
 	payments Payments
 	store    *due.Store
+	ledger   *store.Store
 }
 
 func paymentKeyOf(ctx context.Context, id string) paymentstore.Key {
@@ -66,6 +68,10 @@ func (s *paymentService) ReportPayment(ctx context.Context, m *cofferv1.ReportPa
 }
 
 func (s *paymentService) RefundPayment(ctx context.Context, m *cofferv1.RefundPaymentRequest) (*cofferv1.RefundPaymentResponse, error) {
+	if r := checkAmounts(ctx, s.ledger, m); r != nil {
+		return nil, r
+	}
+
 	c, err := s.payments.Refund(withActor(ctx), paymentKeyOf(ctx, m.GetPaymentId()), convert.ReturnOf(m))
 	if err != nil {
 		return nil, err

@@ -36,7 +36,7 @@ func TestCommandsKeepEveryField(t *testing.T) {
 		}
 	}
 	must(c.Commit(ctx, &cofferv1.CommitRequest{
-		OrderId: "o", BenefitKey: "b", Attempt: 2, Budget: "acme/spring", AmountMinor: 5, Partial: true, PaymentId: "p", CorrelationId: "t",
+		OrderId: "o", BenefitKey: "b", Attempt: 2, Budget: "acme/spring", AmountMinor: new(int64(5)), Partial: true, PaymentId: "p", CorrelationId: "t",
 	}))
 	must(c.Extend(ctx, &cofferv1.ExtendRequest{OrderId: "o", BenefitKey: "b", Ttl: durationpb.New(time.Minute), OperationId: "e"}))
 	must(c.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "o", BenefitKey: "b", OperationId: "r"}))
@@ -57,7 +57,7 @@ func TestCommandsKeepEveryField(t *testing.T) {
 		Alerts: &cofferv1.BudgetAlerts{SpentPercent: 80},
 	}))
 	want := []ledger.Command{
-		{Op: ledger.OpCommit, Key: key, Attempt: 2, Budget: budget, Amount: 5, Partial: true, ID: "p", Correlation: "t"},
+		{Op: ledger.OpCommit, Key: key, Attempt: 2, Budget: budget, Amount: 5, Partial: true, ID: "p", Correlation: "t", Omitted: ledger.OmitsPayment},
 		{Op: ledger.OpExtend, Key: key, Attempt: 1, TTL: time.Minute, ID: "e"},
 		{Op: ledger.OpRelease, Key: key, Attempt: 1, ID: "r"},
 		{Op: ledger.OpReclaim, Key: key, Attempt: 1, ID: "c"},

@@ -25,6 +25,29 @@ func (h *History) CheckNamed(named uint64) *ledger.Rejection {
 	return requiredWithTotal(ledger.OmitsRevision)
 }
 
+// CheckSingleCommit rejects a caller's Commit of one benefit while money is due. Such a commit buys the current revision
+// if it leaves no benefit open, so the coupon of 10 would ship the cart of 1,000.
+func (h *History) CheckSingleCommit() *ledger.Rejection {
+	r := h.Current()
+	if !r.hasTotal() || r.Price.Due <= 0 || h.IsBought(r.Number) {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.IllegalState, Field: "order_id", Message: "has a total that is not paid, so its benefits cannot be committed singly",
+		Instead: "commit the whole order, with the revision, the amount and the ID of the payment",
+	}
+}
+
+// countUnstatedAsZero is called before the order gets its first revision, which has a total. A success that came earlier
+// could not be refused for lack of an amount. It would count as whatever is due, so it counts as 0 until a repeat states more.
+func (ps Payments) countUnstatedAsZero() {
+	for p := range each(ps) {
+		if !p.Bound && p.Outcome == Succeeded && !p.IsRegistered() {
+			p.Amount.Stated = true
+		}
+	}
+}
+
 // hasTotalFor reports whether the current revision has a total, or the named one has.
 func (h *History) hasTotalFor(named uint64) bool {
 	return h.Current().hasTotal() || h.Revisions.Find(named).hasTotal()

@@ -20,6 +20,7 @@ func Accept(s Standing, r Revision) {
 	}
 	if r.hasTotal() {
 		r.completePrice(s)
+		h.Payments.countUnstatedAsZero()
 	}
 
 	h.Revisions = append(h.Revisions, r)

@@ -77,6 +77,7 @@
 //
 //   - due: What is due is the total, less the payments that stand, and the benefits that are spent or open (due).
 //   - stated-payment: A new payment states its revision, its amount and its ID (CheckStated, CheckNamed).
+//   - unstated-payment: No other route pays what is due without an amount (CheckSingleCommit, countUnstatedAsZero).
 //   - free-commit: A payment above 0 is never bound to a revision by claiming its commit of 0 (mayClaim).
 //   - verdict: Payments add up, and the order ships when they leave no difference but what it owes (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
@@ -89,6 +90,6 @@
 //
 // A refund has one of five states; refund_state.go has their table.
 //
-// Commands on single benefits do not read the history, which keeps them fast. They mark their reservation instead, and
+// Commands on single benefits do not change the history, which keeps them fast. They mark their reservation instead, and
 // [Settlement.Amend] folds them into the current revision before anything else happens to the order.
 package revision

@@ -41,6 +41,10 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 	code, _ := object["code"].(string)
 	order := c.Tenant + "/" + toJSON(object["orderId"])
 
+	isReserve := strings.HasSuffix(path, ".reserve") || path == "" && strings.HasSuffix(c.Method, "/Reserve")
+	namesPayer := object["budget"] != nil || object["wallet"] != nil
+	needsType := code != "" && (strings.Contains(path, ".holdOrder.benefits.") || isReserve && !namesPayer)
+
 	switch {
 	case path == "" && strings.HasSuffix(c.Method, "/CreateBudget"):
 		state("policy", map[string]any{})
@@ -59,9 +63,9 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 		state("amountMinor", u.dues[order])
 	case path == "limit" && strings.HasSuffix(c.Method, "/CreateLimit"):
 		state("max", "0")
-	case strings.Contains(path, ".holdOrder.benefits.") && code != "" && u.cards[plainCode(code)]:
+	case needsType && u.cards[plainCode(code)]:
 		state("codeType", "CODE_TYPE_GIFT_CARD")
-	case strings.Contains(path, ".holdOrder.benefits.") && code != "":
+	case needsType:
 		state("codeType", "CODE_TYPE_COUPON")
 	}
 	return object

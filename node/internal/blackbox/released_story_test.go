@@ -349,7 +349,7 @@ func (w release) storyOfPayments() {
 		w.report(id, "", unknown)
 	}
 	w.report("settled", "", succeeded)
-	w.must(w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "settled", RefundId: "r-1", AmountMinor: 2000, Lines: []*cofferv1.FactLine{line(300)}}))
+	w.must(w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "settled", RefundId: "r-1", AmountMinor: new(int64(2000)), Lines: []*cofferv1.FactLine{line(300)}}))
 	w.must(w.client.CloseStatement(ctx, &cofferv1.Statement{Channel: "acme", StatementId: "s-1", Name: "march-1.csv", FromDate: "2026-03-01", ToDate: "2026-03-01"}))
 
 	// The customer changes the cart in the documented way, and then pays.

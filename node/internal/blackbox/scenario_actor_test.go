@@ -75,7 +75,7 @@ func TestPaymentsNameTheirActor(t *testing.T) {
 	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", Result: succeeded}))
 	o.check(o.as("ana").SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: "po-2", Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: "declined"}))
 	lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: 4}}
-	o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "po-1", RefundId: "r-1", AmountMinor: 400, Lines: lines}))
+	o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "po-1", RefundId: "r-1", AmountMinor: new(int64(400)), Lines: lines}))
 	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", RefundId: "r-1", Result: succeeded}))
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"),
 		"CREATE ops", "FUND ops", "RESERVE ops", "RESERVE ops", "COMMIT shop", "RELEASE ana", "REVERSE")
@@ -93,7 +93,7 @@ func TestChargebacksAndStatementsNameTheirActor(t *testing.T) {
 	}
 	chargeBack := func(id string) {
 		lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: 4}}
-		o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "c", AmountMinor: 400, Chargeback: true, Lines: lines}))
+		o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "c", AmountMinor: new(int64(400)), Chargeback: true, Lines: lines}))
 	}
 	booking := &cofferv1.StatementBooking{
 		PaymentId: "po-1", AmountMinor: 10000, Currency: "BRL", Date: o.store.Now().Format(time.DateOnly), Occurrence: 1,

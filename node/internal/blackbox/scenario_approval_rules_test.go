@@ -131,7 +131,7 @@ func TestScenarioProposedCommitOfAPart(t *testing.T) {
 	t.Parallel()
 	inOffice(t, func(o *office) {
 		o.ok(o.client.Reserve(t.Context(), reserve("spring", "o-1", 700)))
-		_, err := o.as("assistant").Commit(t.Context(), &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "coupon:A", PaymentId: "p-1", AmountMinor: 300, Partial: true})
+		_, err := o.as("assistant").Commit(t.Context(), &cofferv1.CommitRequest{OrderId: "o-1", BenefitKey: "coupon:A", PaymentId: "p-1", AmountMinor: new(int64(300)), Partial: true})
 		r := o.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId())
 		o.audit()
 		if _, err := o.approve("carla", r); err != nil {

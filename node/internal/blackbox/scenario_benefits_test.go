@@ -41,7 +41,7 @@ func fromWallet(wallet, order string, amount int64) *cofferv1.ReserveRequest {
 }
 
 func increaseBy(order, id string, amount int64) *cofferv1.CommitRequest {
-	return &cofferv1.CommitRequest{OrderId: order, BenefitKey: "coupon:A", PaymentId: id, AmountMinor: amount, Increase: true}
+	return &cofferv1.CommitRequest{OrderId: order, BenefitKey: "coupon:A", PaymentId: id, AmountMinor: new(amount), Increase: true}
 }
 
 // issueCard creates a wallet with a balance in BRL.

@@ -180,7 +180,7 @@ func TestRefundFailsAfterAll(t *testing.T) {
 		w.report("p", "", succeeded)
 		refund := func(id string) {
 			t.Helper()
-			_, err := w.client.RefundPayment(context.Background(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: 10000, Lines: []*cofferv1.FactLine{line(100)}})
+			_, err := w.client.RefundPayment(context.Background(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: new(int64(10000)), Lines: []*cofferv1.FactLine{line(100)}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -213,14 +213,14 @@ func TestChargebackOfAPart(t *testing.T) {
 		ctx := context.Background()
 		w.pay("p", "o")
 		w.report("p", "", succeeded)
-		res, err := w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 3000, Chargeback: true})
+		res, err := w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(3000)), Chargeback: true})
 		if err != nil || res.GetPayment().GetRestMinor() != 7000 || res.GetPayment().GetState() != cofferv1.PaymentState_PAYMENT_STATE_SUCCEEDED {
 			t.Errorf("%v, %v", res, err)
 		}
-		if _, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: 7001}); rpcDetail(err).GetReason() != string(ledger.RefundExceedsPaid) {
+		if _, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(7001))}); rpcDetail(err).GetReason() != string(ledger.RefundExceedsPaid) {
 			t.Errorf("7001 more: %v", err)
 		}
-		if res, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: 7000}); err != nil || res.GetPayment().GetRestMinor() != 0 {
+		if res, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(7000))}); err != nil || res.GetPayment().GetRestMinor() != 0 {
 			t.Errorf("%v, %v", res, err)
 		}
 	})

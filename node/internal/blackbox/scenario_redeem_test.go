@@ -32,10 +32,10 @@ func (w *world) singleUse(budget string) string {
 	return w.offerCode(&cofferv1.CreateCodeRequest{Budget: budget, Code: secretCode, Kind: cofferv1.CodeKind_CODE_KIND_UNIQUE})
 }
 
-// withCode returns a reserve of 1.00 that names a code and no budget.
+// withCode returns a reserve of 1.00 that names a coupon and no budget.
 func withCode(code, order string, attributes ...string) *cofferv1.ReserveRequest {
 	r := reserveFor("", order, 100, attributes...)
-	r.Code = code
+	r.Code, r.CodeType = code, cofferv1.CodeType_CODE_TYPE_COUPON
 	return r
 }
 
@@ -250,8 +250,9 @@ func TestRefundReachesTheGiftCardOnce(t *testing.T) {
 			}
 		}
 		expectBalance(5000)
-		w.mustRedeem(secretCode, "small")
-		rest := withCode(secretCode, "o")
+		small, rest := withCode(secretCode, "small"), withCode(secretCode, "o")
+		small.CodeType, rest.CodeType = cofferv1.CodeType_CODE_TYPE_GIFT_CARD, cofferv1.CodeType_CODE_TYPE_GIFT_CARD
+		w.ok(w.client.Reserve(w.Context(), small))
 		rest.AmountMinor, rest.UpTo = 10000, true
 		if got := w.ok(w.client.Reserve(w.Context(), rest)).GetAmountMinor(); got != 4900 {
 			w.Errorf("the card paid %d", got)

@@ -94,7 +94,7 @@ func TestNoPathSpendsHeldMoney(t *testing.T) {
 				return w.client.Reinstate(ctx, &cofferv1.ReinstateRequest{OrderId: "refunded", BenefitKey: "coupon:A", RefundId: "r1"})
 			},
 			func() (*cofferv1.Outcome, error) {
-				return w.client.Commit(ctx, &cofferv1.CommitRequest{OrderId: "metered", BenefitKey: "coupon:A", AmountMinor: 300})
+				return w.client.Commit(ctx, &cofferv1.CommitRequest{OrderId: "metered", BenefitKey: "coupon:A", AmountMinor: new(int64(300))})
 			},
 		}
 		_, errs := together(len(calls), func(i int) (*cofferv1.Outcome, error) { return calls[i]() })
@@ -224,7 +224,7 @@ func TestPartialCommitsNeverExceedTheHold(t *testing.T) {
 		b := w.budget("spring", 4, 1000, nil)
 		w.ok(w.client.Reserve(ctx, reserve(b, "o1", 100)))
 		part := func(id string, amount int64) (*cofferv1.Outcome, error) {
-			return w.client.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o1", BenefitKey: "coupon:A", AmountMinor: amount, Partial: true, PaymentId: id})
+			return w.client.Commit(ctx, &cofferv1.CommitRequest{OrderId: "o1", BenefitKey: "coupon:A", AmountMinor: new(amount), Partial: true, PaymentId: id})
 		}
 		_, errs := together(2, func(i int) (*cofferv1.Outcome, error) { return part(fmt.Sprint("p", i), 60) })
 		if (errs[0] == nil) == (errs[1] == nil) {

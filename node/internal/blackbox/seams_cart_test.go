@@ -86,7 +86,7 @@ func (w *world) checkout(budget, script string) {
 		case "fail":
 			w.report(args[1], "", failed)
 		case "refund":
-			_, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: args[1], RefundId: "r-" + args[1], AmountMinor: w.number(args[2]), Lines: lines})
+			_, err = w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: args[1], RefundId: "r-" + args[1], AmountMinor: partOrAll(w.number(args[2])), Lines: lines})
 			if err == nil {
 				w.report(args[1], "r-"+args[1], succeeded)
 			}

@@ -52,7 +52,7 @@ func (w *world) importRows(rows ...statementRow) string {
 // registerRefund registers a refund or a chargeback of payment p.
 func (w *world) registerRefund(id string, amount int64, chargeback bool, lines ...*cofferv1.FactLine) *cofferv1.RefundPaymentResponse {
 	w.Helper()
-	res, err := w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: amount, Chargeback: chargeback, Lines: lines})
+	res, err := w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: id, AmountMinor: partOrAll(amount), Chargeback: chargeback, Lines: lines})
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -287,7 +287,7 @@ func TestNoticeThatDoesNotFitIsACase(t *testing.T) {
 		if res := w.registerRefund("c", 2000, true); !res.GetDeferred() {
 			w.Error(res)
 		}
-		_, err = w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "c", AmountMinor: 1, Chargeback: true})
+		_, err = w.client.RefundPayment(w.Context(), &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "c", AmountMinor: new(int64(1)), Chargeback: true})
 		w.refused(err, ledger.IdempotencyConflict)
 		w.expectRest(0, "UNAPPLIED_REPORT 2000")
 		w.audit()
@@ -328,4 +328,12 @@ func TestApprovalSettlesTheNamedPayment(t *testing.T) {
 		o.payment("Zm9v", "PROCESSING")
 		o.payment("Zm9v/", "SUCCEEDED")
 	})
+}
+
+// partOrAll returns the amount of a request, which is absent if 0 stands for all.
+func partOrAll(amount int64) *int64 {
+	if amount == 0 {
+		return nil
+	}
+	return &amount
 }

@@ -29,7 +29,7 @@ func (w *world) reserveQuoted(q *cofferv1.Quote) {
 
 func (w *world) commitQuoted(amount int64, q *cofferv1.Quote) (*cofferv1.Outcome, error) {
 	req := commit("o")
-	req.AmountMinor, req.Quote = amount, q
+	req.AmountMinor, req.Quote = partOrAll(amount), q
 	return w.client.Commit(w.Context(), req)
 }
 
@@ -96,7 +96,7 @@ func TestQuoteStaysAfterARefund(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		w.reserveQuoted(shoesQuote("q-1", 250))
-		w.ok(w.client.Commit(w.Context(), &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "coupon:A", AmountMinor: 500, Partial: true, PaymentId: "p-1"}))
+		w.ok(w.client.Commit(w.Context(), &cofferv1.CommitRequest{OrderId: "o", BenefitKey: "coupon:A", AmountMinor: new(int64(500)), Partial: true, PaymentId: "p-1"}))
 		w.expire(time.Hour)
 		w.ok(w.refundQuotedLine("socks"))
 		_, err := w.commitQuoted(500, shoesQuote("q-2", 0))

@@ -136,7 +136,7 @@ func (s *simulation) refund(ctx context.Context, i int) error {
 		return nil
 	}
 	id, refund := fmt.Sprint("p-", i), fmt.Sprint("r-", i)
-	if _, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: refund, AmountMinor: 3000, Lines: []*cofferv1.FactLine{line(30)}}); err != nil {
+	if _, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: refund, AmountMinor: new(int64(3000)), Lines: []*cofferv1.FactLine{line(30)}}); err != nil {
 		return err
 	}
 	return s.reports(ctx, id, refund, []cofferv1.PaymentResult{unknown, resultOf(s.refunded(i))}[dice("heard of refund", i)%2])
@@ -147,7 +147,7 @@ func (s *simulation) hearOfDispute(ctx context.Context, i int) error {
 	if !s.disputed(i) || i%2 == 0 {
 		return nil
 	}
-	_, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: fmt.Sprint("p-", i), RefundId: fmt.Sprint("dispute-", i), AmountMinor: 2000, Chargeback: true})
+	_, err := s.w.client.RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: fmt.Sprint("p-", i), RefundId: fmt.Sprint("dispute-", i), AmountMinor: new(int64(2000)), Chargeback: true})
 	return err
 }
 

@@ -71,6 +71,7 @@ var usedBy = map[string][]ledger.Op{
 	"Usage":       ops("CHARGE SETTLE"),
 	"Code":        ops("RESERVE"),
 	"CodeID":      ops("RESERVE"),
+	"CodeType":    ops("RESERVE"),
 	"Attributes":  ops("RESERVE CHARGE HOLD HOLD_ORDER"),
 	"Quote":       ops("RESERVE ADJUST COMMIT"),
 	"Lines":       ops("REVERSE"),
@@ -143,7 +144,7 @@ var usedBy = map[string][]ledger.Op{
 	"Order.Benefits.Terms":         ops("HOLD_ORDER"),
 	"Order.RenewsLazily":           ops("HOLD_ORDER"),
 	"Order.PaysDue":                ops("COMMIT_ORDER"),
-	"Omitted":                      ops("HOLD_ORDER COMMIT_ORDER CHARGE SETTLE"),
+	"Omitted":                      ops("HOLD_ORDER COMMIT_ORDER CHARGE SETTLE RESERVE COMMIT RECLAIM"),
 }
 
 // omission explains why a copy leaves out some fields.
@@ -201,7 +202,7 @@ var commandCopies = map[string]commandCopy{
 			{"Terms.Amends", nil, "release 0.9.0 may have answered the first request without it"},
 			{"Order.Repair", nil, "the order recognizes a repair by a fingerprint of its own"},
 			{"Order.Paid", nil, "a reported success is recognized by its payment's ID, not by the digest"},
-			{"Order.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},
+			{"CodeType Order.Benefits.CodeType", nil, "a code of the wrong type has another CodeID"},
 			{"Terms.Name", ops("FUND"), "the key of an opening balance determines its predecessor"},
 			{"Terms.Successor", nil, "the key of an opening balance determines its successor"},
 			{"Wallet", nil, "it only confirms the kind of Budget"},
@@ -216,6 +217,7 @@ var commandCopies = map[string]commandCopy{
 			{"Term", nil, "the request may be approved under a later leader"},
 			{"Step", nil, "the steps of a cart never wait for approval"},
 			{"Order.Repair.Outdated NeedsLive By.Resent " + progress, nil, "they belong to one sending of the command"},
+			{"Omitted", nil, "it was checked"},
 			{"Terms.Successor", nil, "such a void is approved with its FUND"},
 			{"Increase", nil, "a proposal with it is rejected"},
 			{"ZeroCost", nil, "a refund without an amount or lines implies it"},
@@ -251,7 +253,7 @@ var commandCopies = map[string]commandCopy{
 			{"By.Proposes", nil, "a proposer cannot start a saga"},
 			{"By.Resent", nil, "a saga runs only once the store is live, and its lost steps are resent as calls"},
 			{codes, nil, "a code may be a secret, and a saga's definition and input are stored and shown"},
-			{"Order.Benefits.CodeType", nil, "a step has no code"},
+			{"CodeType Order.Benefits.CodeType", nil, "a step has no code"},
 			{"Order.Repair", nil, "a repair comes from a case"},
 			{"Order.Lines Order.Benefits.Scope Order.MinimumCharge Order.FromCart", nil, "they require a total"},
 			{"Order.Total Order.Amount Order.Currency Order.Channel Order.CollectBy", nil, "cancelling the step could not report what became of the payment"},

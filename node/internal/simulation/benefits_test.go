@@ -166,7 +166,7 @@ func (s *optionShopper) record(o *cofferv1.Outcome, amount int64, refused ledger
 
 // grow edits the paid order upwards. A rejected increase is not final, so the shop resolves it.
 func (s *optionShopper) grow(o *cofferv1.Outcome) {
-	r := &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey(), PaymentId: s.id + "-edit", AmountMinor: s.between(1, 200), Increase: true}
+	r := &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: o.GetBenefitKey(), PaymentId: s.id + "-edit", AmountMinor: new(s.between(1, 200)), Increase: true}
 	_, refused := send(s.agent, (*api).Commit, r, ledger.InsufficientBudget, ledger.Gone)
 	if refused == ledger.InsufficientBudget {
 		var res *cofferv1.ResolveResponse

@@ -103,13 +103,14 @@ func loseAndMergeCard(s *solo) {
 	// The finder's cart holds most of the card when its owner reports the loss.
 	finder := s.another("finder")
 	cart := finder.reserveRequest("", 900)
-	cart.Code = lost
+	cart.Code, cart.CodeType = lost, cofferv1.CodeType_CODE_TYPE_GIFT_CARD
 	must(s.agent, (*api).Reserve, cart)
 	found := must(s.operator, (*api).ReplaceGiftCard, &cofferv1.ReplaceGiftCardRequest{Wallet: card, IdempotencyKey: s.key("lost")})
 	mustFail(s.agent, (*api).Commit, finder.commitRequest("", 0), ledger.IllegalState)
 
 	theft, purchase := s.another("thief").reserveRequest("", 1), s.reserveRequest("", 400)
 	theft.Code, purchase.Code = lost, found.GetCode()
+	theft.CodeType, purchase.CodeType = cart.GetCodeType(), cart.GetCodeType()
 	mustFail(s.agent, (*api).Reserve, theft, ledger.CodeRefused)
 	must(s.agent, (*api).Reserve, purchase)
 	must(s.agent, (*api).Commit, s.commitRequest("", 0))

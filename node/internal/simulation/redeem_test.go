@@ -124,6 +124,10 @@ func (o *order) redeem(v *voucher) bool {
 		OrderId: o.id, BenefitKey: it.key, Budget: pick(o.agent, "", v.budget), AmountMinor: it.amount, Currency: currency, Ttl: durationpb.New(o.ttl),
 		Code:       pick(o.agent, v.text, strings.ToLower(v.text)+" ", strings.ReplaceAll(v.text, "-", "")),
 		Attributes: map[string]string{"customer": o.customer, "home": o.agent.site.name}, UpTo: v.budget == giftCard,
+		CodeType: cofferv1.CodeType_CODE_TYPE_COUPON,
+	}
+	if v.budget == giftCard {
+		request.CodeType = cofferv1.CodeType_CODE_TYPE_GIFT_CARD
 	}
 	expected := []ledger.Code{ledger.CodeRefused, ledger.Gone}
 	if v.budget != codeBudget {

@@ -170,7 +170,7 @@ func (s *solo) keptPayment(benefit int64) keptCall {
 func (s *solo) keptReserve(f source, amount int64) keptCall {
 	b := f.benefit(amount)
 	request := s.reserveRequest(b.GetBudget(), amount)
-	request.Wallet, request.Code = b.GetWallet(), b.GetCode()
+	request.Wallet, request.Code, request.CodeType = b.GetWallet(), b.GetCode(), b.GetCodeType()
 	return keep((*api).Reserve, request)
 }
 

@@ -21,8 +21,8 @@ func TestRefundOfArchivedOrderDoesNotHideChargeback(t *testing.T) {
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.awaitArchivedCoupon()
 		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: 42}}
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: 1000, Lines: lines})
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 8000, Chargeback: true})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(1000)), Lines: lines})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(8000)), Chargeback: true})
 		a.sleep(scanInterval)
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
 		a.expect(1000, 2)

@@ -31,7 +31,7 @@ func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.until("the refund", func() bool { return a.balances(couponBudget).GetReversedMinor() == 300 })
 		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: 300}}
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: 2700, Lines: lines})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(2700)), Lines: lines})
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
 		a.expect(700, 0)
 

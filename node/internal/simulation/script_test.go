@@ -90,7 +90,7 @@ func TestDifferenceIsFoundAfterARejectedCommand(t *testing.T) {
 		a.hold("coupon", 1000, longHold)
 		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
-		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: 9000, Chargeback: true})
+		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(9000)), Chargeback: true})
 		a.sleep(reconcileGrace / 2)
 		tooMuch := &cofferv1.ReserveRequest{OrderId: "o", BenefitKey: "gift", Budget: couponBudget, AmountMinor: plenty, Currency: currency, Ttl: durationpb.New(longHold)}
 		send(a, (*api).Reserve, tooMuch, ledger.InsufficientBudget)

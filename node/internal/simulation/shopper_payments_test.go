@@ -202,7 +202,7 @@ func (o *order) refund(p *payment, amount int64, lines []*cofferv1.FactLine, nam
 func (o *order) sendRefund(p *payment, amount int64, lines []*cofferv1.FactLine, result cofferv1.PaymentResult) {
 	report(o.agent, &p.transfer, succeeded) // the shop refunds only what it knows to be paid
 	r := o.newRefund(p, amount)
-	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: amount, Lines: lines})
+	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(amount), Lines: lines})
 	o.touch()
 	o.channel.process(o.agent, p, r, result)
 	if result == failed { // the shop must know before it can refund the money again
@@ -242,7 +242,7 @@ func refundAtChannel(o *order, p *payment) {
 	}
 	o.note("refunds first seen in a statement")
 	lines := o.chooseReturn(false)
-	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: r.amount, Lines: lines})
+	must(o.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(r.amount), Lines: lines})
 	report(o.agent, r, succeeded)
 	o.touch()
 	o.refunded(p, lines, true)
@@ -260,7 +260,7 @@ func chargeBack(o *order, p *payment) {
 	o.channel.move(p, r, succeeded)
 	o.pause(0, 8*time.Second)
 	lines, named := o.chooseReturn(true), o.chance(50)
-	request := &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: r.amount, Chargeback: true}
+	request := &cofferv1.RefundPaymentRequest{PaymentId: p.payment, RefundId: r.refund, AmountMinor: partOrAll(r.amount), Chargeback: true}
 	if named {
 		request.Lines = lines
 	}

@@ -15,7 +15,7 @@ func changeAndReuseCode(s *solo) {
 		order := func(name string, accepted bool) {
 			buyer := s.another(year + "-" + name)
 			request := buyer.reserveRequest("", 50)
-			request.Code = s.topic
+			request.Code, request.CodeType = s.topic, cofferv1.CodeType_CODE_TYPE_COUPON
 			if !accepted {
 				mustFail(s.agent, (*api).Reserve, request, ledger.CodeRefused)
 				return

@@ -74,7 +74,7 @@ func takeCodeAgain(s *solo) {
 	id := s.singleUseCode(budget, code)
 	redeem := func(by *solo) {
 		request := by.reserveRequest("", 200)
-		request.Code = code
+		request.Code, request.CodeType = code, cofferv1.CodeType_CODE_TYPE_COUPON
 		must(s.agent, (*api).Reserve, request)
 	}
 	redeem(s)

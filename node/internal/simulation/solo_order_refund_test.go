@@ -70,7 +70,7 @@ func failReturnAtChannel(s *solo) {
 	})
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
 	s.awaitFunds(budget, 700, 0)
-	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: 3000})
+	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: new(int64(3000))})
 	approved(s.agent, (*api).RefundOrder, s.returnShirts("r", 1))
 	s.expectFunds(card, 200, 0)
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: failed})

@@ -32,7 +32,7 @@ func payByInstalments(s *solo) {
 	start("released")
 	must(s.agent, (*api).Release, &cofferv1.ReleaseRequest{OrderId: s.id, BenefitKey: s.benefit})
 	reclaim := func(payment string, amount int64) *cofferv1.ReclaimRequest {
-		return &cofferv1.ReclaimRequest{OrderId: s.id, BenefitKey: s.benefit, OperationId: payment, AmountMinor: amount}
+		return &cofferv1.ReclaimRequest{OrderId: s.id, BenefitKey: s.benefit, OperationId: payment, AmountMinor: partOrAll(amount)}
 	}
 	approved(s.agent, (*api).Reclaim, reclaim("late", 200))
 	s.received[budget] += 200

@@ -13,7 +13,7 @@ func refundToGiftCard(s *solo) {
 	s.give(card, "bonus", &cofferv1.GrantRequest{AmountMinor: bonus, Priority: 1})
 	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: card, Code: code})
 	request := s.reserveRequest("", 1000)
-	request.Code, request.UpTo = code, true
+	request.Code, request.CodeType, request.UpTo = code, cofferv1.CodeType_CODE_TYPE_GIFT_CARD, true
 	must(s.agent, (*api).Reserve, request)
 	must(s.agent, (*api).Commit, s.commitRequest("", 0))
 	s.expectCredits(card, 0, nil)
@@ -80,10 +80,10 @@ func (s *solo) buyShoesAndSocks(budget string) (shoes, paid int64) {
 	switch s.rng.IntN(3) {
 	case 0:
 		shoes -= 100
-		commit.Quote, commit.AmountMinor = quote(shoes), shoes+socks
+		commit.Quote, commit.AmountMinor = quote(shoes), new(shoes+socks)
 	case 1:
 		shoes /= 2
-		commit.AmountMinor = shoes + socks/2
+		commit.AmountMinor = new(shoes + socks/2)
 	}
 	must(s.agent, (*api).Reserve, reserve)
 	must(s.agent, (*api).Commit, commit)
@@ -130,7 +130,7 @@ func failRefundAtChannel(s *solo) {
 	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
 	lines := []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: 200}}
-	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: 3000, Lines: lines})
+	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: new(int64(3000)), Lines: lines})
 	// A duplicate of the success could arrive after the failure, and contradict it.
 	sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: succeeded})
 	s.awaitFunds(budget, 600, 0)

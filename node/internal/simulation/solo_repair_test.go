@@ -86,7 +86,7 @@ func mendFailedRefunds(s *solo) {
 
 	// A duplicate of a success could arrive after the failure, and contradict it.
 	refund := func(id string, amount int64) {
-		must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: id, AmountMinor: amount})
+		must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: id, AmountMinor: partOrAll(amount)})
 		sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: id, Result: succeeded})
 	}
 

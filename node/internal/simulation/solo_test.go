@@ -168,7 +168,7 @@ func (s *solo) reserveRequest(budget string, amount int64) *cofferv1.ReserveRequ
 }
 
 func (s *solo) commitRequest(payment string, amount int64) *cofferv1.CommitRequest {
-	return &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: s.benefit, PaymentId: payment, AmountMinor: amount}
+	return &cofferv1.CommitRequest{OrderId: s.id, BenefitKey: s.benefit, PaymentId: payment, AmountMinor: partOrAll(amount)}
 }
 
 func (s *solo) refundRequest(refund string, amount int64, lines ...*cofferv1.RefundLine) *cofferv1.ReverseRequest {
@@ -230,4 +230,12 @@ func mustFail[Q, R any](a *agent, method func(*api, context.Context, Q) (R, erro
 	if _, refused := sendOnce(a, method, request, want...); refused == "" {
 		a.abort("%s was accepted, want %s", describe(request), want)
 	}
+}
+
+// partOrAll returns the amount of a request, which is absent if 0 stands for all.
+func partOrAll(amount int64) *int64 {
+	if amount == 0 {
+		return nil
+	}
+	return &amount
 }

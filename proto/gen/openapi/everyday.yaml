@@ -1842,7 +1842,7 @@ components:
           type: boolean
         gift_card_override:
           description: |-
-            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
             It requires a reason, and the role of a person: support, proposer or operator.
           type: boolean
@@ -1850,7 +1850,7 @@ components:
           description: |-
             The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and its undo restores it.
 
-            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and is refused if that is more than the order has paid for it. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
           items:
             type: string
           type: array
@@ -1865,7 +1865,7 @@ components:
           description: |-
             An amount that you want to give back although no goods come back. The order then owes this amount.
 
-            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything.
+            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

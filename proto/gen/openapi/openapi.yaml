@@ -1961,7 +1961,7 @@ components:
     CommitRequest:
       properties:
         amount_minor:
-          description: The amount to commit. 0 commits the entire hold.
+          description: The amount to commit. Without it, the entire hold is committed. 0 is refused, unless the benefit has no cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -5819,9 +5819,6 @@ components:
       type: object
     ListOrdersResponse:
       properties:
-        incomplete:
-          description: Always false, because the migration of a store lists its earlier orders.
-          type: boolean
         next_page_token:
           description: Empty on the last page.
           type: string
@@ -7583,7 +7580,7 @@ components:
     ReclaimRequest:
       properties:
         amount_minor:
-          description: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of it.
+          description: The amount to spend, up to the released or expired amount that has not been reclaimed yet. Without it, all of that is reclaimed. 0 is refused, unless the benefit has no cost.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7833,7 +7830,7 @@ components:
           type: boolean
         gift_card_override:
           description: |-
-            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+            Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
             It requires a reason, and the role of a person: support, proposer or operator.
           type: boolean
@@ -7841,7 +7838,7 @@ components:
           description: |-
             The wallets of the gift cards that the returned gift_card lines have bought. The return takes their value back, and its undo restores it.
 
-            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+            The return is refused unless these cards cover the price of those lines, and still have that value. A card that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and is refused if that is more than the order has paid for it. A return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
           items:
             type: string
           type: array
@@ -7856,7 +7853,7 @@ components:
           description: |-
             An amount that you want to give back although no goods come back. The order then owes this amount.
 
-            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything.
+            Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7929,7 +7926,7 @@ components:
     RefundPaymentRequest:
       properties:
         amount_minor:
-          description: The amount to refund. 0 refunds the entire remaining amount.
+          description: The amount to refund. It must be positive. Without it, the entire remaining amount is refunded.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -8642,6 +8639,13 @@ components:
         code:
           description: The coupon code or gift card to redeem, as the customer typed it. Case, spaces and dashes are ignored. The code's use is taken with the money, and returns with it on release, expiry or full refund. The code implies the budget; if a budget is given, a code of another one is refused. Send the attribute customer or address, so that guessing is limited.
           maxLength: 128
+          type: string
+        code_type:
+          description: What the code must be. Any other is rejected like an unknown code. Required unless budget or wallet is set.
+          enum:
+            - CODE_TYPE_UNSPECIFIED
+            - CODE_TYPE_COUPON
+            - CODE_TYPE_GIFT_CARD
           type: string
         correlation_id:
           description: An id for tracing. It does not affect the result.
@@ -14869,7 +14873,10 @@ paths:
         - ReportService
   /coffer.v1.ReservationService/Commit:
     post:
-      description: Commit spends all or part of a hold.
+      description: |-
+        Commit spends all or part of a hold.
+
+        It is refused while the order has a total with money due. Call CommitOrder then.
       operationId: ReservationCommit
       parameters:
         - $ref: '#/components/parameters/tenant'

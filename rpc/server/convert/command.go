@@ -114,7 +114,7 @@ func reserveOf(tenant string, m *cofferv1.ReserveRequest, hasCode bool) (ledger.
 	}
 	c.Budget.Tenant = tenant
 	c.Amount, c.Currency, c.Code, c.Correlation = m.GetAmountMinor(), m.GetCurrency(), m.GetCode(), m.GetCorrelationId()
-	c.Quote, c.Attributes = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes())
+	c.Quote, c.Attributes, c.CodeType = quoteOf(m.GetQuote()), AttributesOf(m.GetAttributes()), CodeTypes.From(m.GetCodeType())
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("ttl", m.GetTtl())
 	return c, r

@@ -107,11 +107,11 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: &cofferv1.ReserveRequest{
 			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Currency: c.Currency,
 			Ttl: durationpb.New(c.TTL), Quote: quoteMessage(c.Quote), Attributes: attributesMessage(c.Attributes), CorrelationId: c.Correlation,
-			UpTo: c.UpTo, ZeroCost: c.ZeroCost, Wallet: wallet, Code: c.Code,
+			UpTo: c.UpTo, ZeroCost: c.ZeroCost, Wallet: wallet, Code: c.Code, CodeType: CodeTypes.To(c.CodeType),
 		}}}
 	case ledger.OpCommit:
 		return &cofferv1.Command{Command: &cofferv1.Command_Commit{Commit: &cofferv1.CommitRequest{
-			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount, Partial: c.Partial,
+			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: unlessZero(c.Amount), Partial: c.Partial,
 			PaymentId: c.ID, Increase: c.Increase, Quote: quoteMessage(c.Quote), CorrelationId: c.Correlation,
 		}}}
 	case ledger.OpExtend:
@@ -123,7 +123,7 @@ func MessageOf(c *ledger.Command) *cofferv1.Command {
 		return &cofferv1.Command{Command: &cofferv1.Command_Release{Release: releaseMessage(c)}}
 	case ledger.OpReclaim:
 		return &cofferv1.Command{Command: &cofferv1.Command_Reclaim{Reclaim: &cofferv1.ReclaimRequest{
-			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: c.Amount,
+			OrderId: order, BenefitKey: benefit, Attempt: c.Attempt, Budget: budget, AmountMinor: unlessZero(c.Amount),
 			OperationId: c.ID, CorrelationId: c.Correlation,
 		}}}
 	case ledger.OpReverse:

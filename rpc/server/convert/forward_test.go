@@ -44,7 +44,8 @@ var fieldsOf = map[string][]ledger.Op{
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
 	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil,
 	// The executor replaces a code with its ID before it forwards the command.
-	"Code": nil,
+	"Code":     nil,
+	"CodeType": {ledger.OpReserve},
 }
 
 // domain generates domain values with every field set. It overrides the types whose Go representation allows invalid
@@ -63,6 +64,7 @@ var domain = rapid.MakeConfig{
 			return ledger.ParseBudget("shop", name.Draw(t, "budget"))
 		}),
 		reflect.TypeFor[ledger.Op]():           rapid.SampledFrom([]ledger.Op{ledger.OpReserve, ledger.OpReverse, ledger.OpSettle}).AsAny(),
+		reflect.TypeFor[ledger.CodeType]():     rapid.SampledFrom([]ledger.CodeType{0, ledger.CodeTypeCoupon, ledger.CodeTypeGiftCard}).AsAny(),
 		reflect.TypeFor[ledger.Code]():         rapid.SampledFrom([]ledger.Code{ledger.InsufficientBudget, ledger.Overloaded, ledger.Internal}).AsAny(),
 		reflect.TypeFor[ledger.State]():        rapid.Uint8Range(0, uint8(ledger.StateVoid)).AsAny(),
 		reflect.TypeFor[ledger.Rounding]():     rapid.Uint8Range(0, uint8(ledger.RoundUp)).AsAny(),

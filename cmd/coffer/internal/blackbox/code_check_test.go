@@ -19,10 +19,10 @@ func TestCheckAndRedeemACode(t *testing.T) {
 	s.cli(t, "code", "create", "SPRING", "SP-7K2M-9QXD", "--unique", "--payload", "20 percent")
 	contains(t, s.cli(t, "code", "check", "sp-7k2m-9qxd", "--customer", "c-17"), "valid", "SPRING", "uses left", "20 percent")
 	for range 2 { // the retry must not stumble over the code that it used up
-		contains(t, s.cli(t, "order", "reserve", "o-1", "coupon", "--code", "sp7k2m9qxd", "--amount", "12.50", "--attribute", "customer=c-17"), "12.50")
+		contains(t, s.cli(t, "order", "reserve", "o-1", "coupon", "--type", "coupon", "--code", "sp7k2m9qxd", "--amount", "12.50", "--attribute", "customer=c-17"), "12.50")
 	}
 	rejected("code …9QXD has no uses left (USED_UP)", "code", "check", "SP-7K2M-9QXD", "--customer", "c-18")
-	rejected("CODE_REFUSED: code is not valid", "order", "reserve", "o-2", "coupon", "--code", "TYPO-1234", "--amount", "1.00", "--currency", "BRL", "--attribute", "customer=c-18")
+	rejected("CODE_REFUSED: code is not valid", "order", "reserve", "o-2", "coupon", "--type", "coupon", "--code", "TYPO-1234", "--amount", "1.00", "--currency", "BRL", "--attribute", "customer=c-18")
 	rejected("TOO_MANY_GUESSES", "code", "check", "ANOTHER", "--customer", "c-18")
 	res, err := http.Get(s.url + "/metrics")
 	if err != nil {

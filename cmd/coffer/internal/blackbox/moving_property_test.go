@@ -96,8 +96,8 @@ func (s *served) importSheet(t *testing.T, tenant, dataset string, rows sheet, f
 // tradeAtRandom changes what fillAtRandom has created. The ledger rejects some of the commands.
 func tradeAtRandom(t *testing.T, s *served, random *rand.Rand, codes []string) {
 	actions := []string{
-		"order reserve NEW c --amount 7.40 --code CODE --attribute customer=c; order commit NEW c",
-		"order reserve NEW c --amount 0.01 --code CODE --attribute customer=a; order commit NEW c",
+		"order reserve NEW c --amount 7.40 --type coupon --code CODE --attribute customer=c; order commit NEW c",
+		"order reserve NEW c --amount 0.01 --type coupon --code CODE --attribute customer=a; order commit NEW c",
 		"order refund OLD c --refund NEW --amount 2",
 		"code pause CODE", "code resume CODE", "code revoke CODE", "code update CODE --payload NEW", "code update CODE --uses 7",
 		"wallet grant WALLET --amount 3 --expires-in 9d --key NEW", "campaign freeze WALLET", "campaign unfreeze WALLET",

@@ -139,7 +139,7 @@ func fillAtRandom(t *testing.T, s *served, random *rand.Rand) (codes []string) {
 		}
 		do("code create", owner, code, terms, pick("", "", ends, "--starts 2098-01-01T00:00:00Z", `--payload {"a":"b,c"}`))
 		for n := range random.IntN(4) {
-			if order := fmt.Sprint("o-", i, "-", n); try("order reserve", order, "c --amount 2 --code", code, "--attribute customer="+pick("a", "b")) {
+			if order := fmt.Sprint("o-", i, "-", n); try("order reserve", order, "c --amount 2 --type coupon --code", code, "--attribute customer="+pick("a", "b")) {
 				do("order", pick("commit", "commit", "release"), order, "c")
 			}
 		}

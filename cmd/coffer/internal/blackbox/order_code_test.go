@@ -51,7 +51,7 @@ func TestCodesNeedNoCurrency(t *testing.T) {
 	}
 	contains(t, s.do("order hold moved --revision 3 --benefit d,code=TOKYO,type=coupon,amount=70 --benefit e,code=SAVE,type=coupon,amount=1.5"), " 70 ", "JPY", "1.50")
 	contains(t, s.do("order hold free --revision 1 --benefit s,code=FREESHIP,type=coupon,zero-cost"), "EMPTY")
-	s.do("order reserve free-2 s --code FREESHIP --zero-cost")
+	s.do("order reserve free-2 s --type coupon --code FREESHIP --zero-cost")
 	s.refuses("order hold card --revision 1 --benefit gift,code=GIFT-1234,type=gift-card,amount=5", `benefit "gift": amount 5.00 BRL exceeds`)
 
 	quote := filepath.Join(t.TempDir(), "quote.json")
@@ -59,7 +59,7 @@ func TestCodesNeedNoCurrency(t *testing.T) {
 		t.Fatal(err)
 	}
 	contains(t, s.do("order hold quoted --revision 1 --benefit c,code=SAVE,type=coupon,amount=5,quote="+quote), "5.00")
-	contains(t, s.do("order reserve quoted-2 c --code SAVE --amount 5 --quote "+quote), "5.00")
+	contains(t, s.do("order reserve quoted-2 c --type coupon --code SAVE --amount 5 --quote "+quote), "5.00")
 	s.refuses("order hold quoted-3 --revision 1 --benefit c,code=SAVE,type=coupon,amount=6,quote="+quote, "INVALID_ARGUMENT")
 	fails(t, exitUsage, "decimal", "order", "hold", "yen", "--revision", "1", "--benefit", "c,code=TOKYO,type=coupon,amount=1.5", "--server", s.url)
 
@@ -89,7 +89,7 @@ func TestRefusalsAreExplainedAtOnce(t *testing.T) {
 	contains(t, s.do("order explain cart"), "1234 has no uses left", "amount 2,000 JPY exceeds", "amount 3.00 BRL exceeds")
 	contains(t, s.do("order explain cart --benefit c"), "revision 1 remains rejected", "has no uses left")
 	for i, tc := range [][2]string{{"USED-1234", "has no uses left"}, {"USED-1234 --currency BRL", "has no uses left"}, {"TYPO", "does not exist"}} {
-		s.refuses(fmt.Sprintf("order reserve o%d c --amount 5 --code %s", i, tc[0]), "CODE_REFUSED")
+		s.refuses(fmt.Sprintf("order reserve o%d c --amount 5 --type coupon --code %s", i, tc[0]), "CODE_REFUSED")
 		if out := s.do(fmt.Sprint("order explain o", i)); strings.Count(out, tc[1]) != 1 {
 			t.Errorf("want %q once in:\n%s", tc[1], out)
 		}

@@ -32,6 +32,14 @@ func (RequiredAmount) Check(given map[string]bool) error {
 // Given reports whether either flag is set.
 func (m AmountFlags) Given() bool { return m.Amount != "" || m.Minor != nil }
 
+// IfGiven returns the result of MinorUnits as an optional field, which is nil if neither flag is set.
+func (m AmountFlags) IfGiven(minor int64) *int64 {
+	if !m.Given() {
+		return nil
+	}
+	return &minor
+}
+
 // MinorUnits returns the amount in minor units of currency, or 0 if neither flag is set.
 func (m AmountFlags) MinorUnits(currency string) (int64, error) {
 	switch {

@@ -23,6 +23,7 @@ func (d *runner) contestedCode(ctx context.Context, o *order) error {
 	redeem := func(i int, attempt uint32) error {
 		r := orders[i].reserve(attempt, longTTL)
 		r.Budget, r.Code, r.Attributes = "", spellings[i], map[string]string{ledger.CustomerAttribute: orders[i].id}
+		r.CodeType = cofferv1.CodeType_CODE_TYPE_COUPON
 		_, err := d.unbatched.Reserve(ctx, r)
 		return err
 	}

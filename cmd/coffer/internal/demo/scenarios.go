@@ -71,8 +71,8 @@ func (d *runner) partial(ctx context.Context, o *order) error {
 	}
 	first, second := o.amount/2, o.amount/4
 	a, b := o.commit(1), o.commit(1)
-	a.AmountMinor, a.Partial, a.PaymentId = first, true, "p-1"
-	b.AmountMinor, b.PaymentId = second, "p-2"
+	a.AmountMinor, a.Partial, a.PaymentId = &first, true, "p-1"
+	b.AmountMinor, b.PaymentId = &second, "p-2"
 	if _, err := d.client.Commit(ctx, a); err != nil {
 		return err
 	}

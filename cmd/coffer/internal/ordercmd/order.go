@@ -77,6 +77,7 @@ type orderReserve struct {
 	Budget              string `help:"Budget to reserve from." xor:"source" placeholder:"BUDGET"`
 	Wallet              string `help:"Wallet that pays instead of a budget, such as store credit or a gift card." xor:"source" placeholder:"WALLET"`
 	Code                string `help:"Coupon code or gift card to redeem. It implies the budget." placeholder:"CODE"`
+	Type                string `help:"What the code must be: coupon or gift-card. Required without --budget or --wallet." enum:",coupon,gift-card" default:"" placeholder:"TYPE"`
 	cli.AmountFlags     `embed:""`
 	UpTo                bool          `help:"Treat the amount as a maximum, and hold what the funds and limits allow."`
 	ZeroCost            bool          `help:"Hold no money, but count a use in limits." xor:"amount"`
@@ -99,7 +100,7 @@ format.
 
 Examples:
   coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
-  coffer order reserve o-1003 coupon --code sp-7k2m-9qxd --amount 12.50 --attribute customer=c-17
+  coffer order reserve o-1003 coupon --code sp-7k2m-9qxd --type coupon --amount 12.50 --attribute customer=c-17
   coffer order reserve o-1002 coupon:SPRING --budget SPRING --amount 12.50 --quote quote.json
   coffer order reserve o-1003 gift-card --wallet card-7 --amount 70.00 --up-to
   coffer order reserve o-1004 shipping --budget SHIPPING --zero-cost --attribute customer=c-17`
@@ -139,7 +140,7 @@ func (o *orderReserve) request(quote *cofferv1.Quote) (*cofferv1.ReserveRequest,
 	return &cofferv1.ReserveRequest{
 		OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, Budget: o.Budget, Wallet: o.Wallet, Code: o.Code, UpTo: o.UpTo, ZeroCost: o.ZeroCost,
 		AmountMinor: provisionalAmount(amount, o.Currency, quote), Currency: o.Currency, Ttl: durationpb.New(o.TTL), Quote: quote,
-		Attributes: o.Attribute, CorrelationId: o.Correlation,
+		Attributes: o.Attribute, CorrelationId: o.Correlation, CodeType: cli.CodeType(o.Type),
 	}, err
 }
 
@@ -261,7 +262,7 @@ func (o *orderCommit) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.CommitRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: amount,
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: o.IfGiven(amount),
 			Partial: o.Partial, Increase: o.Increase, PaymentId: o.Payment, Quote: quote, CorrelationId: o.Correlation,
 		}
 		if o.DryRun {
@@ -367,7 +368,7 @@ func (o *orderReclaim) Run(c *cli.Context) error {
 			return err
 		}
 		req := &cofferv1.ReclaimRequest{
-			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: amount, OperationId: o.Operation, CorrelationId: o.Correlation,
+			OrderId: o.Order, BenefitKey: o.Benefit, Attempt: o.Attempt, AmountMinor: o.IfGiven(amount), OperationId: o.Operation, CorrelationId: o.Correlation,
 		}
 		if o.DryRun {
 			return display.Preview(ctx, c, s, req)

@@ -212,9 +212,11 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 			if s.KnownCurrency, err = p.currency(ctx, s); err != nil {
 				return err
 			}
-			if req.AmountMinor, err = p.MinorUnits(s.KnownCurrency); err != nil {
+			amount, err := p.MinorUnits(s.KnownCurrency)
+			if err != nil {
 				return err
 			}
+			req.AmountMinor = p.IfGiven(amount)
 			if req.Lines, err = parseLines(c, p.Benefit, s.KnownCurrency); err != nil {
 				return err
 			}

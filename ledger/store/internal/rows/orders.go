@@ -82,16 +82,31 @@ func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
 			grant = s.Receipt(c.Budget.Tenant, name).Value
 		}
 
-		k := ledger.OrderKey{Tenant: c.Budget.Tenant, Order: c.CreditedOrder(grant)}
-		if k.Order == "" || s.orders[k] != nil {
-			continue
+		if id := c.CreditedOrder(grant); id != "" {
+			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Budget.Tenant, Order: id})
 		}
-
-		o := s.addOrder(k, 1)
-		o.reservations = history.ReadReservations(s.keys, s.tx, o.Tenant, o.ID)
-		o.stored.Prefetch(s.tx, cell.Serializable)
-		o.history.Prefetch(s.tx)
 	}
+}
+
+// prefetchCommittedCarts issues the reads of the orders of which a caller commits one benefit, if a cart has held that.
+// The reservations must be loaded.
+func (s *Rows) prefetchCommittedCarts(cmds []*ledger.Command) {
+	for _, c := range cmds {
+		if c.Op == ledger.OpCommit && c.Omitted != "" && s.rows[c.Key].Value.InCart {
+			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
+		}
+	}
+}
+
+func (s *Rows) prefetchWholeOrder(k ledger.OrderKey) {
+	if s.orders[k] != nil {
+		return
+	}
+
+	o := s.addOrder(k, 1)
+	o.reservations = history.ReadReservations(s.keys, s.tx, o.Tenant, o.ID)
+	o.stored.Prefetch(s.tx, cell.Serializable)
+	o.history.Prefetch(s.tx)
 }
 
 // Orders returns the orders of all whole-order commands.

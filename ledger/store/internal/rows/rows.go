@@ -124,6 +124,7 @@ func (s *Rows) Load(cmds []*ledger.Command) error {
 		return err
 	}
 	s.prefetchCreditedOrders(cmds)
+	s.prefetchCommittedCarts(cmds)
 	if err := s.loadOrders(cmds); err != nil {
 		return err
 	}

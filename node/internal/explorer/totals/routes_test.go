@@ -94,7 +94,7 @@ func (p *product) refund(e event) {
 		p.submit(e, f, "--payment", of, lineFlags)
 
 	case byRegistration:
-		call(p, p.payments.RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(e.amount), Lines: lines},
+		call(p, p.payments.RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: partOrAll(int64(e.amount)), Lines: lines},
 			"payment refund", of, "--refund", id, "--amount", e.amount, lineFlags)
 		call(p, p.payments.ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: of, RefundId: id, Result: succeeded},
 			"payment report", of, "--refund", id, "--result succeeded")
@@ -133,7 +133,7 @@ func (p *product) reverse(e event) {
 
 	case byRegistration: // ReversePayment under the same ID returns the benefits, and the money counts once
 		amount := cmp.Or(e.amount, e.rest)
-		request := &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: int64(amount), Chargeback: true}
+		request := &cofferv1.RefundPaymentRequest{PaymentId: of, RefundId: id, AmountMinor: partOrAll(int64(amount)), Chargeback: true}
 		call(p, p.payments.RefundPayment, request, "payment refund", of, "--chargeback --refund", id, when(amount != 0, "--amount", amount))
 		fallthrough
 
@@ -155,4 +155,12 @@ func (p *product) undo(e event) {
 		call(p, p.orders.RefundOrder, &cofferv1.RefundOrderRequest{OrderId: orderID, RefundId: id, Undo: true},
 			"order refund o --undo --refund", id)
 	}
+}
+
+// partOrAll returns the amount of a request, which is absent if 0 stands for all.
+func partOrAll(amount int64) *int64 {
+	if amount == 0 {
+		return nil
+	}
+	return &amount
 }

@@ -1145,8 +1145,8 @@ type RefundPaymentRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	PaymentId string                 `protobuf:"bytes,1,opt,name=payment_id,json=paymentId,proto3" json:"payment_id,omitempty"`
 	RefundId  string                 `protobuf:"bytes,2,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
-	// The amount to refund. 0 refunds the entire remaining amount.
-	AmountMinor int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The amount to refund. It must be positive. Without it, the entire remaining amount is refunded.
+	AmountMinor *int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
 	Lines []*FactLine `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
 	// True for a chargeback, where the channel has already taken the money back.
@@ -1200,8 +1200,8 @@ func (x *RefundPaymentRequest) GetRefundId() string {
 }
 
 func (x *RefundPaymentRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -3160,18 +3160,19 @@ const file_coffer_v1_payment_proto_rawDesc = "" +
 	"\famount_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\"}\n" +
 	"\x15ReportPaymentResponse\x12,\n" +
 	"\apayment\x18\x01 \x01(\v2\x12.coffer.v1.PaymentR\apayment\x126\n" +
-	"\bstanding\x18\x02 \x01(\x0e2\x1a.coffer.v1.PaymentStandingR\bstanding\"\xeb\x01\n" +
+	"\bstanding\x18\x02 \x01(\x0e2\x1a.coffer.v1.PaymentStandingR\bstanding\"\x81\x02\n" +
 	"\x14RefundPaymentRequest\x12)\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\tpaymentId\x12'\n" +
 	"\trefund_id\x18\x02 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\brefundId\x12*\n" +
-	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x123\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\brefundId\x12/\n" +
+	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x123\n" +
 	"\x05lines\x18\x04 \x03(\v2\x13.coffer.v1.FactLineB\b\xbaH\x05\x92\x01\x02\x10\x10R\x05lines\x12\x1e\n" +
 	"\n" +
 	"chargeback\x18\x05 \x01(\bR\n" +
-	"chargeback\"}\n" +
+	"chargebackB\x0f\n" +
+	"\r_amount_minor\"}\n" +
 	"\x15RefundPaymentResponse\x12,\n" +
 	"\apayment\x18\x01 \x01(\v2\x12.coffer.v1.PaymentR\apayment\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x1a\n" +
@@ -3543,6 +3544,7 @@ func file_coffer_v1_payment_proto_init() {
 	}
 	file_coffer_v1_fact_proto_init()
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_payment_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

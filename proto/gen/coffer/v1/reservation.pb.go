@@ -1322,7 +1322,7 @@ type RefundOrderRequest struct {
 	// An amount that you want to give back although no goods come back. The order then owes this amount.
 	//
 	// Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be combined
-	// with lines, amounts_minor or everything.
+	// with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and opens a case.
 	GoodwillMinor int64 `protobuf:"varint,11,opt,name=goodwill_minor,json=goodwillMinor,proto3" json:"goodwill_minor,omitempty"`
 	// The line that the goodwill is for. A later return of that line owes that much less.
 	//
@@ -1340,13 +1340,15 @@ type RefundOrderRequest struct {
 	// its undo restores it.
 	//
 	// The return is refused unless these cards cover the price of those lines, and still have that value. A card that was
-	// voided unspent counts as taken back. A card that was sold below its value counts with the price of its sale. A
-	// return that names a payment is never refused for its cards, and opens a case for the value that it could not take.
+	// voided unspent counts as taken back, for one return. A card counts with the price of its sale, and is refused if that
+	// is more than the order has paid for it. A return that names a payment is never refused for its cards, and opens a
+	// case for the value that it could not take.
 	GiftCardWallets []string `protobuf:"bytes,14,rep,name=gift_card_wallets,json=giftCardWallets,proto3" json:"gift_card_wallets,omitempty"`
 	// States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an order is
 	// cancelled before its card is sold.
 	GiftCardNotIssued bool `protobuf:"varint,16,opt,name=gift_card_not_issued,json=giftCardNotIssued,proto3" json:"gift_card_not_issued,omitempty"`
-	// Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+	// Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left, and what
+	// has expired of them. It is still refused while a cart holds a part that it needs.
 	//
 	// It requires a reason, and the role of a person: support, proposer or operator.
 	GiftCardOverride bool `protobuf:"varint,17,opt,name=gift_card_override,json=giftCardOverride,proto3" json:"gift_card_override,omitempty"`
@@ -2414,8 +2416,6 @@ type ListOrdersResponse struct {
 	Orders []*PaidOrder           `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// Always false, because the migration of a store lists its earlier orders.
-	Incomplete    bool `protobuf:"varint,3,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2462,13 +2462,6 @@ func (x *ListOrdersResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
-}
-
-func (x *ListOrdersResponse) GetIncomplete() bool {
-	if x != nil {
-		return x.Incomplete
-	}
-	return false
 }
 
 // PaidOrder is the current state of an order that has been paid. An order without a total has no currency or amounts.
@@ -3482,6 +3475,8 @@ type ReserveRequest struct {
 	// is taken with the money, and returns with it on release, expiry or full refund. The code implies the budget; if a
 	// budget is given, a code of another one is refused. Send the attribute customer or address, so that guessing is limited.
 	Code string `protobuf:"bytes,13,opt,name=code,proto3" json:"code,omitempty"`
+	// What the code must be. Any other is rejected like an unknown code. Required unless budget or wallet is set.
+	CodeType CodeType `protobuf:"varint,14,opt,name=code_type,json=codeType,proto3,enum=coffer.v1.CodeType" json:"code_type,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3607,6 +3602,13 @@ func (x *ReserveRequest) GetCode() string {
 		return x.Code
 	}
 	return ""
+}
+
+func (x *ReserveRequest) GetCodeType() CodeType {
+	if x != nil {
+		return x.CodeType
+	}
+	return CodeType_CODE_TYPE_UNSPECIFIED
 }
 
 func (x *ReserveRequest) GetCorrelationId() string {
@@ -3857,8 +3859,8 @@ type CommitRequest struct {
 	Attempt uint32 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	// Optional. Saves the server a lookup. Must match the reservation's budget.
 	Budget string `protobuf:"bytes,4,opt,name=budget,proto3" json:"budget,omitempty"`
-	// The amount to commit. 0 commits the entire hold.
-	AmountMinor int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The amount to commit. Without it, the entire hold is committed. 0 is refused, unless the benefit has no cost.
+	AmountMinor *int64 `protobuf:"varint,5,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder
 	// returns to the budget.
 	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
@@ -3938,8 +3940,8 @@ func (x *CommitRequest) GetBudget() string {
 }
 
 func (x *CommitRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -4307,8 +4309,9 @@ type ReclaimRequest struct {
 	// Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an id
 	// share one idempotency key.
 	OperationId string `protobuf:"bytes,5,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
-	// The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of it.
-	AmountMinor int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// The amount to spend, up to the released or expired amount that has not been reclaimed yet. Without it, all of that is
+	// reclaimed. 0 is refused, unless the benefit has no cost.
+	AmountMinor *int64 `protobuf:"varint,6,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4381,8 +4384,8 @@ func (x *ReclaimRequest) GetOperationId() string {
 }
 
 func (x *ReclaimRequest) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -7050,12 +7053,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12%\n" +
 	"\tpage_size\x18\x05 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\x8a\x01\n" +
+	"page_token\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"|\n" +
 	"\x12ListOrdersResponse\x12,\n" +
 	"\x06orders\x18\x01 \x03(\v2\x14.coffer.v1.PaidOrderR\x06orders\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x1e\n" +
-	"\n" +
-	"incomplete\x18\x03 \x01(\bR\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageTokenJ\x04\b\x03\x10\x04R\n" +
 	"incomplete\"\xe3\x03\n" +
 	"\tPaidOrder\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x125\n" +
@@ -7162,7 +7163,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vexpire_time\x18\t \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12\x18\n" +
 	"\aattempt\x18\n" +
-	" \x01(\rR\aattempt\"\x8c\x05\n" +
+	" \x01(\rR\aattempt\"\xc8\x05\n" +
 	"\x0eReserveRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -7182,7 +7183,8 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	" \x01(\bR\x04upTo\x12\x1b\n" +
 	"\tzero_cost\x18\v \x01(\bR\bzeroCost\x12 \n" +
 	"\x06wallet\x18\f \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06wallet\x12\x1c\n" +
-	"\x04code\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12/\n" +
+	"\x04code\x18\r \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12:\n" +
+	"\tcode_type\x18\x0e \x01(\x0e2\x13.coffer.v1.CodeTypeB\b\xbaH\x05\x82\x01\x02\x10\x01R\bcodeType\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -7202,7 +7204,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\bfunderId\x12\x1f\n" +
 	"\x06weight\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02 \x00R\x06weight\"?\n" +
 	"\x0fReserveResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x83\x03\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\x99\x03\n" +
 	"\rCommitRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -7210,14 +7212,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\n" +
 	"benefitKey\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12 \n" +
-	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12*\n" +
-	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12\x18\n" +
+	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12/\n" +
+	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x18\n" +
 	"\apartial\x18\x06 \x01(\bR\apartial\x12'\n" +
 	"\n" +
 	"payment_id\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\tpaymentId\x12&\n" +
 	"\x05quote\x18\b \x01(\v2\x10.coffer.v1.QuoteR\x05quote\x12\x1a\n" +
 	"\bincrease\x18\t \x01(\bR\bincrease\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\r_amount_minor\">\n" +
 	"\x0eCommitResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xb7\x02\n" +
 	"\rExtendRequest\x12%\n" +
@@ -7244,7 +7247,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\foperation_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\"?\n" +
 	"\x0fReleaseResponse\x12,\n" +
-	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xaa\x02\n" +
+	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xc0\x02\n" +
 	"\x0eReclaimRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -7253,9 +7256,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"benefitKey\x12\x18\n" +
 	"\aattempt\x18\x03 \x01(\rR\aattempt\x12 \n" +
 	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12+\n" +
-	"\foperation_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12*\n" +
-	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\"?\n" +
+	"\foperation_id\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\voperationId\x12/\n" +
+	"\famount_minor\x18\x06 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\r_amount_minor\"?\n" +
 	"\x0fReclaimResponse\x12,\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeR\aoutcome\"\xfa\x02\n" +
 	"\x0eReverseRequest\x12%\n" +
@@ -7711,151 +7715,152 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	87,  // 47: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
 	38,  // 48: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
 	80,  // 49: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	91,  // 50: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	39,  // 51: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	40,  // 52: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	92,  // 53: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	38,  // 54: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	92,  // 55: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	87,  // 56: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	92,  // 57: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 58: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 59: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	51,  // 60: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	92,  // 61: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 62: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	93,  // 63: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 64: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	92,  // 65: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 66: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	95,  // 67: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	90,  // 68: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	87,  // 69: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	87,  // 70: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	81,  // 71: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	95,  // 72: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	96,  // 73: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	95,  // 74: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	96,  // 75: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	37,  // 76: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	42,  // 77: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	44,  // 78: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	46,  // 79: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	48,  // 80: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	50,  // 81: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	53,  // 82: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	55,  // 83: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	6,   // 84: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	10,  // 85: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	12,  // 86: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	14,  // 87: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	16,  // 88: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	97,  // 89: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	98,  // 90: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	99,  // 91: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	100, // 92: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	101, // 93: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	102, // 94: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	63,  // 95: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	92,  // 96: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	56,  // 97: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	66,  // 98: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	35,  // 99: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	35,  // 100: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	94,  // 101: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	65,  // 102: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	63,  // 103: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	82,  // 104: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	66,  // 105: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 106: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	70,  // 107: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	63,  // 108: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	103, // 109: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	104, // 110: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	105, // 111: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	106, // 112: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	107, // 113: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	108, // 114: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	109, // 115: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	110, // 116: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	111, // 117: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	112, // 118: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	113, // 119: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	114, // 120: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	115, // 121: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	116, // 122: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	117, // 123: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	118, // 124: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	119, // 125: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	65,  // 126: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	120, // 127: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	120, // 128: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	75,  // 129: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	121, // 130: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	74,  // 131: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	122, // 132: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	122, // 133: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	123, // 134: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	123, // 135: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	38,  // 136: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	69,  // 137: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	124, // 138: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
-	124, // 139: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 140: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 141: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 142: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 143: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 144: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 145: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 146: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 147: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	31,  // 148: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	37,  // 149: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	42,  // 150: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	44,  // 151: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	46,  // 152: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	48,  // 153: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	50,  // 154: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	50,  // 155: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	53,  // 156: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 157: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 158: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 159: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 160: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	72,  // 161: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 162: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	68,  // 163: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 164: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	5,   // 165: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 166: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 167: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 168: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 169: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 170: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 171: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 172: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 173: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 174: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 175: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 176: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 177: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 178: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 179: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 180: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	52,  // 181: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	54,  // 182: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 183: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 184: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 185: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 186: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	73,  // 187: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	67,  // 188: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	71,  // 189: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	164, // [164:190] is the sub-list for method output_type
-	138, // [138:164] is the sub-list for method input_type
-	138, // [138:138] is the sub-list for extension type_name
-	138, // [138:138] is the sub-list for extension extendee
-	0,   // [0:138] is the sub-list for field type_name
+	88,  // 50: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
+	91,  // 51: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	39,  // 52: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	40,  // 53: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	92,  // 54: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	38,  // 55: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	92,  // 56: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	87,  // 57: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	92,  // 58: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 59: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 60: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	51,  // 61: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	92,  // 62: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	92,  // 63: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	93,  // 64: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 65: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	92,  // 66: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 67: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	95,  // 68: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	90,  // 69: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	87,  // 70: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	87,  // 71: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	81,  // 72: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	95,  // 73: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	96,  // 74: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	95,  // 75: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	96,  // 76: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	37,  // 77: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	42,  // 78: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	44,  // 79: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	46,  // 80: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	48,  // 81: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	50,  // 82: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	53,  // 83: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	55,  // 84: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	6,   // 85: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	10,  // 86: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	12,  // 87: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	14,  // 88: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	16,  // 89: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	97,  // 90: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	98,  // 91: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	99,  // 92: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	100, // 93: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	101, // 94: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	102, // 95: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	63,  // 96: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	92,  // 97: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	56,  // 98: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	66,  // 99: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	35,  // 100: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	35,  // 101: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	94,  // 102: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	65,  // 103: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	63,  // 104: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	82,  // 105: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	66,  // 106: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 107: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	70,  // 108: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	63,  // 109: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	103, // 110: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	104, // 111: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	105, // 112: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	106, // 113: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	107, // 114: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	108, // 115: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	109, // 116: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	110, // 117: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	111, // 118: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	112, // 119: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	113, // 120: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	114, // 121: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	115, // 122: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	116, // 123: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	117, // 124: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	118, // 125: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	119, // 126: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	65,  // 127: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	120, // 128: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	120, // 129: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	75,  // 130: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	121, // 131: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	74,  // 132: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	122, // 133: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	122, // 134: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	123, // 135: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	123, // 136: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	38,  // 137: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	69,  // 138: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	124, // 139: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
+	124, // 140: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 141: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 142: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 143: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 144: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 145: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 146: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 147: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 148: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	31,  // 149: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	37,  // 150: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	42,  // 151: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	44,  // 152: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	46,  // 153: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	48,  // 154: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	50,  // 155: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	50,  // 156: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	53,  // 157: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 158: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 159: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 160: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 161: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	72,  // 162: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 163: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	68,  // 164: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 165: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	5,   // 166: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 167: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 168: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 169: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 170: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 171: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 172: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 173: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 174: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 175: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 176: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 177: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 178: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 179: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 180: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 181: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 182: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	54,  // 183: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 184: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 185: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 186: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 187: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	73,  // 188: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	67,  // 189: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	71,  // 190: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	165, // [165:191] is the sub-list for method output_type
+	139, // [139:165] is the sub-list for method input_type
+	139, // [139:139] is the sub-list for extension type_name
+	139, // [139:139] is the sub-list for extension extendee
+	0,   // [0:139] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -7876,6 +7881,8 @@ func file_coffer_v1_reservation_proto_init() {
 	file_coffer_v1_reservation_proto_msgTypes[13].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[29].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[30].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[37].OneofWrappers = []any{}
+	file_coffer_v1_reservation_proto_msgTypes[43].OneofWrappers = []any{}
 	file_coffer_v1_reservation_proto_msgTypes[58].OneofWrappers = []any{
 		(*Command_Reserve)(nil),
 		(*Command_Commit)(nil),

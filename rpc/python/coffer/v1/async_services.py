@@ -2235,7 +2235,8 @@ class ReservationService(AsyncService):
         amount.
 
         Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything.
+        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
+        opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -2253,15 +2254,15 @@ class ReservationService(AsyncService):
         takes their value back, and its undo restores it.
 
         The return is refused unless these cards cover the price of those lines, and still have that value. A card
-        that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
-        its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
-        it could not take.
+        that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and
+        is refused if that is more than the order has paid for it. A return that names a payment is never refused
+        for its cards, and opens a case for the value that it could not take.
 
         gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
         gift_card_wallets, as when an order is cancelled before its card is sold.
 
         gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
-        cards have left.
+        cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
         """
@@ -2443,6 +2444,7 @@ class ReservationService(AsyncService):
         zero_cost: bool | None = None,
         wallet: str | None = None,
         code: str | None = None,
+        code_type: messages.CodeType | None = None,
         correlation_id: str | None = None,
     ) -> messages.ReserveResponse:
         """Reserve holds an amount of a budget for one benefit of one order.
@@ -2484,6 +2486,9 @@ class ReservationService(AsyncService):
         implies the budget; if a budget is given, a code of another one is refused. Send the attribute customer or
         address, so that guessing is limited.
 
+        code_type: What the code must be. Any other is rejected like an unknown code. Required unless budget or
+        wallet is set.
+
         correlation_id: An id for tracing. It does not affect the result.
         """
         return await self._unary("ReservationService/Reserve", messages.ReserveResponse, {
@@ -2500,6 +2505,7 @@ class ReservationService(AsyncService):
             "zero_cost": zero_cost,
             "wallet": wallet,
             "code": code,
+            "code_type": code_type,
             "correlation_id": correlation_id,
         })
 
@@ -2519,11 +2525,14 @@ class ReservationService(AsyncService):
     ) -> messages.CommitResponse:
         """Commit spends all or part of a hold.
 
+        It is refused while the order has a total with money due. Call CommitOrder then.
+
         attempt: The attempt number for this benefit. Defaults to 1.
 
         budget: Optional. Saves the server a lookup. Must match the reservation's budget.
 
-        amount_minor: The amount to commit. 0 commits the entire hold.
+        amount_minor: The amount to commit. Without it, the entire hold is committed. 0 is refused, unless the
+        benefit has no cost.
 
         partial: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the
         remainder returns to the budget.
@@ -2644,8 +2653,8 @@ class ReservationService(AsyncService):
         operation_id: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id.
         Reclaims without an id share one idempotency key.
 
-        amount_minor: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0
-        reclaims all of it.
+        amount_minor: The amount to spend, up to the released or expired amount that has not been reclaimed yet.
+        Without it, all of that is reclaimed. 0 is refused, unless the benefit has no cost.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -3328,7 +3337,8 @@ class PaymentService(AsyncService):
         If you refund a duplicate payment, use the same id here and in ReversePayment, and report the result, so
         that statements match the refund. The case PART_PAID_TWICE closes with the order's next reconciliation.
 
-        amount_minor: The amount to refund. 0 refunds the entire remaining amount.
+        amount_minor: The amount to refund. It must be positive. Without it, the entire remaining amount is
+        refunded.
 
         lines: The benefits to refund with the payment, each with its amount. If empty, no benefits are refunded.
 

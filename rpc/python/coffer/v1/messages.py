@@ -2324,8 +2324,6 @@ class ListOrdersResponse(TypedDict):
     orders: List[PaidOrder]
     #: Empty on the last page.
     next_page_token: str
-    #: Always false, because the migration of a store lists its earlier orders.
-    incomplete: bool
 
 
 class OrderToCollect(TypedDict):
@@ -2617,6 +2615,8 @@ class ReserveRequest(TypedDict, total=False):
     #: the budget; if a budget is given, a code of another one is refused. Send the attribute customer or address,
     #: so that guessing is limited.
     code: str
+    #: What the code must be. Any other is rejected like an unknown code. Required unless budget or wallet is set.
+    code_type: CodeType
     #: An id for tracing. It does not affect the result.
     correlation_id: str
 
@@ -2628,7 +2628,7 @@ class CommitRequest(TypedDict, total=False):
     attempt: int
     #: Optional. Saves the server a lookup. Must match the reservation's budget.
     budget: str
-    #: The amount to commit. 0 commits the entire hold.
+    #: The amount to commit. Without it, the entire hold is committed. 0 is refused, unless the benefit has no cost.
     amount_minor: int
     #: If true, the remainder stays held for further commits, and amount_minor is required. Otherwise the remainder
     #: returns to the budget.
@@ -2686,8 +2686,8 @@ class ReclaimRequest(TypedDict, total=False):
     #: Distinguishes multiple reclaims. For an order that is paid in parts, use the payment id. Reclaims without an
     #: id share one idempotency key.
     operation_id: str
-    #: The amount to spend, up to the released or expired amount that has not been reclaimed yet. 0 reclaims all of
-    #: it.
+    #: The amount to spend, up to the released or expired amount that has not been reclaimed yet. Without it, all of
+    #: that is reclaimed. 0 is refused, unless the benefit has no cost.
     amount_minor: int
     #: An id for tracing. It does not affect the result.
     correlation_id: str
@@ -2876,7 +2876,8 @@ class RefundOrderRequest(TypedDict, total=False):
     #: An amount that you want to give back although no goods come back. The order then owes this amount.
     #:
     #: Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-    #: combined with lines, amounts_minor or everything.
+    #: combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
+    #: opens a case.
     goodwill_minor: int
     #: The line that the goodwill is for. A later return of that line owes that much less.
     #:
@@ -2894,14 +2895,15 @@ class RefundOrderRequest(TypedDict, total=False):
     #: back, and its undo restores it.
     #:
     #: The return is refused unless these cards cover the price of those lines, and still have that value. A card
-    #: that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
-    #: its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
-    #: it could not take.
+    #: that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and
+    #: is refused if that is more than the order has paid for it. A return that names a payment is never refused for
+    #: its cards, and opens a case for the value that it could not take.
     gift_card_wallets: List[str]
     #: States that the returned gift_card lines have bought no cards but those in gift_card_wallets, as when an
     #: order is cancelled before its card is sold.
     gift_card_not_issued: bool
-    #: Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left.
+    #: Accepts the return although its gift cards are spent or unknown. It takes what the named cards have left, and
+    #: what has expired of them. It is still refused while a cart holds a part that it needs.
     #:
     #: It requires a reason, and the role of a person: support, proposer or operator.
     gift_card_override: bool

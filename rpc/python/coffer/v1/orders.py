@@ -378,7 +378,8 @@ class Orders(Service):
         amount.
 
         Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything.
+        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
+        opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -396,15 +397,15 @@ class Orders(Service):
         takes their value back, and its undo restores it.
 
         The return is refused unless these cards cover the price of those lines, and still have that value. A card
-        that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
-        its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
-        it could not take.
+        that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and
+        is refused if that is more than the order has paid for it. A return that names a payment is never refused
+        for its cards, and opens a case for the value that it could not take.
 
         gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
         gift_card_wallets, as when an order is cancelled before its card is sold.
 
         gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
-        cards have left.
+        cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
         """
@@ -846,7 +847,8 @@ class AsyncOrders(AsyncService):
         amount.
 
         Goodwill lowers the order's total and the lines' money shares. It requires priced lines, and cannot be
-        combined with lines, amounts_minor or everything.
+        combined with lines, amounts_minor or everything. Goodwill for a gift_card line leaves the card valid, and
+        opens a case.
 
         goodwill_line_id: The line that the goodwill is for. A later return of that line owes that much less.
 
@@ -864,15 +866,15 @@ class AsyncOrders(AsyncService):
         takes their value back, and its undo restores it.
 
         The return is refused unless these cards cover the price of those lines, and still have that value. A card
-        that was voided unspent counts as taken back. A card that was sold below its value counts with the price of
-        its sale. A return that names a payment is never refused for its cards, and opens a case for the value that
-        it could not take.
+        that was voided unspent counts as taken back, for one return. A card counts with the price of its sale, and
+        is refused if that is more than the order has paid for it. A return that names a payment is never refused
+        for its cards, and opens a case for the value that it could not take.
 
         gift_card_not_issued: States that the returned gift_card lines have bought no cards but those in
         gift_card_wallets, as when an order is cancelled before its card is sold.
 
         gift_card_override: Accepts the return although its gift cards are spent or unknown. It takes what the named
-        cards have left.
+        cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
         """

@@ -406,6 +406,8 @@ type ReservationServiceClient interface {
 	// benefit that you release.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
+	//
+	// It is refused while the order has a total with money due. Call CommitOrder then.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
 	// Extend postpones the expiry of a hold.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
@@ -580,6 +582,8 @@ type ReservationServiceHandler interface {
 	// benefit that you release.
 	Reserve(context.Context, *v1.ReserveRequest) (*v1.ReserveResponse, error)
 	// Commit spends all or part of a hold.
+	//
+	// It is refused while the order has a total with money due. Call CommitOrder then.
 	Commit(context.Context, *v1.CommitRequest) (*v1.CommitResponse, error)
 	// Extend postpones the expiry of a hold.
 	Extend(context.Context, *v1.ExtendRequest) (*v1.ExtendResponse, error)
