@@ -5,8 +5,105 @@
 ---
 - tag: Checkout
   title: Checkout
-  text: Your shop sends the cart and charges the customer. Coffer says what to charge, whether to ship and what to refund. A discount, gift card or store credit on an order is a benefit. To follow these examples, first run those under Campaigns and gift cards, which create the two codes.
+  text: Your shop sends the cart and charges the customer. Price the cart at every view, and hold it when the shopper goes to pay. Coffer says what to charge, whether to ship and what to refund. A discount, gift card or store credit on an order is a benefit. To follow these examples, first run those under Campaigns and gift cards, which create the two codes.
   calls:
+    - path: /coffer.v1.ReservationService/PriceCart
+      examples:
+        - text: A shopper looks at a cart of 100.00, with a coupon for 10% and a gift card of 50.00. Nothing is held.
+          request: |-
+            {
+              "order_id": "o-1",
+              "currency": "USD",
+              "customer": "c-17",
+              "address": "203.0.113.7",
+              "lines": [
+                {"line_id": "shoes", "price_minor": "6000"},
+                {"line_id": "socks", "price_minor": "4000"}
+              ],
+              "codes": ["SAVE10", "GIFT-3C5V-8W2Z-K7PA"]
+            }
+          status: 200
+          response: |-
+            {
+              "order_id": "o-1",
+              "revision": "0",
+              "due_minor": "4000",
+              "currency": "USD",
+              "total_minor": "10000",
+              "discount_minor": "1000",
+              "tax_minor": "0",
+              "applied": [
+                {
+                  "kind": "BENEFIT_KIND_COUPON",
+                  "amount_minor": "1000",
+                  "code_index": 0,
+                  "label": "SAVE10",
+                  "benefit_key": "coupon:SUMMER",
+                  "held_elsewhere_minor": "0"
+                },
+                {
+                  "kind": "BENEFIT_KIND_GIFT_CARD",
+                  "amount_minor": "5000",
+                  "code_index": 1,
+                  "label": "…K7PA",
+                  "benefit_key": "card:card-1",
+                  "held_elsewhere_minor": "0"
+                }
+              ],
+              "lines": [
+                {
+                  "line_id": "shoes",
+                  "discount_minor": "600",
+                  "tax_minor": "0"
+                },
+                {
+                  "line_id": "socks",
+                  "discount_minor": "400",
+                  "tax_minor": "0"
+                }
+              ]
+            }
+        - text: A product page has no order. No automatic campaign is running, so the shoes cost their full price.
+          request: |-
+            {
+              "currency": "USD",
+              "lines": [{"line_id": "shoes", "price_minor": "6000"}]
+            }
+          status: 200
+          response: |-
+            {
+              "revision": "0",
+              "due_minor": "6000",
+              "currency": "USD",
+              "total_minor": "6000",
+              "discount_minor": "0",
+              "tax_minor": "0",
+              "lines": [
+                {
+                  "line_id": "shoes",
+                  "discount_minor": "0",
+                  "tax_minor": "0"
+                }
+              ]
+            }
+        - text: The line has no price.
+          request: |-
+            {
+              "currency": "USD",
+              "lines": [{"line_id": "shoes"}]
+            }
+          status: 400
+          response: |-
+            {
+              "code": "invalid_argument",
+              "message": "INVALID_ARGUMENT: lines[0].price_minor unset is required (allowed: the price of the line, or 0 if it is free); look up the price, and send the whole cart again",
+              "reason": "INVALID_ARGUMENT",
+              "next": "look up the price, and send the whole cart again",
+              "field": "lines[0].price_minor",
+              "value": "unset",
+              "limit": "the price of the line, or 0 if it is free",
+              "retry_after_ms": 0
+            }
     - path: /coffer.v1.ReservationService/HoldCart
       given:
         - path: /coffer.v1.ReservationService/HoldCart
@@ -14,7 +111,7 @@
         - path: /coffer.v1.ReservationService/CommitOrder
           request: '{"order_id": "o-0", "revision": "1", "payment_id": "pay-0", "amount_minor": "6000", "paid": true}'
       examples:
-        - text: A cart of 100.00 has a coupon for 10% and a gift card of 50.00, so 40.00 are due.
+        - text: The shopper goes to pay. The coupon and the gift card are held, and 40.00 are due, as the cart has shown.
           request: |-
             {
               "order_id": "o-1",
@@ -43,14 +140,16 @@
                   "amount_minor": "1000",
                   "code_index": 0,
                   "label": "SAVE10",
-                  "benefit_key": "coupon:SUMMER"
+                  "benefit_key": "coupon:SUMMER",
+                  "held_elsewhere_minor": "0"
                 },
                 {
                   "kind": "BENEFIT_KIND_GIFT_CARD",
                   "amount_minor": "5000",
                   "code_index": 1,
                   "label": "…K7PA",
-                  "benefit_key": "card:card-1"
+                  "benefit_key": "card:card-1",
+                  "held_elsewhere_minor": "0"
                 }
               ],
               "lines": [
@@ -139,6 +238,73 @@
               "next": "show the paid order, or use a new order id for a new cart",
               "field": "revision",
               "value": "1",
+              "retry_after_ms": 0
+            }
+    - path: /coffer.v1.CouponService/CheckCode
+      examples:
+        - text: A shopper asks for the balance of the gift card. The unpaid order o-1 holds all 50.00.
+          request: |-
+            {
+              "code": "GIFT-3C5V-8W2Z-K7PA",
+              "code_type": "CODE_TYPE_GIFT_CARD",
+              "attributes": {"customer": "c-17", "address": "203.0.113.7"}
+            }
+          status: 200
+          response: |-
+            {
+              "valid": true,
+              "code_id": "cd_3b768a67f69f4c2d6890c9c4_K7PA",
+              "kind": "CODE_KIND_GIFT_CARD",
+              "budget": "card-1",
+              "currency": "USD",
+              "balance_minor": "0",
+              "decimals": 2,
+              "held_minor": "5000"
+            }
+        - text: A mistyped code is not valid, and counts as a guess of that address.
+          request: |-
+            {
+              "code": "GIFT-3C5V-8W2Z-K7PB",
+              "code_type": "CODE_TYPE_GIFT_CARD",
+              "attributes": {"address": "203.0.113.7"}
+            }
+          status: 200
+          response: |-
+            {
+              "rejection": {
+                "reason": "CODE_REFUSED",
+                "message": "is not valid for this order",
+                "next": "continue without it, or send the next attempt with another code",
+                "field": "code",
+                "attempt": 0,
+                "requested_minor": "0",
+                "available_minor": "0",
+                "retry_after_ms": 0,
+                "code_reason": "UNKNOWN",
+                "paid_revision": "0"
+              },
+              "kind": "CODE_KIND_UNSPECIFIED",
+              "balance_minor": "0",
+              "decimals": 0,
+              "held_minor": "0"
+            }
+        - text: The name of an attribute is not allowed.
+          request: |-
+            {
+              "code": "GIFT-3C5V-8W2Z-K7PA",
+              "code_type": "CODE_TYPE_GIFT_CARD",
+              "attributes": {"IP address": "203.0.113.7"}
+            }
+          status: 400
+          response: |-
+            {
+              "code": "invalid_argument",
+              "message": "INVALID_ARGUMENT: attributes \"IP address\" is not a valid attribute name (allowed: a name of 1 to 64 of the characters a-z, 0-9, _ and -); correct the named field",
+              "reason": "INVALID_ARGUMENT",
+              "next": "correct the named field",
+              "field": "attributes",
+              "value": "\"IP address\"",
+              "limit": "a name of 1 to 64 of the characters a-z, 0-9, _ and -",
               "retry_after_ms": 0
             }
     - path: /coffer.v1.ReservationService/CommitOrder

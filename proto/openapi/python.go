@@ -38,7 +38,7 @@ func pythonFiles(p *protogen.Plugin) map[string][]byte {
 			py.markInput(m.Input)
 		}
 	}
-	orders := &pythonOrders{modules: py}
+	orders := &pythonOrders{modules: py, declared: map[string]bool{}}
 	var readOnly, durations strings.Builder
 	for _, s := range services {
 		doc := docstring("    ", commentText(s.Comments))

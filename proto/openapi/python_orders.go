@@ -9,7 +9,7 @@ import (
 )
 
 // checkoutCalls are the methods of the clients' orders.
-var checkoutCalls = strings.Fields("HoldCart CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder")
+var checkoutCalls = strings.Fields("PriceCart HoldCart CommitOrder ReleaseOrder RefundOrder ReversePayment GetOrder")
 
 // checkoutFields are the fields that a checkout must state, although the schema lets other callers omit them.
 var checkoutFields = strings.Fields("HoldCartRequest.lines CartLine.price_minor CommitOrderRequest.revision CommitOrderRequest.amount_minor")
@@ -18,35 +18,51 @@ func requiredInCheckout(f *protogen.Field) bool {
 	return required(f) || slices.Contains(checkoutFields, strings.TrimPrefix(string(f.Desc.FullName()), "coffer.v1."))
 }
 
+// pythonGiftCardCheck is the one method of orders that is not a call of the API. Its verbs take "def" and "", or
+// "async def" and "await ".
+const pythonGiftCardCheck = `
+    %s check_gift_card(self, *, code: str, customer: str | None = None, address: str | None = None) -> messages.CheckCodeResponse:
+        """Returns a gift card's balance_minor, and the held_minor that unpaid orders hold beside it. A refused code raises
+        no error: the response is not valid, and has a rejection.
+
+        A wrong code counts as a guess of the customer and of the shopper's IP address, so state at least one of them.
+        """
+        return %sself._unary("CouponService/CheckCode", messages.CheckCodeResponse, gift_card_check(code, customer, address))
+`
+
 // pythonOrders generates the module of a checkout's calls, whose types require what a checkout must state.
 type pythonOrders struct {
 	modules                      *pythonModules
 	items, methods, asyncMethods strings.Builder
+	declared                     map[string]bool // the names in items
 }
 
 func (o *pythonOrders) file() []byte {
-	return []byte(pythonHeader + `"""The six calls of a checkout, which are the attribute orders of each client."""
+	return []byte(pythonHeader + `"""The calls of a checkout, which are the attribute orders of each client."""
 
 from __future__ import annotations
 
 from typing import Dict, List, TypedDict
 
-from .._codec import AsyncService, Duration, NotRequired, Service, Timestamp, check_prices
+from .._codec import AsyncService, Duration, NotRequired, Service, Timestamp, check_prices, gift_card_check
 from . import messages
 ` + o.items.String() + `
 
 class Orders(Service):
     """The calls of a checkout. Each ends after 5 seconds, unless the client has another deadline."""
-` + o.methods.String() + `
+` + o.methods.String() + fmt.Sprintf(pythonGiftCardCheck, "def", "") + `
 
 class AsyncOrders(AsyncService):
     """Orders for asyncio."""
-` + o.asyncMethods.String())
+` + o.asyncMethods.String() + fmt.Sprintf(pythonGiftCardCheck, "async def", "await "))
 }
 
 // method writes a call of both classes. If the response has nothing but the order, the call returns the order.
 func (o *pythonOrders) method(m *protogen.Method) {
-	call := o.modules.call(m, o.fieldType, requiredInCheckout)
+	call := o.modules.call(m, o.fieldType, func(f *protogen.Field) bool {
+		isOrderOfHold := m.GoName == "HoldCart" && f.Desc.Name() == "order_id" // which PriceCart may omit
+		return isOrderOfHold || requiredInCheckout(f)
+	})
 
 	result, key := call.response, ""
 	if fields := m.Output.Fields; len(fields) == 1 {
@@ -54,7 +70,7 @@ func (o *pythonOrders) method(m *protogen.Method) {
 	}
 
 	check := ""
-	if m.GoName == "HoldCart" {
+	if m.Input.GoIdent.GoName == "HoldCartRequest" {
 		check = "check_prices(lines)\n        "
 	}
 
@@ -70,6 +86,11 @@ func (o *pythonOrders) fieldType(f *protogen.Field, prefix string) string {
 	}
 
 	name := f.Message.GoIdent.GoName
+	if o.declared[name] {
+		return "List[" + name + "]"
+	}
+
+	o.declared[name] = true
 	fmt.Fprintf(&o.items, "\n\nclass %s(TypedDict):\n%s", name, docstring("    ", commentText(f.Message.Comments)))
 
 	for _, key := range f.Message.Fields {

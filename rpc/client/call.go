@@ -46,7 +46,7 @@ func callWithAttempts[Req, Res any](
 		return nil, false, classify(err, false).err // nothing was sent
 	}
 
-	throttle := c.throttleOf(ctx, req)
+	throttle := c.throttleOf(ctx, k, req)
 	throttled := 0 // attempts that the throttle has kept from being sent
 	var prevErr error
 

@@ -35,6 +35,11 @@ func TestOrdersHaveADefaultDeadline(t *testing.T) {
 		orders := New("http://127.0.0.1", WithHTTPClient(&http.Client{Transport: server}), WithoutBatching(), WithAttemptTimeout(0)).Orders()
 
 		for method, send := range map[string]func(context.Context) error{
+			"CheckCode": func(ctx context.Context) error {
+				_, err := orders.CheckGiftCard(ctx, GiftCardCheck{})
+				return err
+			},
+			"PriceCart":      withEmptyRequest(orders.PriceCart),
 			"HoldCart":       withEmptyRequest(orders.HoldCart),
 			"CommitOrder":    withEmptyRequest(orders.CommitOrder),
 			"ReleaseOrder":   withEmptyRequest(orders.ReleaseOrder),

@@ -1,5 +1,5 @@
 // Package client is the Go client for Coffer. It is public API, intended for applications. [Client] calls all of
-// Coffer's services, [Orders] has the six calls of a checkout, and [Worker] processes the tasks of a queue.
+// Coffer's services, [Orders] has the calls of a checkout, and [Worker] processes the tasks of a queue.
 //
 // # Retries
 //
@@ -15,7 +15,8 @@
 // # Overload
 //
 // Once the server keeps refusing new work, the client sends only a tenth more of it than the server accepts. It refuses
-// the rest itself, with the same OVERLOADED error. New work is HoldCart, HoldOrder, CheckCode, Reserve, Hold and Charge.
+// the rest itself, with the same OVERLOADED error. New work is HoldCart, HoldOrder, Reserve, Hold and Charge. PriceCart
+// and CheckCode have a throttle of their own, so that their refusals never keep a hold back.
 // Commits, settlements, refunds, releases, Execute and resent calls are always sent. Share one Client among your callers,
 // so that they share what it has learned.
 //

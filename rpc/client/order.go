@@ -12,9 +12,9 @@ import (
 // PriceCart returns what [Client.HoldCart] would charge for a cart, and holds nothing. The order's ID is optional.
 func (c *Client) PriceCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
 	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
-		return callInRegion(home, c, kindCommand, c.reservations.PriceCart, req)
+		return callInRegion(home, c, kindRead, c.reservations.PriceCart, req)
 	}
-	return call(ctx, c, kindCommand, c.reservations.PriceCart, req)
+	return call(ctx, c, kindRead, c.reservations.PriceCart, req)
 }
 
 // HoldCart prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Keep the

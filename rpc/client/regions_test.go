@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"testing"
+	"time"
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
@@ -66,8 +67,16 @@ func TestFollowsOnceWithTheRegionsOwnToken(t *testing.T) {
 	}
 }
 
-func TestHoldCartReachesItsRegion(t *testing.T) {
+func TestCartReachesItsRegion(t *testing.T) {
 	t.Parallel()
+	t.Run("PriceCart", func(t *testing.T) { testCartReachesItsRegion(t, Orders.PriceCart) })
+	t.Run("HoldCart", func(t *testing.T) { testCartReachesItsRegion(t, Orders.HoldCart) })
+}
+
+func testCartReachesItsRegion(t *testing.T, send func(Orders, context.Context, *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error)) {
+	// With a deadline of its own, a call outlasts a busy machine.
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
 
 	for name, c := range map[string]struct {
 		home, named string
@@ -82,7 +91,7 @@ func TestHoldCartReachesItsRegion(t *testing.T) {
 		eu, _ := regionAnswering(t, &cofferv1.HoldCartResponse{Currency: "EUR"})
 		shop := New(us, WithRegion("eu", eu, ""), WithAttemptTimeout(0))
 
-		cart, err := shop.HoldCart(t.Context(), &cofferv1.HoldCartRequest{OrderId: "o-1", Attributes: map[string]string{"home": c.home}})
+		cart, err := send(shop.Orders(), ctx, &cofferv1.HoldCartRequest{OrderId: "o-1", Attributes: map[string]string{"home": c.home}})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -34,8 +34,8 @@ const (
 	maxThrottles = 4096
 )
 
-// throttleKey names the calls that share a throttle. Checks have their own, because the server refuses them before holds,
-// and a cart whose check has passed should get its hold.
+// throttleKey names the calls that share a throttle. Checks of codes and of a cart's price have their own, because the
+// server refuses them before holds, and a shopper who goes to pay should get the hold.
 type throttleKey struct {
 	tenant, region string
 	checks         bool
@@ -132,8 +132,8 @@ type throttle struct {
 }
 
 // throttleOf returns the throttle of a request. Only new work has one.
-func (c *Client) throttleOf(ctx context.Context, req any) throttle {
-	_, isCheck := req.(*cofferv1.CheckCodeRequest)
+func (c *Client) throttleOf(ctx context.Context, k kind, req any) throttle {
+	isCheck := onlyChecks(k, req)
 	isNewWork := isCheck || opensWork(req)
 	if !isNewWork || c.opt.resent {
 		return throttle{}
@@ -151,6 +151,13 @@ func (c *Client) throttleOf(ctx context.Context, req any) throttle {
 		key.tenant = cmp.Or(key.tenant, header.Get(TenantHeader), header.Get("Authorization"))
 	}
 	return throttle{all: c.opt.throttles, key: key}
+}
+
+// onlyChecks reports whether a call checks a code or prices a cart. PriceCart has the request of HoldCart, but is a read.
+func onlyChecks(k kind, req any) bool {
+	_, isCode := req.(*cofferv1.CheckCodeRequest)
+	_, isCart := req.(*cofferv1.HoldCartRequest)
+	return isCode || isCart && k == kindRead
 }
 
 // opensWork reports whether a request begins a cart, a reservation or a charge.

@@ -2,12 +2,18 @@ package client
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -85,6 +91,38 @@ func TestOnlyNewWorkIsThrottled(t *testing.T) {
 		} {
 			wantSent(t, name, s.offer(t.Context(), c, tc.req, 20), tc.want)
 		}
+	})
+}
+
+// floodedTransport refuses every request as a flooded node does, and counts them by method.
+type floodedTransport struct{ sent map[string]int }
+
+func (f *floodedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	f.sent[path.Base(r.URL.Path)]++
+
+	detail, err := proto.Marshal(refusalOf("queue", 6*time.Second))
+	w := httptest.NewRecorder()
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_, _ = fmt.Fprintf(w, `{"code":"unavailable","details":[{"type":"coffer.v1.ErrorDetail","value":%q}]}`, base64.RawStdEncoding.EncodeToString(detail))
+	return w.Result(), err
+}
+
+func TestRefusedViewsThrottleNoHolds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := &floodedTransport{sent: map[string]int{}}
+		orders := New("http://127.0.0.1", WithHTTPClient(&http.Client{Transport: server}), WithMaxAttempts(1)).Orders()
+
+		for range 100 {
+			_, _ = orders.PriceCart(t.Context(), cart)
+		}
+		wantSent(t, "the first views of a flood", server.sent["PriceCart"], 10)
+
+		for range 5 {
+			_, _ = orders.HoldCart(t.Context(), cart)
+		}
+		wantSent(t, "the holds after them", server.sent["HoldCart"], 5)
 	})
 }
 
@@ -202,7 +240,7 @@ func TestAcceptedCallsPayForMore(t *testing.T) {
 
 func TestRetriesHaveABudget(t *testing.T) {
 	inFlood(t, func(t *testing.T, c *Client, _ *refuser) {
-		throttle := c.throttleOf(t.Context(), cart)
+		throttle := c.throttleOf(t.Context(), kindCommand, cart)
 		admitted := func(isRetry bool) (n int) {
 			for throttle.admit(isRetry) == nil {
 				n++
@@ -235,7 +273,7 @@ func TestWhichRefusalsThrottle(t *testing.T) {
 		"one among eight acceptances": {refusal: refusalOf("queue", 6*time.Second), between: 8, engages: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			throttle := New("http://127.0.0.1").throttleOf(t.Context(), cart)
+			throttle := New("http://127.0.0.1").throttleOf(t.Context(), kindCommand, cart)
 			for range 100 {
 				throttle.failed(&Error{Detail: tc.refusal}, tc.isLast)
 				for range tc.between {

@@ -117,14 +117,30 @@ class Calls(unittest.TestCase):
         coffer.hold_order(order_id="o-1", attributes={"home": "eu"})
         self.assertEqual((len(seen), self.seen), (1, []))
 
-    def test_hold_cart_goes_home_or_follows_a_response_or_a_rejection(self) -> None:
+    def test_a_view_or_hold_goes_home_or_follows_a_response_or_a_rejection(self) -> None:
         status, wrong = rejection(400, "failed_precondition", "WRONG_REGION")
-        for home, answer, calls_of_us in ("eu", DONE, 0), ("", (200, {"region": "eu"}), 1), ("", (status, {**wrong, "region": "eu"}), 1):
-            coffer, seen = self.two_regions(answer, (200, {"due_minor": "900"}))
-            cart = coffer.orders.hold_cart(order_id="o-1", currency="EUR", lines=[], attributes={"home": home})
-            self.assertEqual(cart, {"due_minor": 900})
-            self.assertEqual([headers["Authorization"] for _, _, headers in seen], ["Bearer of-eu"])
-            self.assertEqual(len(self.seen), calls_of_us)
+        for method in "price_cart", "hold_cart":
+            for home, answer, calls_of_us in ("eu", DONE, 0), ("", (200, {"region": "eu"}), 1), ("", (status, {**wrong, "region": "eu"}), 1):
+                coffer, seen = self.two_regions(answer, (200, {"due_minor": "900"}))
+                cart = getattr(coffer.orders, method)(order_id="o-1", currency="EUR", lines=[], attributes={"home": home})
+                self.assertEqual(cart, {"due_minor": 900})
+                self.assertEqual([headers["Authorization"] for _, _, headers in seen], ["Bearer of-eu"])
+                self.assertEqual(len(self.seen), calls_of_us)
+
+    def test_a_view_needs_prices_but_no_order(self) -> None:
+        orders = self.server((200, {"due_minor": "900"})).orders
+        with self.assertRaisesRegex(TypeError, r"lines\[0\].price_minor is None"):
+            orders.price_cart(currency="USD", lines=[{"line_id": "shoes", "price_minor": None}])
+
+        lines = [{"line_id": "shoes", "price_minor": 1000}]
+        self.assertEqual(orders.price_cart(currency="USD", lines=lines), {"due_minor": 900})
+        self.assertEqual([body for _, body, _ in self.seen], [{"currency": "USD", "lines": lines}])
+
+    def test_a_gift_card_is_checked_as_a_guess_of_its_shopper(self) -> None:
+        orders = self.server((200, {"valid": True, "balance_minor": "2000", "held_minor": "3000"})).orders
+        card = orders.check_gift_card(code="GIFT", customer="", address="203.0.113.7")
+        self.assertEqual(card, {"valid": True, "balance_minor": 2000, "held_minor": 3000})
+        self.assertEqual(self.seen[0][1], {"code": "GIFT", "code_type": "CODE_TYPE_GIFT_CARD", "attributes": {"address": "203.0.113.7"}})
 
     def test_only_orders_have_a_default_deadline(self) -> None:
         responses = rejection(503, "unavailable", "OVERLOADED", 6000), (200, {"order": {"revision": "2"}})

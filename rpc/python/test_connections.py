@@ -23,7 +23,7 @@ from coffer._slots import Slots
 from test_asyncio import needs_aiohttp
 from test_coffer import LONG
 
-HOLD, COMMIT = "ReservationService/HoldCart", "ReservationService/CommitOrder"
+VIEW, HOLD, COMMIT = "ReservationService/PriceCart", "ReservationService/HoldCart", "ReservationService/CommitOrder"
 PATIENCE = 60  # seconds
 
 
@@ -229,6 +229,15 @@ class AsyncConnections(Connections):
 
         self.assertEqual(self.call_on_kept_connection(), {})
         self.assertEqual(len(self.server.connections), 101)
+
+    def test_views_and_holds_have_their_own_connections(self) -> None:
+        self.connect()
+        self.server.allow_handshakes()
+        self.calls(200, HOLD)
+        self.wait_until(lambda: len(self.server.methods) == 100)
+
+        (view,) = self.calls(1, VIEW)
+        self.assertEqual(view.result(PATIENCE), {})
 
 
 class Patience(unittest.IsolatedAsyncioTestCase):

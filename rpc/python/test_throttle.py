@@ -14,7 +14,7 @@ from coffer._options import Options
 from coffer._throttle import Throttles
 from test_asyncio import Blocking, needs_aiohttp
 
-HOLD, CHECK = "ReservationService/HoldCart", "CouponService/CheckCode"
+HOLD, VIEW, CHECK = "ReservationService/HoldCart", "ReservationService/PriceCart", "CouponService/CheckCode"
 HOLDS = [HOLD, "ReservationService/HoldOrder", "ReservationService/Reserve", "CreditService/Hold", "CreditService/Charge"]
 OTHERS = [
     "ReservationService/CommitOrder", "ReservationService/Commit", "ReservationService/RefundOrder", "ReservationService/ReleaseOrder",
@@ -226,10 +226,11 @@ class Throttling(unittest.TestCase):
         self.assertEqual(self.offer(client, 50, BUSY, attributes={"home": "eu"}), 50)
 
     def test_checks_and_holds_are_throttled_apart(self) -> None:
-        client = self.client()
-        self.assertEqual(self.offer(client, 50, BUSY, CHECK), 10)
-        self.assertEqual(self.offer(client, 50, DONE), 50)
-        self.assertEqual(self.offer(client, 50, DONE, CHECK), 0)
+        for method in VIEW, CHECK:
+            client = self.client()
+            self.assertEqual(self.offer(client, 50, BUSY, method), 10)
+            self.assertEqual(self.offer(client, 50, DONE), 50)
+            self.assertEqual(self.offer(client, 50, DONE, method), 0)
 
     def test_another_tenant_or_region_is_not_throttled(self) -> None:
         client = self.engaged(tenant="a", regions={"eu": Region("http://127.0.0.1:2")})

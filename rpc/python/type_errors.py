@@ -5,6 +5,9 @@ from coffer import AsyncClient, Client
 
 def missing_fields(client: Client) -> None:
     orders = client.orders
+    orders.price_cart(currency="BRL")  # type: ignore[call-arg]
+    orders.check_gift_card(customer="c-17")  # type: ignore[call-arg]
+    orders.hold_cart(currency="BRL", lines=[])  # type: ignore[call-arg]
     orders.hold_cart(order_id="o-1", lines=[])  # type: ignore[call-arg]
     orders.hold_cart(order_id="o-1", currency="BRL")  # type: ignore[call-arg]
     orders.hold_cart(order_id="o-1", currency="BRL", lines=[{"line_id": "shoes"}])  # type: ignore[typeddict-item]

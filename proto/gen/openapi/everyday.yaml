@@ -59,6 +59,15 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    BenefitError:
+      additionalProperties: true
+      description: BenefitError is the rejection of one benefit of an order.
+      properties:
+        benefit_key:
+          type: string
+        detail:
+          $ref: '#/components/schemas/ErrorDetail'
+      type: object
     BenefitKind:
       enum:
         - BENEFIT_KIND_UNSPECIFIED
@@ -335,6 +344,83 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+      type: object
+    CheckCodeRequest:
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes that the order would have. Failed guesses are counted by customer and by address, unless the server is configured otherwise.
+          type: object
+        budget:
+          description: If set, a code of another budget is refused.
+          maxLength: 257
+          type: string
+        code:
+          description: The code as the customer typed it.
+          maxLength: 128
+          type: string
+        code_type:
+          $ref: '#/components/schemas/CodeType'
+        order_id:
+          description: The order that would redeem the code, or a session. If no attribute identifies the customer, guesses are counted by it, and also for all such calls together. A request with neither is rejected, except from operators and proposers.
+          maxLength: 128
+          type: string
+      required:
+        - code
+      type: object
+    CheckCodeResponse:
+      additionalProperties: true
+      properties:
+        balance_minor:
+          description: The available balance of a gift card.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        budget:
+          description: The budget or wallet that pays, and its currency.
+          type: string
+        code_id:
+          type: string
+        currency:
+          type: string
+        decimals:
+          description: The decimal places of the currency's minor unit, such as 2 for BRL and 0 for JPY.
+          type: integer
+        discount:
+          $ref: '#/components/schemas/Discount'
+        expire_time:
+          description: When the code ends. If only some credits of a gift card expire, it is when the last of those do.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        expiring:
+          description: The parts of a gift card's balance that expire, the earliest first.
+          items:
+            $ref: '#/components/schemas/ExpiringCredits'
+          type: array
+        held_minor:
+          description: What other orders hold of a gift card, beside balance_minor. It returns to the card unless those orders are paid.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        kind:
+          $ref: '#/components/schemas/CodeKind'
+        payload:
+          description: The code's data for the pricing engine. For a code without a payload, it is the discount of the campaign, if a payload can express that.
+          type: string
+        payload_inherited:
+          description: Set if payload comes from the campaign.
+          type: boolean
+        rejection:
+          $ref: '#/components/schemas/ErrorDetail'
+        uses_left:
+          description: The uses left in this region. Unset if they are unlimited.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        valid:
+          type: boolean
       type: object
     CodeKind:
       description: CodeKind says who may know a code.
@@ -765,6 +851,83 @@ components:
           maxLength: 128
           type: string
       type: object
+    ErrorDetail:
+      additionalProperties: true
+      description: ErrorDetail describes why a call or command was rejected. It is attached to every Connect error as a detail, and included in each failed result of a batch.
+      properties:
+        address:
+          description: For WRONG_REGION, the base URL of the region that owns the order. The value field contains the region's name.
+          type: string
+        approval_id:
+          description: The id of the pending (APPROVAL_REQUIRED) or rejected approval request.
+          type: string
+        attempt:
+          type: integer
+        available_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        benefits:
+          description: For a command on a whole order, each benefit that was rejected. The reason and the amounts of this error are those of the first.
+          items:
+            $ref: '#/components/schemas/BenefitError'
+          type: array
+        code_reason:
+          description: The true reason for CODE_REFUSED, such as EXPIRED or USED_UP. It reveals which codes exist, so only CheckCode returns it, and not to the service role.
+          type: string
+        currency:
+          description: The currency of the amounts in this error, if there are any and it is known.
+          type: string
+        differing_fields:
+          description: The fields that differ from the original request with the same idempotency key.
+          items:
+            type: string
+          type: array
+        field:
+          description: For an invalid request, field, value and limit contain the offending field, its value and the allowed values. Long values are truncated.
+          type: string
+        limit:
+          type: string
+        limits:
+          description: For LIMIT_REACHED, the limits that the command would exceed.
+          items:
+            $ref: '#/components/schemas/LimitUsage'
+          type: array
+        message:
+          description: A human-readable description. It does not repeat field, value or limit.
+          type: string
+        next:
+          description: The suggested next step.
+          type: string
+        paid_revision:
+          description: For ORDER_PAID, the revision that is paid.
+          example: "42"
+          pattern: ^[0-9]+$
+          type: string
+        reason:
+          description: A machine-readable reason code, such as INSUFFICIENT_BUDGET. Branch on this field, because several reasons share the same Connect code and HTTP status.
+          type: string
+        region:
+          description: The other region that has the order, wallet or code. With WRONG_REGION, send the call there. With another reason, the order belongs here, and cannot use what that region has.
+          type: string
+        replayed:
+          description: True if this is a replay of a recorded rejection.
+          type: boolean
+        requested_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        retry_after_ms:
+          description: The suggested delay before a retry, in milliseconds, or 0 if there is none.
+          type: integer
+        spent:
+          $ref: '#/components/schemas/Outcome'
+        state:
+          description: The current state of the reservation or budget, if it caused the rejection.
+          type: string
+        value:
+          type: string
+      type: object
     ErrorResponse:
       additionalProperties: true
       description: An error. Handle it by its reason, not by its code or HTTP status, which several reasons share.
@@ -848,6 +1011,18 @@ components:
         - EXHAUSTION_EXACT
         - EXHAUSTION_STRICT
       type: string
+    ExpiringCredits:
+      additionalProperties: true
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        expire_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
     FundBudgetRequest:
       properties:
         amount_minor:
@@ -1352,6 +1527,34 @@ components:
           description: The subject's maximum. Required. A maximum of 0 blocks the subject.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+      type: object
+    LimitUsage:
+      additionalProperties: true
+      description: LimitUsage is a subject's remaining allowance under a limit.
+      properties:
+        attributes:
+          additionalProperties:
+            type: string
+          description: The attributes that identify the subject. Empty for a global limit.
+          type: object
+        currency:
+          type: string
+        left:
+          description: The remaining allowance, in uses or minor units. It is negative if the maximum was lowered below the usage.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        limit:
+          type: string
+        max:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        renew_time:
+          description: When the limit resets. Unset if it never does.
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
           type: string
       type: object
     ModelUsage:
@@ -2702,6 +2905,33 @@ paths:
       summary: FundBudget
       tags:
         - Campaigns
+  /coffer.v1.CouponService/CheckCode:
+    post:
+      description: |-
+        CheckCode reports whether an order could redeem a code now, and returns what a pricing engine needs. It writes nothing but a failed guess. It answers as the order's next revision would, so what the order holds is available.
+
+        It also tells a shopper the balance of a gift card. A card is valid while other orders hold all of its balance, and is rejected with INSUFFICIENT_BUDGET once it is spent.
+
+        CODE_REFUSED is the same for unknown, used, expired and other customers' codes, and for a missing customer. This call and ExplainOrder tell the true reason to every role but service and checkout. ListRefusals omits refused codes for the role service.
+      operationId: checkCode
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/CheckCodeRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/CheckCodeResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: CheckCode
+      tags:
+        - Checkout
   /coffer.v1.CouponService/CreateCode:
     post:
       description: |-
@@ -3048,6 +3278,33 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: HoldOrder
+      tags:
+        - Checkout
+  /coffer.v1.ReservationService/PriceCart:
+    post:
+      description: |-
+        PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a cart or a product's price. The response has no revision, hold and expire_time.
+
+        The price is no promise, because others may take the last funds before the shopper goes to pay. A change of a shared code or of a campaign can take a second to show.
+
+        The order_id is optional. With it, what the order holds counts as available, and support can see why a code was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before HoldCart is.
+      operationId: priceCart
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/HoldCartRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/HoldCartResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: PriceCart
       tags:
         - Checkout
   /coffer.v1.ReservationService/RefundOrder:

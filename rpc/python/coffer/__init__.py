@@ -1,7 +1,9 @@
 """Python client for the Coffer ledger. Client needs only the standard library, and AsyncClient needs aiohttp.
 
     orders = Client("http://127.0.0.1:7420").orders
-    cart = orders.hold_cart(order_id="o-1", currency="BRL", lines=[{"line_id": "shoes", "price_minor": 10000}], codes=["SPRING10"])
+    lines = [{"line_id": "shoes", "price_minor": 10000}]
+    price = orders.price_cart(order_id="o-1", currency="BRL", lines=lines, codes=["SPRING10"])  # at every view
+    cart = orders.hold_cart(order_id="o-1", currency="BRL", lines=lines, codes=["SPRING10"])  # when the shopper goes to pay
     orders.commit_order(order_id="o-1", revision=cart["revision"], payment_id="pay-1", amount_minor=cart["due_minor"], paid=True)
 
 Methods take the request's fields as keyword arguments and return the response as a dict, whose type is in

@@ -18,7 +18,7 @@ from ._queue import NewWorkQueue, Overflow
 from ._slots import Slots
 from ._throttle import NEW_WORK
 
-_MAX_CONNECTIONS: int = 100  # for new work, and again for all other calls; further calls wait, within their attempt's timeout
+_MAX_CONNECTIONS: int = 100  # for each class of new work, and again for all other calls; further calls wait, within their attempt's timeout
 _MAX_IDLE: float = 4.0  # seconds for which an unused connection is kept
 _NETWORK_FAULTS = (OSError, EOFError, asyncio.TimeoutError, aiohttp.ClientError)
 
@@ -30,7 +30,8 @@ class _Pool:
         self.session: aiohttp.ClientSession | None = None  # opened by the first call, because it needs a running loop
 
         # A busy server keeps holds waiting. If they could take all connections, a commit would wait behind thousands.
-        self.new_work: NewWorkQueue = NewWorkQueue(_MAX_CONNECTIONS)
+        # So would a hold behind views, which the server keeps waiting even longer.
+        self.new_work: dict[str, NewWorkQueue] = {work: NewWorkQueue(_MAX_CONNECTIONS) for work in set(NEW_WORK.values())}
         self.other_calls: Slots = Slots(_MAX_CONNECTIONS)
 
 
@@ -123,9 +124,8 @@ class AsyncTransport:
         return exchange.result()
 
     async def _exchange(self, call: UnaryCall, timeout: float) -> Answer:
-        is_new_work = call.new_work is not None
         pool = self._pools.get()
-        turn = pool.new_work.turn(timeout, call.in_flood()) if is_new_work else pool.other_calls.hold_async(timeout)
+        turn = pool.new_work[call.new_work].turn(timeout, call.in_flood()) if call.new_work else pool.other_calls.hold_async(timeout)
 
         try:
             async with turn, self._post(self._open_pool(), call) as response:

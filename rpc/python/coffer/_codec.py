@@ -85,6 +85,12 @@ def check_prices(lines: object) -> None:
             raise TypeError(f"lines[{index}].price_minor is None (allowed: an int, in minor units)")
 
 
+def gift_card_check(code: str, customer: str | None, address: str | None) -> dict[str, Any]:
+    """Returns the request of CheckCode that asks for a gift card's balance."""
+    shopper = {"customer": customer, "address": address}
+    return {"code": code, "code_type": "CODE_TYPE_GIFT_CARD", "attributes": {name: value for name, value in shopper.items() if value}}
+
+
 def _encode_object(value: object) -> str:
     if isinstance(value, datetime):
         if value.utcoffset() is None:

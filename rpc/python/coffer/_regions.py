@@ -6,6 +6,8 @@ from typing import Any, Mapping, NamedTuple
 
 from ._error import CofferError
 
+_CARTS: tuple[str, ...] = ("ReservationService/PriceCart", "ReservationService/HoldCart")
+
 
 class Redirect(NamedTuple):
     """A request to repeat in another region. If it has only one of a call's facts, index_of_fact is that fact's."""
@@ -26,7 +28,7 @@ class Redirect(NamedTuple):
 def of_request(method: str, fields: Mapping[str, Any]) -> str:
     """Returns the home of a cart, or "". One without benefits would succeed in any region, and leave a second order behind."""
     attributes = fields.get("attributes")
-    is_cart = method in ("ReservationService/HoldCart", "ReservationService/HoldOrder") and isinstance(attributes, Mapping)
+    is_cart = method in (*_CARTS, "ReservationService/HoldOrder") and isinstance(attributes, Mapping)
     return str(fields["attributes"].get("home", "")) if is_cart else ""
 
 
@@ -43,7 +45,7 @@ def of_response(method: str, fields: Mapping[str, Any], response: Mapping[str, A
 
     if method == "CouponService/CheckCode":
         region = _of_rejection(response.get("rejection") or {})
-    elif method == "ReservationService/HoldCart":
+    elif method in _CARTS:
         region = response.get("region", "")
     else:
         result = response.get("order") or response.get("outcome")

@@ -11,13 +11,14 @@ import threading
 from time import monotonic
 from typing import Any, Mapping
 
-#: The class of each method that starts new work. Each class has its own throttle, so that refused checks stop no cart.
+#: The class of each method that starts new work. Each class has its own throttle, so that refused views and checks stop no hold.
 NEW_WORK: dict[str, str] = {
     "ReservationService/HoldCart": "hold",
     "ReservationService/HoldOrder": "hold",
     "ReservationService/Reserve": "hold",
     "CreditService/Hold": "hold",
     "CreditService/Charge": "hold",
+    "ReservationService/PriceCart": "check",
     "CouponService/CheckCode": "check",
 }
 

@@ -52,7 +52,7 @@ export interface Options extends Partial<RetryOptions> {
  * with a `CofferError`. The services' amounts are `bigint`, in minor units. Create one client and reuse it.
  */
 export class Coffer {
-  /** The six calls of a checkout, with plain objects and numbers. */
+  /** The calls of a checkout, with plain objects and numbers. */
   readonly orders: Orders;
   /** The everyday calls of usage credits, with plain objects and numbers. */
   readonly wallets: Wallets;

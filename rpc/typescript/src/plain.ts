@@ -5,6 +5,7 @@ import type { CallOptions, Transport } from "@connectrpc/connect";
 
 import type * as budget from "../gen/coffer/v1/budget_pb.js";
 import type * as cart from "../gen/coffer/v1/cart_pb.js";
+import type * as coupon from "../gen/coffer/v1/coupon_pb.js";
 import type * as credit from "../gen/coffer/v1/credit_pb.js";
 import type * as reservation from "../gen/coffer/v1/reservation_pb.js";
 import type * as types from "../gen/coffer/v1/types_pb.js";
@@ -14,7 +15,7 @@ import { CofferError } from "./error.js";
 /** The default is short because a customer is waiting. */
 const defaultDeadlineMs = 5_000;
 
-type Schema = typeof budget & typeof cart & typeof credit & typeof reservation & typeof types;
+type Schema = typeof budget & typeof cart & typeof coupon & typeof credit & typeof reservation & typeof types;
 
 /** Turns "orderVerdict" into "ORDER_VERDICT". */
 type UpperSnake<Name> = Name extends `${infer First}${infer Rest}`

@@ -12,13 +12,14 @@ import { ReservationService } from "../gen/coffer/v1/reservation_pb.js";
 import { type ErrorDetail, ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
 import { areValid, type HeadersInit } from "./arguments.js";
 
-/** The class of each method that starts new work. Each class has its own throttle, so that refused checks stop no cart. */
+/** The class of each method that starts new work. Each class has its own throttle, so that refused views and checks stop no hold. */
 const newWork: ReadonlyMap<DescMethod, string> = new Map<DescMethod, string>([
   [ReservationService.method.holdCart, "hold"],
   [ReservationService.method.holdOrder, "hold"],
   [ReservationService.method.reserve, "hold"],
   [CreditService.method.hold, "hold"],
   [CreditService.method.charge, "hold"],
+  [ReservationService.method.priceCart, "check"],
   [CouponService.method.checkCode, "check"],
 ]);
 

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { create, type DescMethod } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 
-import { CodeType, type HeldCart, HoldOrderRequestSchema, type OrderDetails, OrderVerdict, RefusalReason, toHoldOrderRequest } from "../src/index.js";
+import { CheckCodeRequestSchema, type CheckCodeResponse, CodeType, type HeldCart, HoldOrderRequestSchema, type OrderDetails, OrderVerdict, type Plain, RefusalReason, toHoldOrderRequest } from "../src/index.js";
 import { Orders } from "../src/orders.js";
 
 const cart = { orderId: "o-1", currency: "BRL", lines: [{ lineId: "shoes", priceMinor: 10_000, taxPercent: 8.875 }] };
@@ -38,18 +38,43 @@ test("a cart is plain, and its hold survives JSON", async () => {
   assert.deepEqual(toHoldOrderRequest(stored.hold), hold);
 });
 
-test("the six calls have the API's names and a default deadline", async () => {
+test("the calls have the API's names and a default deadline", async () => {
   const { orders, sent } = answering({ order: { verdict: OrderVerdict.SHIP } });
+  await orders.priceCart(cart);
   await orders.holdCart(cart);
   const paid = await orders.commitOrder({ orderId: "o-1", revision: 1, amountMinor: 0 });
   await orders.releaseOrder({ orderId: "o-1" });
   await orders.refundOrder({ orderId: "o-1", refundId: "r-1", amountsMinor: { coupon: 5 } });
   await orders.reversePayment({ orderId: "o-1", reversalId: "d-1", undo: true });
   await orders.getOrder({ orderId: "o-1" });
+  await orders.checkGiftCard({ code: "GIFT", customer: "c-17" });
 
-  const names = ["HoldCart", "CommitOrder", "ReleaseOrder", "RefundOrder", "ReversePayment", "GetOrder"];
+  const names = ["PriceCart", "HoldCart", "CommitOrder", "ReleaseOrder", "RefundOrder", "ReversePayment", "GetOrder", "CheckCode"];
   assert.deepEqual(sent, names.map((name) => ({ name, timeoutMs: 5000 })));
   assert.equal(paid.verdict, "ORDER_VERDICT_SHIP");
+});
+
+test("a view needs prices but no order, and has no revision", async () => {
+  const { orders } = answering({ dueMinor: 9000n });
+  const price = await orders.priceCart({ currency: "BRL", lines: cart.lines });
+  assert.equal(price.dueMinor, 9000);
+  assert.equal("revision" in price, false);
+
+  const lines = [{ lineId: "shoes", priceMinor: null as unknown as number }];
+  await assert.rejects(orders.priceCart({ currency: "BRL", lines }), { attempts: 0, message: /lines\[0\].priceMinor is/ });
+});
+
+test("a gift card is checked as a guess of its shopper", async () => {
+  let request: unknown;
+  const unary = async (method: DescMethod, _signal: unknown, _timeoutMs: number, _headers: unknown, input: unknown): Promise<object> => {
+    request = input;
+    return { message: create(method.output, { valid: true, balanceMinor: 2000n, heldMinor: 3000n }) };
+  };
+
+  const card = await new Orders({ unary } as unknown as Transport).checkGiftCard({ code: "GIFT", customer: "", address: "203.0.113.7" });
+  assert.equal(card.balanceMinor, 2000);
+  assert.equal(card.heldMinor, 3000);
+  assert.deepEqual(request, create(CheckCodeRequestSchema, { code: "GIFT", codeType: CodeType.GIFT_CARD, attributes: { address: "203.0.113.7" } }));
 });
 
 test("the client and the call can set another deadline", async () => {
@@ -91,9 +116,11 @@ type Untyped<T> = T extends (infer Item)[] ? Untyped<Item>
   : never;
 
 /** Only the compiler checks this function. */
-export function typeErrors(orders: Orders, untyped: Untyped<HeldCart | OrderDetails>): void {
+export function typeErrors(orders: Orders, untyped: Untyped<HeldCart | OrderDetails | Omit<Plain<CheckCodeResponse>, "rejection">>): void {
   untyped satisfies never;
 
+  // @ts-expect-error: no order
+  orders.holdCart({ currency: "BRL", lines: [] });
   // @ts-expect-error: no currency
   orders.holdCart({ orderId: "o-1", lines: [] });
   // @ts-expect-error: no lines

@@ -14,16 +14,18 @@ const rejection = (value: { reason: string; region?: string; field?: string; val
 /** Starts a region whose releases and carts fail, or name a region. Facts name it if their event is "astray". */
 async function region(t: TestContext, name: string, answer: string | ConnectError) {
   const tokens: (string | undefined)[] = [];
+  const cart = () => {
+    if (answer instanceof Error) {
+      throw answer;
+    }
+    return { orderId: name, region: answer };
+  };
   const routes = connectNodeAdapter({
     routes: (router) => {
       router.service(ReservationService, {
         holdOrder: () => ({ order: { note: name } }),
-        holdCart: () => {
-          if (answer instanceof Error) {
-            throw answer;
-          }
-          return { orderId: name, region: answer };
-        },
+        priceCart: cart,
+        holdCart: cart,
         release: () => {
           if (answer instanceof Error) {
             throw answer;
@@ -71,16 +73,18 @@ test("a cart goes home at once", async (t) => {
   }
 });
 
-test("holdCart goes home, or follows a response or a rejection", async (t) => {
-  const wrongRegion = rejection({ reason: "WRONG_REGION", region: "eu" });
+for (const method of ["priceCart", "holdCart"] as const) {
+  test(`${method} goes home, or follows a response or a rejection`, async (t) => {
+    const wrongRegion = rejection({ reason: "WRONG_REGION", region: "eu" });
 
-  for (const [home, answer, want] of [["eu", "", "eu"], ["us", "", "us"], ["", "eu", "eu"], ["", wrongRegion, "eu"]] as const) {
-    const { coffer, tokens } = await twoRegions(t, answer);
-    const cart = await coffer.orders.holdCart({ orderId: "o-1", currency: "EUR", lines: [], attributes: { home } });
-    assert.equal(cart.orderId, want);
-    assert.deepEqual(tokens, want === "eu" ? ["Bearer of-eu"] : []);
-  }
-});
+    for (const [home, answer, want] of [["eu", "", "eu"], ["us", "", "us"], ["", "eu", "eu"], ["", wrongRegion, "eu"]] as const) {
+      const { coffer, tokens } = await twoRegions(t, answer);
+      const cart = await coffer.orders[method]({ orderId: "o-1", currency: "EUR", lines: [], attributes: { home } });
+      assert.equal(cart.orderId, want);
+      assert.deepEqual(tokens, want === "eu" ? ["Bearer of-eu"] : []);
+    }
+  });
+}
 
 test("other answers are not followed", async (t) => {
   for (const detail of [{ reason: "WRONG_REGION", region: "asia" }, { reason: "CODE_REFUSED", region: "eu" }]) {

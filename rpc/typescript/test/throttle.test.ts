@@ -253,15 +253,16 @@ test("resent calls are neither throttled nor counted", async (t) => {
   assert.equal(await model.offer(50, "done"), 0);
 });
 
-test("checks and holds are throttled apart", async (t) => {
-  stopClock(t);
-  const model = new Model();
-  const check = { method: CouponService.method.checkCode };
+for (const method of [reservations.priceCart, CouponService.method.checkCode]) {
+  test(`${method.name} and holds are throttled apart`, async (t) => {
+    stopClock(t);
+    const model = new Model();
 
-  assert.equal(await model.offer(50, busy, check), 10);
-  assert.equal(await model.offer(50, "done"), 50);
-  assert.equal(await model.offer(50, "done", check), 0);
-});
+    assert.equal(await model.offer(50, busy, { method }), 10);
+    assert.equal(await model.offer(50, "done"), 50);
+    assert.equal(await model.offer(50, "done", { method }), 0);
+  });
+}
 
 test("a call's own tenant or token has its own throttle, unless the client's replaces it", async (t) => {
   stopClock(t);

@@ -1,11 +1,11 @@
 # Generated from the schema by proto/generate; do not edit.
-"""The six calls of a checkout, which are the attribute orders of each client."""
+"""The calls of a checkout, which are the attribute orders of each client."""
 
 from __future__ import annotations
 
 from typing import Dict, List, TypedDict
 
-from .._codec import AsyncService, Duration, NotRequired, Service, Timestamp, check_prices
+from .._codec import AsyncService, Duration, NotRequired, Service, Timestamp, check_prices, gift_card_check
 from . import messages
 
 
@@ -49,10 +49,101 @@ class RefundLine(TypedDict):
 class Orders(Service):
     """The calls of a checkout. Each ends after 5 seconds, unless the client has another deadline."""
 
-    def hold_cart(
+    def price_cart(
         self,
         *,
         order_id: str | None = None,
+        currency: str,
+        lines: List[CartLine],
+        codes: List[str] | None = None,
+        customer: str | None = None,
+        address: str | None = None,
+        use_wallet: bool | None = None,
+        discounts: List[CartDiscount] | None = None,
+        minimum_charge_minor: int | None = None,
+        ttl: Duration | None = None,
+        attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldCartResponse:
+        """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
+        cart or a product's price. The response has no revision, hold and expire_time.
+
+        The price is no promise, because others may take the last funds before the shopper goes to pay. A change of
+        a shared code or of a campaign can take a second to show.
+
+        The order_id is optional. With it, what the order holds counts as available, and support can see why a code
+        was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before
+        HoldCart is.
+
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
+
+        currency: The currency of all amounts, such as BRL.
+
+        lines: The goods and shipping.
+
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
+
+        customer: The customer, who must have logged in. Leave it empty for a guest.
+
+        address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
+
+        use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
+        GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
+        has no effect for a guest.
+
+        discounts: The shop's own discounts, which need no code. They apply before all others.
+
+        minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
+        everything, or leave this much.
+
+        ttl: How long the holds last from now. A call never shortens a hold.
+
+        Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads
+        of a cart write nothing.
+
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
+
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
+
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
+        """
+        check_prices(lines)
+        response = self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
+            "order_id": order_id,
+            "currency": currency,
+            "lines": lines,
+            "codes": codes,
+            "customer": customer,
+            "address": address,
+            "use_wallet": use_wallet,
+            "discounts": discounts,
+            "minimum_charge_minor": minimum_charge_minor,
+            "ttl": ttl,
+            "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
+            "correlation_id": correlation_id,
+        })
+        return response
+
+    def hold_cart(
+        self,
+        *,
+        order_id: str,
         currency: str,
         lines: List[CartLine],
         codes: List[str] | None = None,
@@ -514,14 +605,113 @@ class Orders(Service):
         })
         return response
 
+    def check_gift_card(self, *, code: str, customer: str | None = None, address: str | None = None) -> messages.CheckCodeResponse:
+        """Returns a gift card's balance_minor, and the held_minor that unpaid orders hold beside it. A refused code raises
+        no error: the response is not valid, and has a rejection.
+
+        A wrong code counts as a guess of the customer and of the shopper's IP address, so state at least one of them.
+        """
+        return self._unary("CouponService/CheckCode", messages.CheckCodeResponse, gift_card_check(code, customer, address))
+
 
 class AsyncOrders(AsyncService):
     """Orders for asyncio."""
 
-    async def hold_cart(
+    async def price_cart(
         self,
         *,
         order_id: str | None = None,
+        currency: str,
+        lines: List[CartLine],
+        codes: List[str] | None = None,
+        customer: str | None = None,
+        address: str | None = None,
+        use_wallet: bool | None = None,
+        discounts: List[CartDiscount] | None = None,
+        minimum_charge_minor: int | None = None,
+        ttl: Duration | None = None,
+        attributes: Dict[str, str] | None = None,
+        automatic: bool | None = None,
+        tags: List[str] | None = None,
+        correlation_id: str | None = None,
+    ) -> messages.HoldCartResponse:
+        """PriceCart returns what HoldCart would charge for a cart, and holds nothing. Call it whenever you show a
+        cart or a product's price. The response has no revision, hold and expire_time.
+
+        The price is no promise, because others may take the last funds before the shopper goes to pay. A change of
+        a shared code or of a campaign can take a second to show.
+
+        The order_id is optional. With it, what the order holds counts as available, and support can see why a code
+        was refused. Wrong codes count as guesses, as in HoldCart. In an overload, PriceCart is refused before
+        HoldCart is.
+
+        order_id: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
+
+        currency: The currency of all amounts, such as BRL.
+
+        lines: The goods and shipping.
+
+        codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
+        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
+        cards pay in the order listed.
+
+        customer: The customer, who must have logged in. Leave it empty for a guest.
+
+        address: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored,
+        and IPv6 counts by /64. Carts that have neither field share one count, beyond which their unique codes and
+        gift cards are refused.
+
+        use_wallet: If true, the customer's store credit pays what the gift cards leave. That is the wallet which
+        GetWallet finds under the customer's id, unless it is a gift card whose code does not name this customer. It
+        has no effect for a guest.
+
+        discounts: The shop's own discounts, which need no code. They apply before all others.
+
+        minimum_charge_minor: The least that your payment provider can charge. Gift cards and store credit pay
+        everything, or leave this much.
+
+        ttl: How long the holds last from now. A call never shortens a hold.
+
+        Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads
+        of a cart write nothing.
+
+        attributes: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the
+        details.
+
+        automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
+        record a payment of the full price.
+
+        The default is false while the store has format 9.
+
+        tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
+        They are not stored.
+
+        correlation_id: An id for tracing. It does not affect the result, and is stored only if the call changes or
+        renews a hold.
+        """
+        check_prices(lines)
+        response = await self._unary("ReservationService/PriceCart", messages.HoldCartResponse, {
+            "order_id": order_id,
+            "currency": currency,
+            "lines": lines,
+            "codes": codes,
+            "customer": customer,
+            "address": address,
+            "use_wallet": use_wallet,
+            "discounts": discounts,
+            "minimum_charge_minor": minimum_charge_minor,
+            "ttl": ttl,
+            "attributes": attributes,
+            "automatic": automatic,
+            "tags": tags,
+            "correlation_id": correlation_id,
+        })
+        return response
+
+    async def hold_cart(
+        self,
+        *,
+        order_id: str,
         currency: str,
         lines: List[CartLine],
         codes: List[str] | None = None,
@@ -982,3 +1172,11 @@ class AsyncOrders(AsyncService):
             "order_id": order_id,
         })
         return response
+
+    async def check_gift_card(self, *, code: str, customer: str | None = None, address: str | None = None) -> messages.CheckCodeResponse:
+        """Returns a gift card's balance_minor, and the held_minor that unpaid orders hold beside it. A refused code raises
+        no error: the response is not valid, and has a rejection.
+
+        A wrong code counts as a guess of the customer and of the shopper's IP address, so state at least one of them.
+        """
+        return await self._unary("CouponService/CheckCode", messages.CheckCodeResponse, gift_card_check(code, customer, address))
