@@ -1,11 +1,14 @@
 package blackbox
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 const launchSpring = "campaign create SPRING --currency BRL --funds 500.00 --code SPRING10 --percent 10"
@@ -202,5 +205,35 @@ func TestImportedCodesGetTerms(t *testing.T) {
 	}
 	for code, due := range map[string]string{"SHARED": "80.00", "UNIQUE": "80.00", "LISTED": "80.00", "SPENT": "100.00"} {
 		s.wantOutput(t, cart+code, "…due "+due+"…")
+	}
+}
+
+// A card that another cart holds must not look spent, to the command line or to a client.
+func TestHeldGiftCardIsShownAsHeld(t *testing.T) {
+	t.Parallel()
+	const card = "GIFT-3C5V-8W2Z-K7PA"
+	s := serve(t, t.TempDir())
+	s.cli(t, words("card sell --amount 50 --currency BRL --key sale --code "+card)...)
+	s.cli(t, words("order cart o-1 --currency BRL --item hat=30 --code "+card)...)
+
+	const price = "order price --currency BRL --item shoes=100 --code " + card
+	s.wantOutput(t, price, `…due 80.00 BRL…other orders hold 30.00 BRL of "…K7PA"`)
+	s.wantOutput(t, price+" o-1", "…due 50.00 BRL")
+	s.wantOutput(t, "code check "+card, "…balance 20.00 BRL…held 30.00 BRL more…")
+
+	shop := client.New(s.url)
+	defer shop.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+
+	check, err := shop.Orders().CheckGiftCard(ctx, client.GiftCardCheck{Code: card, Address: "203.0.113.7"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := check.GetBalanceMinor(); got != 2000 {
+		t.Errorf("the balance is %d, want 2000", got)
+	}
+	if got := check.GetHeldMinor(); got != 3000 {
+		t.Errorf("%d are held, want 3000", got)
 	}
 }

@@ -63,7 +63,7 @@ func TestOrderHelpBeginsWithTheCheckout(t *testing.T) {
 	t.Parallel()
 	beforeFlags, _, _ := strings.Cut(must(t, "order", "--help"), "Flags:")
 
-	const want = "cart commit release return payout get "
+	const want = "price cart commit release return payout get "
 	if got := listedCommands(beforeFlags, "order "); !strings.HasPrefix(got, want) {
 		t.Errorf("the help lists %s, want %s first", got, want)
 	}

@@ -24,7 +24,8 @@ type codeCheck struct {
 func (codeCheck) Help() string {
 	return `Reports whether an order could redeem the code now, and exits with code 1 if not. It reserves
 nothing, but a refused code counts as a failed guess of the customer. The reason for a refusal
-is shown to every role except service.
+is shown to every role except service. For a gift card, it shows the balance, and what unpaid
+orders hold beside it.
 
 The check tries the smallest amount, so it rejects the code of a zero-cost benefit if its
 budget was funded and is now empty.
@@ -79,6 +80,9 @@ func printCheck(c *cli.Context, res *cofferv1.CheckCodeResponse) {
 	t.Row("budget", res.GetBudget())
 	if res.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD {
 		t.Row("balance", terminal.Major(res.GetBalanceMinor(), res.GetCurrency())+" "+res.GetCurrency())
+	}
+	if held := res.GetHeldMinor(); held > 0 {
+		t.Row("held", terminal.Money(held, res.GetCurrency())+" more, by unpaid orders")
 	}
 	if res.UsesLeft != nil {
 		t.Row("uses left", res.GetUsesLeft())

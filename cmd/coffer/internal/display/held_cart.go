@@ -12,18 +12,33 @@ func Cart(c *cli.Context, cart *cofferv1.HoldCartResponse) error {
 
 	return c.Show(cart, func() {
 		c.Printf("order %s, revision %d\n\n", cart.GetOrderId(), cart.GetRevision())
-
-		currency := cart.GetCurrency()
-		t := c.Table([]string{"item", "amount", "currency"}, "amount")
-		t.Row("total", terminal.Major(cart.GetTotalMinor(), currency), currency)
-		for _, b := range cart.GetApplied() {
-			t.Row(b.GetLabel(), terminal.Major(-b.GetAmountMinor(), currency), currency)
-		}
-		t.Row("due", terminal.Major(cart.GetDueMinor(), currency), currency)
-		t.Print()
-
-		for _, b := range cart.GetRefused() {
-			c.Printf("left out %q: %s\n", b.GetLabel(), b.GetMessage())
-		}
+		printReceipt(c, cart)
 	})
+}
+
+// PricedCart prints the result of a PriceCart as a receipt.
+func PricedCart(c *cli.Context, cart *cofferv1.HoldCartResponse) error {
+	warnOfRegion(c, cart.GetRegion())
+
+	return c.Show(cart, func() { printReceipt(c, cart) })
+}
+
+func printReceipt(c *cli.Context, cart *cofferv1.HoldCartResponse) {
+	currency := cart.GetCurrency()
+	t := c.Table([]string{"item", "amount", "currency"}, "amount")
+	t.Row("total", terminal.Major(cart.GetTotalMinor(), currency), currency)
+	for _, b := range cart.GetApplied() {
+		t.Row(b.GetLabel(), terminal.Major(-b.GetAmountMinor(), currency), currency)
+	}
+	t.Row("due", terminal.Major(cart.GetDueMinor(), currency), currency)
+	t.Print()
+
+	for _, b := range cart.GetApplied() {
+		if held := b.GetHeldElsewhereMinor(); held > 0 {
+			c.Printf("other orders hold %s of %q\n", terminal.Money(held, currency), b.GetLabel())
+		}
+	}
+	for _, b := range cart.GetRefused() {
+		c.Printf("left out %q: %s\n", b.GetLabel(), b.GetMessage())
+	}
 }

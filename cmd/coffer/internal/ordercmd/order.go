@@ -18,7 +18,8 @@ import (
 type Order struct {
 	cli.ServerFlags `embed:""`
 
-	Cart    orderCart    `cmd:"" group:"Checkout:" help:"Price a cart, hold its discounts, and show what is due."`
+	Price   orderPrice   `cmd:"" group:"Checkout:" help:"Show what a cart costs, and hold nothing."`
+	Cart    orderCart    `cmd:"" group:"Checkout:" help:"Hold a cart's discounts for a payment, and show what is due."`
 	Commit  orderCommit  `cmd:"" group:"Checkout:" help:"Report the payment, and spend what the order holds."`
 	Release orderRelease `cmd:"" group:"Checkout:" help:"Release all holds of an order, or one."`
 	Return  orderReturn  `cmd:"" group:"Checkout:" help:"Report that goods have come back."`

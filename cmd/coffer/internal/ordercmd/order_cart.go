@@ -15,8 +15,8 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-type orderCart struct {
-	Order               string             `arg:"" help:"Order ID."`
+// cartFlags describe a cart, to price it or to hold it.
+type cartFlags struct {
 	Currency            string             `help:"Currency of all amounts." placeholder:"BRL" required:""`
 	Item                []string           `help:"A line of goods, with the price of all its units; repeatable." placeholder:"LINE=PRICE[/UNITS]" sep:"none" required:""`
 	Shipping            []string           `help:"A line for shipping; repeatable." placeholder:"LINE=PRICE" sep:"none"`
@@ -35,9 +35,44 @@ type orderCart struct {
 	cli.CorrelationFlag `embed:""`
 }
 
+type orderPrice struct {
+	Order     string `arg:"" optional:"" help:"Order ID. What that order holds counts as available."`
+	cartFlags `embed:""`
+}
+
+func (orderPrice) Help() string {
+	return `Shows what "coffer order cart" would charge now, and holds nothing. A shop does this whenever
+it shows a cart or a product. A code that cannot be used is left out, and shown with the reason.
+
+Examples:
+  coffer order price --currency BRL --item shoes=100.00
+  coffer order price o-1003 --currency BRL --item shoes=100.00 --customer c-17 --code SPRING10`
+}
+
+func (o *orderPrice) Run(c *cli.Context) error {
+	req, err := o.request(o.Order)
+	if err != nil {
+		return err
+	}
+
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.HoldCartResponse, error) {
+		return s.PriceCart(ctx, req)
+	})
+	if err != nil {
+		return err
+	}
+	return display.PricedCart(c, res)
+}
+
+type orderCart struct {
+	Order     string `arg:"" help:"Order ID."`
+	cartFlags `embed:""`
+}
+
 func (orderCart) Help() string {
-	return `List the whole cart each time. Coffer computes the discounts, holds them with the gift cards,
-and says what is due. A code that cannot be used is left out, and shown with the reason.
+	return `Run this when the shopper goes to pay, and list the whole cart each time. Coffer computes the
+discounts, holds them with the gift cards, and says what is due. A code that cannot be used is
+left out, and shown with the reason. To hold nothing, use "coffer order price".
 
 Commit the order with --revision, --paid, --payment and --payment-amount.
 
@@ -47,7 +82,7 @@ Examples:
 }
 
 func (o *orderCart) Run(c *cli.Context) error {
-	req, err := o.request()
+	req, err := o.request(o.Order)
 	if err != nil {
 		return err
 	}
@@ -63,7 +98,7 @@ func (o *orderCart) Run(c *cli.Context) error {
 	return display.Cart(c, res)
 }
 
-func (o *orderCart) request() (*cofferv1.HoldCartRequest, error) {
+func (o *cartFlags) request(order string) (*cofferv1.HoldCartRequest, error) {
 	lines, err := o.lines()
 	if err != nil {
 		return nil, err
@@ -83,13 +118,13 @@ func (o *orderCart) request() (*cofferv1.HoldCartRequest, error) {
 	}
 
 	return &cofferv1.HoldCartRequest{
-		OrderId: o.Order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts, Automatic: o.Automatic, Tags: o.Tag,
+		OrderId: order, Currency: o.Currency, Lines: lines, Codes: o.Code, Discounts: discounts, Automatic: o.Automatic, Tags: o.Tag,
 		Customer: o.Customer, UseWallet: o.UseWallet, MinimumChargeMinor: minimum,
 		Ttl: ttl, Attributes: o.Attribute, CorrelationId: o.Correlation,
 	}, nil
 }
 
-func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
+func (o *cartFlags) lines() (lines []*cofferv1.CartLine, _ error) {
 	flags, err := parseLineFlags(o.Item, o.Shipping)
 	if err != nil {
 		return nil, err
@@ -120,7 +155,7 @@ func (o *orderCart) lines() (lines []*cofferv1.CartLine, _ error) {
 }
 
 // lineTags returns the tags by line.
-func (o *orderCart) lineTags() (map[string][]string, error) {
+func (o *cartFlags) lineTags() (map[string][]string, error) {
 	tags := map[string][]string{}
 	for _, text := range o.LineTag {
 		id, list, _ := cutLast(text)
@@ -132,7 +167,7 @@ func (o *orderCart) lineTags() (map[string][]string, error) {
 	return tags, nil
 }
 
-func (o *orderCart) discounts() (discounts []*cofferv1.CartDiscount, _ error) {
+func (o *cartFlags) discounts() (discounts []*cofferv1.CartDiscount, _ error) {
 	for _, text := range o.Discount {
 		campaign, major, _ := cutLast(text)
 		if campaign == "" || major == "" {
