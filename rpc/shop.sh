@@ -48,6 +48,11 @@ unknown() { [[ $(field code) =~ ^(unavailable|deadline_exceeded|internal)?$ ]]; 
 # busy: succeeds if the last call was refused as overloaded.
 busy() { [[ $(field reason) == OVERLOADED ]]; }
 
+# price_cart [FIELD VALUE]...: prices the $lines of $order, and holds nothing.
+price_cart() {
+  call ReservationService/PriceCart order_id "$order" currency BRL lines "$lines" customer "c-$number" address 203.0.113.7 "$@"
+}
+
 # hold_cart [FIELD VALUE]...: prices and holds the $lines of $order. During a flood, the shopper keeps the codes, and is asked to try again.
 hold_cart() {
   local tries=0
@@ -86,6 +91,14 @@ done
 for ((number = 1; number <= orders; number++)); do
   order=$run-$number b=$((number % 2)) shoes=$((3000 + 250 * (number % 10)))
   lines='[{"line_id":"socks","price_minor":2000},{"line_id":"shoes","price_minor":'$shoes'}]'
+
+  # At every view of the cart. If the call fails, the shop shows the full price.
+  shown_due=$((2000 + shoes)) shown_discount=0
+  if price_cart codes "[\"${budgets[b]}\"]"; then
+    shown_due=$(field due_minor) shown_discount=$(field discount_minor)
+  fi
+
+  # When the customer goes to pay.
   if ! hold_cart codes "[\"${budgets[b]}\"]"; then
     unknown || fail
     hold_cart automatic false || fail # sold at the full price
@@ -93,9 +106,15 @@ for ((number = 1; number <= orders; number++)); do
   revision=$(field revision) due=$(field due_minor) discount=$(field discount_minor)
   socks_discount=$(response=${response#*\"socks\"} field discount_minor)
 
+  declines=0
+  if ((due != shown_due || discount != shown_discount)); then
+    echo "The price has changed from $shown_due to $due. Do you still want to order?"
+    declines=$((number % 2))
+  fi
+
   if ((number % 8 == 0)); then # the customer closes the payment page, and may come back
     reserved[b]=$((reserved[b] + discount))
-  elif ((number % 5 == 0)); then # the customer cancels the order
+  elif ((declines || number % 5 == 0)); then # the customer cancels the order
     call ReservationService/ReleaseOrder order_id "$order" || fail
   else
     call ReservationService/CommitOrder order_id "$order" revision "$revision" payment_id "pay-$order" amount_minor "$due" paid true || fail

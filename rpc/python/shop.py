@@ -22,8 +22,17 @@ orders = coffer.orders
 MAX_TRIES = 10  # how often a shopper tries a busy shop
 
 
+def price_cart(order: str, customer: str, lines: list[CartLine], codes: list[str]) -> tuple[int, int]:
+    """Returns the amount due and the discount to show, and holds nothing. If the call fails, that is the full price."""
+    try:
+        price = orders.price_cart(order_id=order, currency="BRL", lines=lines, codes=codes, customer=customer, address="203.0.113.7")
+        return price["due_minor"], price["discount_minor"]
+    except CofferError:
+        return sum(line["price_minor"] for line in lines), 0
+
+
 def hold_cart(order: str, customer: str, lines: list[CartLine], codes: list[str], automatic: bool | None = None) -> HoldCartResponse:
-    """Returns the priced cart. During a flood, the shopper keeps the codes, and is asked to try again."""
+    """Returns the held cart. During a flood, the shopper keeps the codes, and is asked to try again."""
     for tries in range(1, MAX_TRIES + 1):
         try:
             cart = orders.hold_cart(order_id=order, currency="BRL", lines=lines, codes=codes, automatic=automatic,
@@ -63,17 +72,23 @@ def pay_out(order: str, amount: int) -> None:
 def sell(number: int, order: str, code: str, own: Counter[str]) -> None:
     """Processes one order. Its number decides what the simulated customer does."""
     lines: list[CartLine] = [{"line_id": "socks", "price_minor": 2000}, {"line_id": "shoes", "price_minor": 3000 + 250 * (number % 10)}]
+    shown_due, shown_discount = price_cart(order, f"c-{number}", lines, [code])  # at every view of the cart
     try:
-        cart = hold_cart(order, f"c-{number}", lines, [code])
+        cart = hold_cart(order, f"c-{number}", lines, [code])  # when the customer goes to pay
     except CofferError as error:
         if error.reason == "OVERLOADED" or not error.unanswered:
             raise
         cart = hold_cart(order, f"c-{number}", lines, [], automatic=False)  # sold at the full price
 
+    declines = False
+    if cart["due_minor"] != shown_due or cart["discount_minor"] != shown_discount:
+        print(f"The price has changed from {shown_due} to {cart['due_minor']}. Do you still want to order?")
+        declines = number % 2 == 1
+
     if number % 8 == 0:  # the customer closes the payment page, and may come back
         own["reserved"] += cart["discount_minor"]
         return
-    if number % 5 == 0:  # the customer cancels the order
+    if declines or number % 5 == 0:  # the customer cancels the order
         orders.release_order(order_id=order)
         return
 

@@ -19,6 +19,12 @@ const maxTries = 10;
 /** The shop's record of a budget, whose name is also its coupon code. */
 type Account = { budget: string; reserved: number; committed: number; refunded: number };
 
+/** Returns the price to show, and holds nothing. If the call fails, that is the full price. */
+function priceCart(request: HoldCartInput): Promise<{ dueMinor: number; discountMinor: number }> {
+  const fullPrice = { dueMinor: request.lines.reduce((sum, line) => sum + line.priceMinor, 0), discountMinor: 0 };
+  return orders.priceCart(request).catch(() => fullPrice);
+}
+
 /** Holds a cart. During a flood, the shopper keeps the codes, and is asked to try again. */
 async function holdOrWait(request: HoldCartInput): Promise<HeldCart> {
   for (let tries = 1; ; tries++) {
@@ -39,7 +45,7 @@ function isBusy(error: unknown): error is CofferError {
   return error instanceof CofferError && error.reason === "OVERLOADED";
 }
 
-/** Returns the priced cart. If no response arrives, it sells at the full price. */
+/** Returns the held cart. If no response arrives, it sells at the full price. */
 async function holdCart(request: HoldCartInput): Promise<Omit<HeldCart, "hold">> {
   const atFullPrice = (error: unknown): Promise<HeldCart> => {
     const isOutage = error instanceof CofferError && error.unanswered && !isBusy(error);
@@ -80,13 +86,21 @@ async function payOut(orderId: string, amount: number): Promise<void> {
 /** Processes one order. Its number decides what the simulated customer does. */
 async function sell(number: number, orderId: string, own: Account): Promise<void> {
   const lines = [{ lineId: "socks", priceMinor: 2000 }, { lineId: "shoes", priceMinor: 3000 + 250 * (number % 10) }];
-  const cart = await holdCart({ orderId, currency, lines, codes: [own.budget], customer: `c-${number}`, address: "203.0.113.7" });
+  const request = { orderId, currency, lines, codes: [own.budget], customer: `c-${number}`, address: "203.0.113.7" };
+  const shown = await priceCart(request); // at every view of the cart
+  const cart = await holdCart(request); // when the customer goes to pay
+
+  let declines = false;
+  if (cart.dueMinor !== shown.dueMinor || cart.discountMinor !== shown.discountMinor) {
+    console.log(`The price has changed from ${shown.dueMinor} to ${cart.dueMinor}. Do you still want to order?`);
+    declines = number % 2 === 1;
+  }
 
   if (number % 8 === 0) { // the customer closes the payment page, and may come back
     own.reserved += cart.discountMinor;
     return;
   }
-  if (number % 5 === 0) { // the customer cancels the order
+  if (declines || number % 5 === 0) { // the customer cancels the order
     await orders.releaseOrder({ orderId });
     return;
   }

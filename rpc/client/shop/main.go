@@ -65,15 +65,23 @@ func main() {
 // sell processes order number n, with a coupon if the budget allows. The number decides what the simulated customer
 // does.
 func sell(ctx context.Context, orders client.Orders, n int, order string, acct *account) {
-	cart := holdCart(ctx, orders, &cofferv1.HoldCartRequest{
+	req := &cofferv1.HoldCartRequest{
 		OrderId: order, Currency: currency, Customer: fmt.Sprint("c-", n), Address: "203.0.113.7", Codes: []string{acct.budget},
 		Lines: []*cofferv1.CartLine{{LineId: "socks", PriceMinor: new(int64(2000))}, {LineId: "shoes", PriceMinor: new(3000 + 250*int64(n%10))}},
-	})
+	}
+	shown := priceCart(ctx, orders, req) // at every view of the cart
+	cart := holdCart(ctx, orders, req)   // when the customer goes to pay
+
+	declines := false
+	if cart.GetDueMinor() != shown.GetDueMinor() || cart.GetDiscountMinor() != shown.GetDiscountMinor() {
+		fmt.Printf("The price has changed from %d to %d. Do you still want to order?\n", shown.GetDueMinor(), cart.GetDueMinor())
+		declines = n%2 == 1
+	}
 
 	switch {
 	case n%8 == 0: // the customer closes the payment page, and may come back
 		acct.reserved += cart.GetDiscountMinor()
-	case n%5 == 0: // the customer cancels the order
+	case declines, n%5 == 0: // the customer cancels the order
 		_, err := call(ctx, orders.ReleaseOrder, &cofferv1.ReleaseOrderRequest{OrderId: order})
 		check(err)
 	default:
@@ -93,7 +101,21 @@ func sell(ctx context.Context, orders client.Orders, n int, order string, acct *
 	}
 }
 
-// holdCart returns the priced cart. If no response arrives, it sells at the full price.
+// priceCart returns the price to show, and holds nothing. If the call fails, that is the full price.
+func priceCart(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
+	price, err := call(ctx, orders.PriceCart, req)
+	if err == nil {
+		return price
+	}
+
+	full := &cofferv1.HoldCartResponse{}
+	for _, line := range req.GetLines() {
+		full.DueMinor += line.GetPriceMinor()
+	}
+	return full
+}
+
+// holdCart returns the held cart. If no response arrives, it sells at the full price.
 func holdCart(ctx context.Context, orders client.Orders, req *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
 	cart, err := holdOrWait(ctx, orders, req)
 	if errors.Is(err, client.ErrOutcomeUnknown) && client.ReasonOf(err) != overloaded {

@@ -5,10 +5,11 @@
  * repeat, overlap and come in any order. It requires Stripe's API version 2025-03-31 or later, because earlier ones
  * report a partial capture as a refund.
  *
- * Carts: setCart throws once the intent has a voucher or is processing, paid or cancelled, and with ORDER_PAID once the
- * order is paid. A cancelled intent or an expired session releases nothing, because another page may have the same
- * revision. Call ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts
- * Stripe's retries, resend the failed events from Stripe.
+ * Carts: call priceCart at every view, and setCart or openSession when the shopper goes to pay. Only these two hold money.
+ * setCart throws once the intent has a voucher or is processing, paid or cancelled, and with ORDER_PAID once the order is
+ * paid. A cancelled intent or an expired session releases nothing, because another page may have the same revision. Call
+ * ReleaseOrder when the order is cancelled. A refused token counts as an outage. If an outage outlasts Stripe's retries,
+ * resend the failed events from Stripe.
  *
  * Floods: if setCart or openSession throws OVERLOADED, keep the cart and its codes, tell the shopper that the shop is
  * busy, and call again after the error's `detail.retryAfterMs`.
@@ -37,7 +38,9 @@ import { isDeepStrictEqual } from "node:util";
 import { type BenefitState, type Coffer, CofferError, type OrderDetails, type Plain } from "@coffer-ledger/client";
 import type Stripe from "stripe";
 
-import { atFullPrice, type Bill, type Cart, type Carts, holdCart, type Offer, type Purchase } from "./cart.js";
+import {
+  atFullPrice, type Bill, type Cart, type Carts, comparedWith, fullPrice, holdCart, type Offer, type Price, priceCart, type Purchase, type Shown, type View,
+} from "./cart.js";
 import { metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid, type Wait, waitOf } from "./intent.js";
 
 /** What to do about an order. */
@@ -72,11 +75,26 @@ export class StripeCheckout {
     private readonly shop: Shop,
   ) {}
 
-  /** Call this whenever the cart changes, one call at a time for each intent, and show the shopper the offer. */
-  async setCart(intentId: string, cart: Cart): Promise<Offer> {
+  /** Call this whenever you show a cart or a product. In an outage or a flood, it returns the full price as `unanswered`. */
+  async priceCart(cart: View): Promise<Price & { unanswered: boolean }> {
+    try {
+      return { ...(await priceCart(this.coffer, this.shop, cart)), unanswered: false };
+    } catch (error) {
+      if (!(error instanceof CofferError && mayPass(error))) {
+        throw error;
+      }
+      return { ...fullPrice(cart), unanswered: true };
+    }
+  }
+
+  /**
+   * Call this when the shopper goes to pay, one call at a time for each intent, and follow the offer's `next`.
+   * Omit `shown` only if the shopper has yet to see any price, and your payment form shows the offer.
+   */
+  async setCart(intentId: string, cart: Cart, shown?: Shown): Promise<Offer> {
     await this.requireStatus(intentId, unpaid);
 
-    const offer = await this.offer(cart);
+    const offer = comparedWith(shown, await this.offer(cart));
     if (offer.next === "pay") {
       await this.setBill(intentId, offer);
     }
@@ -90,7 +108,7 @@ export class StripeCheckout {
   }
 
   /** Like setCart, but replaces the order's previous Checkout Session. `page` must add no tax, shipping or discount. */
-  async openSession(previousId: string | undefined, cart: Cart, page: Stripe.Checkout.SessionCreateParams): Promise<Offer & { session?: Stripe.Checkout.Session }> {
+  async openSession(previousId: string | undefined, cart: Cart, page: Stripe.Checkout.SessionCreateParams, shown?: Shown): Promise<Offer & { session?: Stripe.Checkout.Session }> {
     const { sessions } = this.stripe.checkout;
     const previous = previousId ? await sessions.retrieve(previousId) : undefined;
     if (previous?.status === "open") {
@@ -101,7 +119,7 @@ export class StripeCheckout {
 
     const { least, most, margin } = sessionSeconds;
     const seconds = Math.min(Math.max(Number.parseInt(cart.ttl ?? "0s", 10), least), most);
-    const offer = await this.offer({ ...cart, ttl: `${seconds + margin}s` });
+    const offer = comparedWith(shown, await this.offer({ ...cart, ttl: `${seconds + margin}s` }));
     if (offer.next !== "pay") {
       return offer;
     }

@@ -193,6 +193,21 @@ test("the full price is paid while another tab holds the cart again", async () =
   await assertPaid(p, 3000);
 });
 
+test("a view that is refused in a flood has the full price, and the shopper still gets the discount", async () => {
+  const p = await start("busy-view");
+  const cart = await p.cartOf([{ lineId: "socks", priceMinor: 3000 }], { coupon: 300 });
+
+  link.overloaded = /PriceCart/;
+  const price = await p.checkout.priceCart(cart);
+  assert.equal(price.dueMinor, 3000);
+  assert.equal(price.unanswered, true);
+
+  const offer = await p.checkout.setCart(p.intent.id, cart, price);
+  assert.equal(offer.dueMinor, 2700);
+  assert.equal(offer.next, "confirm");
+  link.restore();
+});
+
 test("the full price has the tax that Coffer adds later", async () => {
   const p = await start("taxed");
   const lines = [{ lineId: "hat", priceMinor: 3000, taxPercent: 4.35 }, { lineId: "socks", priceMinor: 1000, taxPercent: 8.875 }];

@@ -54,8 +54,9 @@ func foreign(t *testing.T, language string, command ...string) string {
 	return string(out)
 }
 
-// The same example shop in four languages agrees with the ledger despite injected faults, a hold that never
-// arrives, a cart that is refused in a flood, and a return whose responses are always lost.
+// The same example shop in four languages agrees with the ledger despite injected faults, holds that never
+// arrive, a view and a hold that are refused in a flood, and a return whose responses are always lost. It asks again if
+// the price is not the one that it has shown, and does not charge the third shopper, who declines.
 func TestShops(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -78,7 +79,12 @@ func TestShops(t *testing.T) {
 				contains(t, out, busy)
 				out = strings.ReplaceAll(out, busy, "")
 
-				want := "SPRING: reserved 700, committed 1200, refunded 0\nWELCOME: reserved 0, committed 2500, refunded 200\n"
+				const want = `The price has changed from 5500 to 4950. Do you still want to order?
+The price has changed from 5175 to 5750. Do you still want to order?
+The price has changed from 5400 to 6000. Do you still want to order?
+SPRING: reserved 700, committed 1200, refunded 0
+WELCOME: reserved 0, committed 2450, refunded 200
+`
 				if got := regexp.MustCompile(`-.*?:`).ReplaceAllString(out, ":"); got != want {
 					t.Errorf("the shop says\n%s, want\n%s", out, want)
 				}
@@ -88,10 +94,10 @@ func TestShops(t *testing.T) {
 	all.Wait()
 }
 
-// lossy returns the URL of a proxy that drops a shop's fourth cart while it has a code, and all responses to returns.
-// Only a sale at the full price and GetOrder can recover from these. It refuses all attempts of the first call for the
-// sixth cart as overloaded. It adds the marketing token to the calls that set up and read a campaign, and the checkout
-// token to all others.
+// lossy returns the URL of a proxy that drops a shop's third and fourth hold while it has a code, and all responses to
+// returns. Only a sale at the full price and GetOrder can recover from these. It refuses the second cart's view as
+// overloaded, and all attempts of the first call for the sixth hold. It adds the marketing token to the calls that set up
+// and read a campaign, and the checkout token to all others.
 func lossy(t *testing.T, server, marketing, checkout string) string {
 	to, err := url.Parse(server)
 	if err != nil {
@@ -99,8 +105,8 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 	}
 	on := httputil.NewSingleHostReverseProxy(to)
 	on.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
-	fourth, refund := regexp.MustCompile(`-4\W`), []byte("r-1")
-	sixth := regexp.MustCompile(`-6\W`)
+	second, third, fourth, sixth := regexp.MustCompile(`-2\W`), regexp.MustCompile(`-3\W`), regexp.MustCompile(`-4\W`), regexp.MustCompile(`-6\W`)
+	code, refund := regexp.MustCompile("SPRING|WELCOME"), []byte("r-1")
 	var sixthAttempts atomic.Int64
 	way := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.Header.Set("Authorization", "Bearer "+checkout)
@@ -109,10 +115,13 @@ func lossy(t *testing.T, server, marketing, checkout string) string {
 		}
 		body, err := io.ReadAll(r.Body)
 		r.Body = io.NopCloser(bytes.NewReader(body))
+		isView, isHold := strings.HasSuffix(r.URL.Path, "PriceCart"), strings.HasSuffix(r.URL.Path, "HoldCart")
 		switch {
-		case err != nil || fourth.Match(body) && bytes.Contains(body, []byte("SPRING")):
+		case err != nil, isHold && code.Match(body) && (third.Match(body) || fourth.Match(body)):
 			panic(http.ErrAbortHandler)
-		case sixth.Match(body) && sixthAttempts.Add(1) <= client.DefaultMaxAttempts:
+		case third.Match(body) && bytes.Contains(body, []byte("pay-")):
+			t.Error("the shop has charged a price that the shopper has declined")
+		case isView && second.Match(body), isHold && sixth.Match(body) && sixthAttempts.Add(1) <= client.DefaultMaxAttempts:
 			refuseAsOverloaded(t, w)
 			return
 		case bytes.Contains(body, refund):

@@ -34,6 +34,17 @@ func (o *order) cart(units int64) *cofferv1.HoldCartRequest {
 // unitPrice is a whole number of reais, so that all units of a cart get the same discount.
 func (o *order) unitPrice() int64 { return o.amount / 50 * 100 }
 
+// priceCart shows the customer some units of the order's goods, and returns what is due for them.
+func (d *runner) priceCart(ctx context.Context, o *order, units int64) (int64, error) {
+	price, err := d.client.PriceCart(ctx, o.cart(units))
+	if err != nil {
+		return 0, err
+	}
+
+	d.tally.inc("carts_priced")
+	return price.GetDueMinor(), nil
+}
+
 // holdCart keeps the response with the order.
 func (d *runner) holdCart(ctx context.Context, o *order, req *cofferv1.HoldCartRequest) (err error) {
 	o.offer, err = d.client.HoldCart(ctx, req)
@@ -52,23 +63,38 @@ func (o *order) refund(id string, units int64) *cofferv1.RefundOrderRequest {
 	return &cofferv1.RefundOrderRequest{OrderId: o.id, RefundId: id, Lines: []*cofferv1.RefundLine{{LineId: "shirt", Quantity: units}}}
 }
 
-// fillCart holds the order's discount. Every third customer starts with a smaller cart.
+// fillCart prices the cart at each view, and holds its discount when the customer goes to pay. Every third customer has
+// been to the payment page before, with a smaller cart.
 func (d *runner) fillCart(ctx context.Context, o *order) error {
 	d.tally.expectRow()
-	if o.rnd.IntN(3) == 0 {
-		// A delayed copy of the first call can shrink the hold again. Only this budget then lets the payment reclaim the rest.
+	comesBack := o.rnd.IntN(3) == 0
+	if comesBack {
+		// A delayed copy of the first hold can shrink the second. Only this budget then lets the payment reclaim the rest.
 		o.budget = flashBudget
+	}
 
+	if _, err := d.priceCart(ctx, o, 1); err != nil {
+		return err
+	}
+	if comesBack {
 		if err := d.holdCart(ctx, o, o.cart(1)); err != nil {
 			return err
 		}
 		d.tally.inc("carts_changed")
+	}
+
+	shown, err := d.priceCart(ctx, o, unitsPerCart)
+	if err != nil {
+		return err
 	}
 	if err := d.holdCart(ctx, o, o.cart(unitsPerCart)); err != nil {
 		return err
 	}
 	if refused := o.offer.GetRefused(); len(refused) > 0 {
 		return fmt.Errorf("the code was refused: %s", refused[0].GetReason())
+	}
+	if due := o.offer.GetDueMinor(); due != shown {
+		return fmt.Errorf("%d are due, but the cart has shown %d", due, shown)
 	}
 
 	o.amount = o.offer.GetDiscountMinor()

@@ -73,6 +73,7 @@ func balanceText(b ledger.Balances) string {
 
 // summaryLines describes each tally counter, in report order.
 var summaryLines = []struct{ key, text string }{
+	{"carts_priced", "views of a cart, which hold nothing"},
 	{"carts_held", "carts held with a shared code"},
 	{"carts_changed", "carts changed after their first hold"},
 	{"carts_paid", "carts paid"},
@@ -105,7 +106,8 @@ var condensedLines = []struct {
 	text string
 	keys []string
 }{
-	{"carts held or changed (HoldCart)", []string{"carts_held", "carts_changed"}},
+	{"carts shown (PriceCart)", []string{"carts_priced"}},
+	{"carts held for a payment (HoldCart)", []string{"carts_held", "carts_changed"}},
 	{"orders paid (CommitOrder)", []string{"carts_paid"}},
 	{"orders cancelled (ReleaseOrder)", []string{"cancelled_after_reserve"}},
 	{"refunds (RefundOrder)", []string{"refunds"}},
