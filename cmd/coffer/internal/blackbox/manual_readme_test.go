@@ -10,7 +10,8 @@ import (
 	"github.com/coffer-ledger/coffer/internal/long"
 )
 
-// readmeSale returns a server after the README's commands, and the paragraphs of the README's sale.
+// readmeSale returns a server after the README's commands, and the paragraphs of the README's sale. The part hold
+// shows the cart, and then holds it.
 func readmeSale(t *testing.T) (s *served, start, hold, commit string) {
 	t.Helper()
 	page := readPage(t, "README.md")
@@ -25,23 +26,24 @@ func readmeSale(t *testing.T) (s *served, start, hold, commit string) {
 	}
 
 	paragraphs := strings.SplitAfter(source, "\n\n")
-	return s, paragraphs[0] + paragraphs[1], paragraphs[2], paragraphs[3]
+	return s, paragraphs[0] + paragraphs[1], paragraphs[2] + paragraphs[3], paragraphs[4]
 }
 
 func TestManualReadmeSellsDespiteRefusals(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	for name, c := range map[string]struct {
-		before      []string
-		typed, want string
+		before       []string
+		typed        string
+		due, refused int
 	}{
-		"empty campaign": {[]string{"campaign defund SPRING --amount 50000"}, "SPRING10", "due 5000 refused 1"},
-		"mistyped code":  {nil, "SPRNG10", "due 5000 refused 1"},
+		"empty campaign": {[]string{"campaign defund SPRING --amount 50000"}, "SPRING10", 5000, 1},
+		"mistyped code":  {nil, "SPRNG10", 5000, 1},
 		"empty card": {[]string{
 			"order cart other --currency BRL --item hat=50 --code GIFT-3C5V-8W2Z-K7PA",
 			"order commit other --revision 1 --payment-amount 0",
-		}, "SPRING10", "due 9000 refused 1"},
-		"nothing due": {[]string{"wallet create c-17 --currency BRL", "wallet grant c-17 --amount 70"}, "SPRING10", "due 0 refused 0"},
+		}, "SPRING10", 9000, 1},
+		"nothing due": {[]string{"wallet create c-17 --currency BRL", "wallet grant c-17 --amount 70"}, "SPRING10", 0, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -50,8 +52,8 @@ func TestManualReadmeSellsDespiteRefusals(t *testing.T) {
 				s.cli(t, words(command)...)
 			}
 
-			got := runPython(t, start+strings.ReplaceAll(hold, "SPRING10", c.typed)+commit)
-			if want := c.want + "\nORDER_VERDICT_SHIP\n"; got != want {
+			got := runPython(t, strings.ReplaceAll(start, "SPRING10", c.typed)+hold+commit)
+			if want := fmt.Sprintf("due %d refused %d\ncharge %[1]d\nORDER_VERDICT_SHIP\n", c.due, c.refused); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
@@ -71,7 +73,7 @@ func TestManualReadmeSellsAfterReloads(t *testing.T) {
 			wait := fmt.Sprintf("Client(%q).call('OperatorService/AdvanceClock', duration=%q, idempotency_key=uuid4().hex)\n", s.url, pause)
 
 			got := runPython(t, start+strings.Repeat(hold+wait, reloads)+commit)
-			if want := strings.Repeat("due 4000 refused 0\n", reloads) + "ORDER_VERDICT_SHIP\n"; got != want {
+			if want := strings.Repeat("due 4000 refused 0\ncharge 4000\n", reloads) + "ORDER_VERDICT_SHIP\n"; got != want {
 				t.Errorf("got\n%swant\n%s", got, want)
 			}
 			s.wantOutput(t, "campaign list", "… 50,000.00 49,990.00 0.00 10.00 …")
