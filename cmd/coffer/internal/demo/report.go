@@ -114,7 +114,6 @@ var condensedLines = []struct {
 	{"abandoned holds that expired", []string{"expired"}},
 	{"duplicate requests that did not spend the money twice", []string{"duplicates_answered"}},
 	{"lost calls that were retried or resolved", []string{"lost_then_sent_again", "lost_then_resolved_applied", "lost_then_resolved_void"}},
-	{"single-use codes entered twice at once and redeemed once", []string{"contested_codes"}},
 }
 
 // Line is the description and count of one kind of event.
