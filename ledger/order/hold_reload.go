@@ -7,8 +7,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// A shop calls HoldCart whenever it shows the cart, so most calls change nothing. Such a reload writes nothing either. Its
-// transaction still reads the order, which puts it in sequence with the calls of another tab.
+// A shopper reloads the payment page, or presses its button twice. Such a HoldCart changes nothing, and writes nothing either.
+// Its transaction still reads the order, which puts it in sequence with the calls of another tab.
 
 // minRenewal is the least time for which a reload writes.
 const minRenewal = time.Minute

@@ -150,6 +150,8 @@
 //     reservations, and personal data stays out of the permanent blocks.
 //   - Concurrent checks of codes share a transaction, so that they read their campaign once. It commits even if all codes
 //     are right, because a right guess must be ordered against wrong ones on other nodes.
+//   - A view of a cart commits nothing, so it counts no guess. It answers for a shared code only if the shopper is not locked
+//     out, which one read of the tenant's locks tells all views of a second. Any other code is checked first.
 //   - One key leads from a committed payment to its order, under its channel until a statement has listed it. A checkout
 //     takes one more write, and closing a statement reads only the payments that are still awaited.
 //   - An order's history of up to 4 KiB lives in the order's row, which every change writes anyway.

@@ -34,6 +34,7 @@
 //     (ledger/store/check_queue.go), reads its wallet, and has package pricing turn the cart into a HoldOrder. That command
 //     skips gatedExecutor, because the call is already inside the gate. If the order rejects a benefit, the handler prices
 //     and holds the cart again without it. A shared code whose terms the node remembers needs no check (cart_terms.go).
+//   - PriceCart (cart_price.go) takes the same steps, but enters the gate as a check, and only tries each hold.
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
 //

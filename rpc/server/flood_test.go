@@ -91,6 +91,38 @@ func (s *sale) openWallet() {
 	s.store.Must(wallet, storetest.OnBudget(ledger.OpFund, "credits", "pack", 1e6))
 }
 
+// viewTask only looks. Its discount is large for the campaign's funds, so the view reads its order, which takes a command's time.
+func viewTask(ctx context.Context, c *client.Client, id string) (opened, paid error) {
+	return failureOf(c.PriceCart(ctx, &cofferv1.HoldCartRequest{
+		OrderId: id, Currency: "BRL",
+		Lines:     []*cofferv1.CartLine{{LineId: "coat", PriceMinor: new(int64(10_000))}},
+		Discounts: []*cofferv1.CartDiscount{{Campaign: "sale", AmountMinor: 5000}},
+	})), nil
+}
+
+func TestViewsYieldToHolds(t *testing.T) {
+	onSale(t, 1e6, func(t *testing.T, s *sale) {
+		const seconds = 6
+
+		// A new client has learned nothing of a flood, so the node gets every view.
+		look := func(ctx context.Context, _ *client.Client, id string) (opened, paid error) {
+			c := s.newClient()
+			defer c.Close()
+			return viewTask(ctx, c, id)
+		}
+
+		// The buyers take half of the node's time, and the views would take twice all of it.
+		var all sync.WaitGroup
+		all.Go(func() { s.arrive(&all, nil, look, "view", 4*taskCapacity, seconds) })
+		s.arrive(&all, s.Client, cartTask, "buyer", taskCapacity/2, seconds)
+		all.Wait()
+
+		s.want(t, "buyer paid", seconds*taskCapacity/2, seconds*taskCapacity/2)
+		s.want(t, "view refused", 3000, 5000)
+		s.want(t, "failed", 0, 0)
+	})
+}
+
 func TestFloodKeepsTheSales(t *testing.T) {
 	for name, task := range map[string]floodedTask{"carts": cartTask, "reserves": reserveTask, "metered calls": meteredTask} {
 		t.Run(name, func(t *testing.T) {

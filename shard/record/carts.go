@@ -32,7 +32,7 @@ type cartRow struct {
 	calls schema.Calls
 }
 
-// cartBuffer holds what HoldCart has refused until the next flush. It has a bound of its own, so that a sold-out sale
+// cartBuffer holds what carts were refused until the next flush. It has a bound of its own, so that a sold-out sale
 // crowds out neither the duplicates of payments nor the counts of campaigns.
 type cartBuffer struct {
 	store *store.Store
@@ -47,7 +47,7 @@ func newCartBuffer(st *store.Store) *cartBuffer {
 	return &cartBuffer{store: st, pending: map[cartKey]*pendingRow{}, limit: limit}
 }
 
-// RefusedInCart records that a call of HoldCart was refused a benefit, for its order, its customer and its budget. c is the
+// RefusedInCart records that a cart was refused a benefit, for its order, its customer and its budget. c is the
 // benefit as a reserve. If pricing has refused a code, rej is a CODE_REFUSED with a CodeReason that the ledger does not
 // have, and with a clause for support staff as its Message. It does nothing without KeepRefusals.
 func (r *Record) RefusedInCart(c *ledger.Command, rej *ledger.Rejection) {

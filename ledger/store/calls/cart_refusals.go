@@ -8,7 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// CartRefusal identifies the calls of HoldCart in which one order was refused one benefit for one reason.
+// CartRefusal identifies the calls of PriceCart or HoldCart in which one order was refused one benefit for one reason.
 //
 // Its row is that of a rejected HoldOrder, so nodes of every release can show, expire and erase it. The attempt 0, which no
 // command has, marks it. The ID holds the rest of the identity, and the detail a whole sentence.

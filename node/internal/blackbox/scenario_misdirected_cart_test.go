@@ -1,11 +1,24 @@
 package blackbox
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
+
+// viewAndHold holds a cart, after a view that must name the same region and refuse as many benefits.
+func (w *world) viewAndHold(m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	w.Helper()
+	view, viewErr := w.client.PriceCart(w.Context(), m)
+	held, err := w.client.HoldCart(w.Context(), m)
+
+	if fmt.Sprint(viewErr) != fmt.Sprint(err) || view.GetRegion() != held.GetRegion() || len(view.GetRefused()) != len(held.GetRefused()) {
+		w.Errorf("order %s has the view %v, %v, and the hold %v, %v", m.GetOrderId(), view, viewErr, held, err)
+	}
+	return held, err
+}
 
 func TestOnlyANewCartFollowsItsCode(t *testing.T) {
 	t.Parallel()
@@ -20,7 +33,7 @@ func TestOnlyANewCartFollowsItsCode(t *testing.T) {
 	}))
 
 	hold := func(order string, attributes map[string]string, codes ...string) (*cofferv1.HoldCartResponse, error) {
-		return eu.client.HoldCart(t.Context(), &cofferv1.HoldCartRequest{
+		return eu.viewAndHold(&cofferv1.HoldCartRequest{
 			OrderId: order, Currency: "BRL", Codes: codes, Attributes: attributes,
 			Lines: []*cofferv1.CartLine{{LineId: "shoes", PriceMinor: new(int64(10000))}},
 		})
@@ -56,7 +69,7 @@ func TestCartFollowsItsStoreCreditHome(t *testing.T) {
 		if home != "" {
 			cart.Attributes = map[string]string{ledger.HomeAttribute: home}
 		}
-		return eu.client.HoldCart(t.Context(), cart)
+		return eu.viewAndHold(cart)
 	}
 
 	_, err := hold("us")
