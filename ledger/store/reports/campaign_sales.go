@@ -21,7 +21,7 @@ func (s *Reports) CampaignSales(ctx context.Context, campaign ledger.BudgetID, d
 		}
 	}
 
-	totals, err := s.readDays(ctx, sums.Scope{Tenant: campaign.Tenant, Campaign: campaign, Campaigns: true}, days)
+	totals, err := s.readDays(ctx, sums.Scope{Tenant: campaign.Tenant, Campaign: campaign, Campaigns: true, OnlySales: true}, days)
 	if totals == nil {
 		return nil, err
 	}

@@ -60,6 +60,13 @@ func (t *Totals) Sales() *Sales {
 	return &Sales{Days: days.sorted(), Totals: totals.sorted(), Lifetime: lifetime.sorted()}
 }
 
+func (c *change) affectsSales() bool {
+	if c.class == campaigns {
+		return c.figures[spent] != 0 || c.figures[refunded] != 0
+	}
+	return c.class == campaignSales || c.class == sharedSales
+}
+
 // salesTable holds each row under the same row without its figures.
 type salesTable map[Sold]Sold
 

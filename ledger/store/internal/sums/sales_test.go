@@ -1,9 +1,12 @@
 package sums
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/report"
 )
 
 func TestScopeOfOneCampaign(t *testing.T) {
@@ -21,5 +24,23 @@ func TestScopeOfOneCampaign(t *testing.T) {
 		if got := scope.contains(&group{class: campaignSales, funder: c.funder, key: c.key}); got != c.want {
 			t.Errorf("the scope contains %s/%s: got %t, want %t", c.funder, c.key, got, c.want)
 		}
+	}
+}
+
+func TestSalesKeepNothingOfAnIdleCampaign(t *testing.T) {
+	day := time.Date(2026, 4, 15, 0, 0, 0, 0, time.UTC)
+	days := []report.Period{{From: day, Cutoff: day.Add(24*time.Hour - time.Millisecond), Zone: time.UTC}}
+	totals := NewTotals(Scope{Campaigns: true, OnlySales: true}, days)
+
+	for key, f := range map[string]figures{"IDLE": {funded: 100, reserved: 5}, "SPENT": {spent: 7}, "REFUNDED": {refunded: 3}} {
+		totals.add(&change{group: group{class: campaigns, key: key, currency: "USD"}, figures: f, at: day.UnixMilli()})
+	}
+
+	if len(totals.groups) != 2 {
+		t.Errorf("%d groups are in memory, want 2", len(totals.groups))
+	}
+	want := []Sold{{Campaign: "REFUNDED", Currency: "USD", Cost: -3}, {Campaign: "SPENT", Currency: "USD", Cost: 7}}
+	if got := totals.Sales().Totals; !slices.Equal(got, want) {
+		t.Errorf("the totals are %+v, want %+v", got, want)
 	}
 }

@@ -19,6 +19,8 @@ type Scope struct {
 	// Funder, if set, selects that funder's budgets, and its shares in all budgets.
 	Funder             string
 	Campaigns, Wallets bool
+	// OnlySales leaves out what [Totals.Sales] does not need, such as the campaigns that were only funded.
+	OnlySales bool
 }
 
 func (s *Scope) contains(g *group) bool {
@@ -65,6 +67,10 @@ func (t *Totals) periodOf(at int64) int {
 }
 
 func (t *Totals) add(c *change) {
+	if t.scope.OnlySales && !c.affectsSales() {
+		return
+	}
+
 	period := t.periodOf(c.at)
 	if !t.scope.contains(&c.group) || c.since != 0 && t.periodOf(c.since) != period {
 		return
