@@ -48,7 +48,7 @@ func TestFollowersCostOfAnIdleSecond(t *testing.T) {
 		m := s.startMetered()
 
 		time.Sleep(seconds * time.Second)
-		m.expect(s.T, seconds, storeCost{"transactions": 27, "commits": 6, "reads": 175})
+		m.expect(s.T, seconds, storeCost{"transactions": 27, "commits": 6, "reads": 160})
 	})
 }
 

@@ -31,8 +31,13 @@ type backlog struct {
 // backlog finds the pending work in the partitions of ctx. It uses one transaction, so polling an idle index is cheap.
 // If a cursor is damaged, it returns the others with that error.
 func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
+	readBuilds := x.readBuilds
+	if !db.OwnsRest(ctx) {
+		readBuilds = x.readSharedBuilds
+	}
+
 	err = x.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		awaitBuilds := x.readBuilds(tx.Snapshot())
+		awaitBuilds := readBuilds(tx.Snapshot())
 		cursors, missing, err := x.outbox.Lagging(tx, x.keys.IndexCursor, db.Owned(ctx))
 		if err != nil || missing {
 			b = backlog{missing: missing, cursors: cursors}
@@ -46,27 +51,34 @@ func (x *Lists) backlog(ctx context.Context) (b backlog, err error) {
 	return b, err
 }
 
-// readBuilds issues the reads of the backfills' cursors, and returns a function that waits for them.
-func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
-	awaitSums := x.sums.ReadBacklog(r)
-	blocksRow, codesRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill())
-	catalogRow, hintsRow := r.Get(x.keys.CatalogBackfill()), r.Get(x.keys.HintBackfill())
-	awaitCharges := charges.ReadBacklog(r, x.db)
+// readSharedBuilds issues the reads that a node needs although another runs the backfills, and returns a function that waits
+// for them. Each node totals its own charges, and must learn when the indexes of budgets start over.
+func (x *Lists) readSharedBuilds(r kv.Reader) func() (backlog, error) {
+	catalogRow, awaitCharges := r.Get(x.keys.CatalogBackfill()), charges.ReadBacklog(r, x.db)
 
 	return func() (backlog, error) {
+		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
+		ofCharges, chargesErr := awaitCharges()
+		return backlog{budgets: !cataloged, charges: ofCharges}, cmp.Or(catalogErr, chargesErr)
+	}
+}
+
+// readBuilds is like readSharedBuilds for the cursors of all backfills.
+func (x *Lists) readBuilds(r kv.Reader) func() (backlog, error) {
+	awaitShared, awaitSums := x.readSharedBuilds(r), x.sums.ReadBacklog(r)
+	blocksRow, codesRow, hintsRow := r.Get(x.keys.IndexBackfill()), r.Get(x.keys.CodeBackfill()), r.Get(x.keys.HintBackfill())
+
+	return func() (backlog, error) {
+		b, sharedErr := awaitShared()
 		_, lacksBlocks, blocksErr := blocksRow.Wait()
 		nextCode, codesStarted, codesErr := codesRow.Wait()
-		cataloged, catalogErr := catalog.AwaitComplete(x.db, catalogRow)
 		nextHint, hintsStarted, hintsErr := hintsRow.Wait()
 		ofSums, sumsErr := awaitSums()
-		ofCharges, chargesErr := awaitCharges()
 
-		lacksCodes := !codesStarted || len(nextCode) > 0
-		lacksHints := !hintsStarted || len(nextHint) > 0
-		return backlog{
-			backfill: lacksBlocks, hints: lacksHints, sums: ofSums, charges: ofCharges,
-			codes: lacksCodes, budgets: !cataloged,
-		}, cmp.Or(blocksErr, codesErr, catalogErr, hintsErr, sumsErr, chargesErr)
+		b.backfill, b.sums = lacksBlocks, ofSums
+		b.codes = !codesStarted || len(nextCode) > 0
+		b.hints = !hintsStarted || len(nextHint) > 0
+		return b, cmp.Or(sharedErr, blocksErr, codesErr, hintsErr, sumsErr)
 	}
 }
 
