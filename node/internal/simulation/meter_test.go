@@ -1,11 +1,13 @@
 package simulation
 
 import (
+	"bytes"
 	"context"
 	"runtime/pprof"
 	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -61,6 +63,12 @@ func (r meteredReader) Get(key []byte) kv.Value {
 }
 
 func (r meteredReader) Range(rng kv.Range, opt kv.RangeOptions) kv.Rows {
+	// This read stands for one of each partition's trim point, whether that exists yet or not.
+	if bytes.HasSuffix(rng.Begin, new(schema.Keys).Trimmed(0)) {
+		r.count(schema.Partitions, 0)
+		return r.Reader.Range(rng, opt)
+	}
+
 	r.count(1, 0)
 	return &meteredRows{Rows: r.Reader.Range(rng, opt), count: r.count}
 }
