@@ -204,7 +204,8 @@ func TestHeldCardDoesNotLookSpent(t *testing.T) {
 		payment := &cofferv1.CommitOrderRequest{OrderId: order, Revision: 1, PaymentId: order, AmountMinor: &due, Paid: true}
 		w.check(w.client.CommitOrder(t.Context(), payment))
 	}
-	if spent := w.checkCode(giftCardCode, "ann"); spent.GetRejection().GetReason() != string(ledger.InsufficientBudget) {
-		t.Errorf("the spent card is %v, want INSUFFICIENT_BUDGET", spent)
+	spent := w.checkCode(giftCardCode, "ann")
+	if r := spent.GetRejection(); spent.GetValid() || r.GetReason() != string(ledger.InsufficientBudget) || r.GetField() != "code" || r.GetValue() != "" {
+		t.Errorf("the spent card is %v, want INSUFFICIENT_BUDGET for the code, and no amount, because a check has none", spent)
 	}
 }

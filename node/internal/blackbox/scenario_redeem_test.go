@@ -243,13 +243,13 @@ func TestRefundReachesTheGiftCardOnce(t *testing.T) {
 			w.Fatal(err)
 		}
 		w.offerCode(&cofferv1.CreateCodeRequest{Budget: "card", Code: secretCode})
-		expectBalance := func(want int64) {
+		expectBalance := func(want, held int64) {
 			w.Helper()
-			if check := w.checkCode(secretCode, "c"); check.GetBalanceMinor() != want || check.GetValid() != (want > 0) {
-				w.Errorf("the card's check is %v, want a balance of %d", check, want)
+			if check := w.checkCode(secretCode, "c"); !check.GetValid() || check.GetBalanceMinor() != want || check.GetHeldMinor() != held {
+				w.Errorf("the card's check is %v, want a balance of %d and %d held", check, want, held)
 			}
 		}
-		expectBalance(5000)
+		expectBalance(5000, 0)
 		small, rest := withCode(secretCode, "small"), withCode(secretCode, "o")
 		small.CodeType, rest.CodeType = cofferv1.CodeType_CODE_TYPE_GIFT_CARD, cofferv1.CodeType_CODE_TYPE_GIFT_CARD
 		w.ok(w.client.Reserve(w.Context(), small))
@@ -258,14 +258,11 @@ func TestRefundReachesTheGiftCardOnce(t *testing.T) {
 			w.Errorf("the card paid %d", got)
 		}
 		w.checkout("", "start p; succeed p")
-		expectBalance(0)
-		if r := w.checkCode(secretCode, "c").GetRejection(); r.GetReason() != "INSUFFICIENT_BUDGET" || r.GetField() != "code" || r.GetValue() != "" {
-			w.Errorf("the empty card's check is rejected with %v, want no amount, because a check has none", r)
-		}
+		expectBalance(0, 100)
 		w.checkout("", "refund p 2000 coupon:A=2000")
 		w.report("p", "r-p", succeeded) // the channel repeats its report
 		w.checkout("", "reconcile")
-		expectBalance(2000)
+		expectBalance(2000, 100)
 		w.expect("card", 5000, 2000, 100, 4900, 2000)
 	})
 }

@@ -259,6 +259,9 @@ func (s *storyStep) checkOwnCode() (string, error) {
 	res, err := s.client.CheckCode(s.Context(), &cofferv1.CheckCodeRequest{
 		Code: s.args[0], OrderId: s.order, Attributes: map[string]string{"customer": "c"},
 	})
+	if held := res.GetHeldMinor(); held > 0 {
+		return fmt.Sprint("others hold ", reais(held)), err
+	}
 	if res.GetValid() {
 		return "valid", err
 	}

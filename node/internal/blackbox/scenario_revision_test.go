@@ -260,7 +260,7 @@ func TestCodesOfARevision(t *testing.T) {
 			books: "sale holds 10",
 		},
 		"the order's fully held card is valid": {
-			steps: `hold g:GIFT-CARD=50; check GIFT-CARD -> valid; check GIFT-CARD @rival -> INSUFFICIENT_BUDGET`,
+			steps: `hold g:GIFT-CARD=50; check GIFT-CARD -> valid; check GIFT-CARD @rival -> others hold 50`,
 			books: "card holds 50",
 		},
 		"free shipping needs no funds": {steps: `check FREESHIP -> valid`},

@@ -287,6 +287,8 @@ func emptyFor(name string) string {
 		return "BUDGET_NOT_FOUND"
 	case strings.HasPrefix(call, "List") && call != "ListParked", strings.HasPrefix(call, "Find"), call == "Lease", call == "GetApprovalPolicy":
 		return "{}"
+	case call == "PriceCart":
+		return `"due_minor":`
 	case call == "CheckCode", call == "CheckCodes":
 		return "CODE_REFUSED"
 	case call == "BookStatement":
