@@ -13,8 +13,8 @@
 
 {{- if and $seesCluster (not $tls) (not (.Values.certManager).enabled) }}
   {{- /* The CA's key is dropped, because whoever has a certificate from it can act as a node. */}}
-  {{- $ca := genCA "Coffer nodes" 3650 }}
-  {{- $cert := genSignedCert .Release.Name (list "127.0.0.1") (include "coffer.tlsNames" . | fromJsonArray) 3650 $ca }}
+  {{- $ca := genCAWithKey "Coffer nodes" 3650 (genPrivateKey "ecdsa") }}
+  {{- $cert := genSignedCertWithKey .Release.Name (list "127.0.0.1") (include "coffer.tlsNames" . | fromJsonArray) 3650 $ca (genPrivateKey "ecdsa") }}
 ---
 apiVersion: v1
 kind: Secret
