@@ -13,7 +13,6 @@ import (
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc/internal/redial"
 )
 
 // Protocol is the wire protocol of a Client.
@@ -229,7 +228,7 @@ func newHTTPClient(p Protocol, c *tls.Config) *http.Client {
 		t.Protocols.SetHTTP1(true)
 		t.Protocols.SetHTTP2(true)
 	}
-	return &http.Client{Transport: redial.New(t)}
+	return &http.Client{Transport: newConnections(t)}
 }
 
 // validateBaseURL returns an interceptor that fails all calls if baseURL is invalid. Without this check, the client
