@@ -41,6 +41,8 @@ type Rejection struct {
 	Region string
 	// RetryAfter suggests when to try again.
 	RetryAfter time.Duration
+	// Flood is set if the load that caused [Overloaded] is lasting, and no burst.
+	Flood bool
 	// Replayed is set if this is a repeat of a recorded rejection.
 	Replayed bool
 	// Spent is the result of the command that spent the reservation's money, if that caused the rejection.

@@ -173,6 +173,9 @@ func errorSchema() *openapi3.Schema {
 	after := openapi3.NewInt64Schema()
 	after.Description = "The suggested delay before a retry, in milliseconds, or 0 for none."
 	s.WithProperty("retry_after_ms", after)
+	flood := openapi3.NewBoolSchema()
+	flood.Description = "Present and true if more new work keeps arriving than the node can serve (OVERLOADED)."
+	s.WithProperty("flood", flood)
 	differing := openapi3.NewArraySchema().WithItems(openapi3.NewStringSchema())
 	differing.Description = "The fields in which the command differs from the first command with the same key."
 	s.WithProperty("differing_fields", differing)

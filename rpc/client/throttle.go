@@ -28,9 +28,6 @@ const (
 	// forgetAfter is the time without a refusal that ends a throttle.
 	forgetAfter = 5 * time.Second
 
-	// maxBurstDelay is the longest retry delay that a server asks for unless it is flooded.
-	maxBurstDelay = 5 * time.Second
-
 	maxThrottles = 4096
 )
 
@@ -48,8 +45,9 @@ type allowance struct {
 	// refilled is the time up to which sends and retries have gained by tenthEvery.
 	refilled time.Time
 
-	lastRefusal  time.Time
-	retryAfterMs uint32
+	// refusal is the last one, and lastRefusal its time.
+	refusal     *cofferv1.ErrorDetail
+	lastRefusal time.Time
 }
 
 func (a *allowance) isEngaged() bool { return a.refusals >= engageAt }
@@ -85,9 +83,9 @@ func (a *allowance) accepted() {
 	a.retries += tenth
 }
 
-func (a *allowance) refused(retryAfterMs uint32) {
+func (a *allowance) refused(refusal *cofferv1.ErrorDetail) {
 	a.lastRefusal = time.Now()
-	a.retryAfterMs = retryAfterMs
+	a.refusal = refusal
 
 	if !a.isEngaged() {
 		a.refusals += oneCall
@@ -97,7 +95,7 @@ func (a *allowance) refused(retryAfterMs uint32) {
 
 // timedOut counts a timeout that follows a refusal as another one. At ten times its capacity, a server cannot even refuse
 // in time.
-func (a *allowance) timedOut() { a.refused(a.retryAfterMs) }
+func (a *allowance) timedOut() { a.refused(a.refusal) }
 
 // throttles holds the allowances of a client, and of those that ForTenant derives from it.
 type throttles struct {
@@ -176,19 +174,19 @@ func opensWork(req any) bool {
 
 // admit returns nil if an attempt may be sent, and otherwise the error that the server would have returned.
 func (t throttle) admit(isRetry bool) error {
-	retryAfterMs, admitted := t.take(isRetry)
+	refusal, admitted := t.take(isRetry)
 	if admitted {
 		return nil
 	}
 
 	detail := localDetail(&ledger.Rejection{Code: ledger.Overloaded, Message: "not sent, because the server is refusing new work"})
-	detail.RetryAfterMs = retryAfterMs
+	detail.RetryAfterMs, detail.Flood = refusal.GetRetryAfterMs(), refusal.GetFlood()
 	return rejectionError(&cofferv1.CommandError{Code: connect.CodeUnavailable.String(), Detail: detail})
 }
 
-func (t throttle) take(isRetry bool) (retryAfterMs uint32, admitted bool) {
+func (t throttle) take(isRetry bool) (lastRefusal *cofferv1.ErrorDetail, admitted bool) {
 	if t.all == nil {
-		return 0, true
+		return nil, true
 	}
 
 	t.all.mu.Lock()
@@ -196,9 +194,9 @@ func (t throttle) take(isRetry bool) (retryAfterMs uint32, admitted bool) {
 
 	a := t.all.current(t.key)
 	if a == nil || !a.isEngaged() {
-		return 0, true
+		return nil, true
 	}
-	return a.retryAfterMs, a.take(isRetry)
+	return a.refusal, a.take(isRetry)
 }
 
 // accepted counts an attempt that the server has evaluated.
@@ -209,7 +207,7 @@ func (t throttle) failed(e *Error, isLast bool) {
 	switch {
 	case e.Reason() == ledger.Overloaded:
 		if needsThrottle(e.Detail, isLast) {
-			t.refused(e.Detail.GetRetryAfterMs())
+			t.refused(e.Detail)
 		}
 	case e.Code == connect.CodeDeadlineExceeded:
 		t.update((*allowance).timedOut)
@@ -227,11 +225,10 @@ func needsThrottle(refusal *cofferv1.ErrorDetail, isLast bool) bool {
 
 	// An import with 3,000 callers is refused now and then, and its retries get every call through. A throttle would give
 	// their turns to newer calls.
-	isFlood := time.Duration(refusal.GetRetryAfterMs())*time.Millisecond > maxBurstDelay
-	return isFlood || isLast
+	return refusal.GetFlood() || isLast
 }
 
-func (t throttle) refused(retryAfterMs uint32) {
+func (t throttle) refused(refusal *cofferv1.ErrorDetail) {
 	if t.all == nil {
 		return
 	}
@@ -243,7 +240,7 @@ func (t throttle) refused(retryAfterMs uint32) {
 	if a == nil {
 		a = t.all.add(t.key)
 	}
-	a.refused(retryAfterMs)
+	a.refused(refusal)
 }
 
 // update changes the allowance, if there is one.

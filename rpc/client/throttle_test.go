@@ -29,7 +29,13 @@ func refusalOf(field string, retryAfter time.Duration) *cofferv1.ErrorDetail {
 	return &cofferv1.ErrorDetail{Reason: string(ledger.Overloaded), Field: field, RetryAfterMs: uint32(retryAfter.Milliseconds())}
 }
 
-func floodedServer() *refuser { return &refuser{refusal: refusalOf("queue", 6*time.Second)} }
+func floodRefusal() *cofferv1.ErrorDetail {
+	refusal := refusalOf("queue", 6*time.Second)
+	refusal.Flood = true
+	return refusal
+}
+
+func floodedServer() *refuser { return &refuser{refusal: floodRefusal()} }
 
 func (s *refuser) answer(context.Context, any) (*struct{}, error) {
 	s.sent++
@@ -100,7 +106,7 @@ type floodedTransport struct{ sent map[string]int }
 func (f *floodedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	f.sent[path.Base(r.URL.Path)]++
 
-	detail, err := proto.Marshal(refusalOf("queue", 6*time.Second))
+	detail, err := proto.Marshal(floodRefusal())
 	w := httptest.NewRecorder()
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusServiceUnavailable)
@@ -167,6 +173,9 @@ func TestThrottledCallFailsLikeARefusedOne(t *testing.T) {
 		}
 		if got := e.Detail.GetRetryAfterMs(); got != 6000 {
 			t.Errorf("the retry delay is %d ms, want the server's 6000", got)
+		}
+		if !e.Detail.GetFlood() {
+			t.Error("the refusal does not say that it is a flood's")
 		}
 		if e.Attempts != 0 {
 			t.Errorf("it was sent %d times, want 0", e.Attempts)
@@ -264,13 +273,14 @@ func TestWhichRefusalsThrottle(t *testing.T) {
 		between int
 		engages bool
 	}{
-		"a flood's":                   {refusal: refusalOf("queue", 6*time.Second), engages: true},
+		"a flood's":                   {refusal: floodRefusal(), engages: true},
 		"a burst's that is retried":   {refusal: refusalOf("queue", 5*time.Second)},
+		"another with a long delay":   {refusal: refusalOf("queue", time.Minute)},
 		"a burst's that ends a call":  {refusal: refusalOf("queue", time.Second), isLast: true, engages: true},
 		"a key's rate limit":          {refusal: refusalOf("key", time.Second), isLast: true},
 		"a tenant's rate limit":       {refusal: refusalOf("rate", time.Second), isLast: true},
-		"one among ten acceptances":   {refusal: refusalOf("queue", 6*time.Second), between: 10},
-		"one among eight acceptances": {refusal: refusalOf("queue", 6*time.Second), between: 8, engages: true},
+		"one among ten acceptances":   {refusal: floodRefusal(), between: 10},
+		"one among eight acceptances": {refusal: floodRefusal(), between: 8, engages: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			throttle := New("http://127.0.0.1").throttleOf(t.Context(), kindCommand, cart)

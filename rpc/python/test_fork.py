@@ -73,7 +73,7 @@ class Handler(BaseHTTPRequestHandler):
         if self.path.endswith("/Subscribe"):
             self.stream()
         elif b"flood" in request:
-            self.answer(503, {"code": "unavailable", "reason": "OVERLOADED", "retry_after_ms": 6000, "details": [{}]})
+            self.answer(503, {"code": "unavailable", "reason": "OVERLOADED", "retry_after_ms": 6000, "flood": True, "details": [{}]})
         else:
             self.answer(200, {"port": self.client_address[1]})
 

@@ -23,14 +23,15 @@ OTHERS = [
 ]
 
 
-def error(code: str, reason: str, field: str = "", retry_after_ms: int = 0) -> Answer:
+def error(code: str, reason: str, field: str = "", retry_after_ms: int = 0, flood: bool = False) -> Answer:
     advice = "wait for the retry delay, then send the same request"
     details = [{"type": "coffer.v1.ErrorDetail"}]
-    return Answer(False, {"code": code, "reason": reason, "field": field, "next": advice, "retry_after_ms": retry_after_ms, "details": details})
+    fields = {"code": code, "reason": reason, "field": field, "next": advice, "retry_after_ms": retry_after_ms, "flood": flood}
+    return Answer(False, {**fields, "details": details})
 
 
 DONE = Answer(True, {})
-BUSY = error("unavailable", "OVERLOADED", "queue", 6000)
+BUSY = error("unavailable", "OVERLOADED", "queue", 6000, flood=True)
 BRIEFLY_BUSY = error("unavailable", "OVERLOADED", "queue", 100)
 REJECTED = error("failed_precondition", "INSUFFICIENT_BUDGET")
 LOST = Answer(False, {"code": "unavailable", "message": "connection reset"})

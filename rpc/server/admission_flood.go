@@ -2,9 +2,11 @@ package server
 
 import (
 	"context"
+	"strings"
 	"sync"
 
 	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -29,12 +31,35 @@ var newWork = map[string]shedding.Kind{
 func (g *cartGates) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		kind, isNew := newWork[spec.Procedure]
-		if isNew && !claimsResent(ctx) && g.of(tenantOf(ctx)).RefusesFlood(kind) {
-			g.shed[kind].Inc()
-			return shedding.Flooded
+		if !isNew || claimsResent(ctx) {
+			return next(ctx, spec, stream)
 		}
-		return next(ctx, spec, stream)
+
+		refuses, isOverrun := g.of(tenantOf(ctx)).RefusesFlood(kind)
+		if !refuses {
+			return next(ctx, spec, stream)
+		}
+
+		if isOverrun {
+			hangUp(ctx)
+		}
+		g.shed[kind].Inc()
+		return shedding.Flooded
 	}
+}
+
+// hangUp closes the connection of a call after its response, so that the caller's next call needs a handshake. The node
+// rations those, while it must answer whatever arrives on an open connection.
+//
+// A connection without TLS would be back at once, and one of HTTP/2 also carries the caller's commits. So those stay open.
+func hangUp(ctx context.Context) {
+	transport, isHTTP := connecthttp.ServerInfoForContext(ctx)
+	if !isHTTP || transport.TLS() == nil || !strings.HasPrefix(transport.RequestProto(), "HTTP/1") {
+		return
+	}
+
+	call, _ := connect.CallInfoForServerContext(ctx)
+	call.ResponseHeader().Set("Connection", "close")
 }
 
 // claimsResent reports whether a call has the mark of a resent one. restoreGuard checks it later.

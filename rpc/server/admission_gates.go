@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -22,6 +23,7 @@ type cartGates struct {
 	shed          map[shedding.Kind]prometheus.Counter
 	maxCheckCalls int
 	distance      func() time.Duration
+	queued        atomic.Int64 // calls at all gates
 
 	mu       sync.Mutex
 	byTenant capped.Map[string, *shedding.Gate]
@@ -47,11 +49,14 @@ func (g *cartGates) of(tenant string) *shedding.Gate {
 
 	if g.byTenant[tenant] == nil {
 		opened := shedding.New(g.maxCheckCalls)
-		opened.Distance = g.distance
+		opened.Distance, opened.Queued = g.distance, &g.queued
 		g.byTenant.Put(tenant, opened, maxCartGates)
 	}
 	return g.byTenant[tenant]
 }
+
+// HasWaitingWork reports whether any tenant's new work is waiting, because the node runs as much as it can.
+func (s *Server) HasWaitingWork() bool { return s.carts.queued.Load() > 0 }
 
 // do runs work once the gate of the caller's tenant lets it in, or returns why it is refused. See [shedding.Gate.Do].
 func (g *cartGates) do(ctx context.Context, kind shedding.Kind, items int, work func()) *ledger.Rejection {

@@ -240,25 +240,48 @@ func TestFloodIsRefusedBeforeItsMessageIsRead(t *testing.T) {
 		}
 		synctest.Wait()
 
-		post := func(resent string) string {
-			r := httptest.NewRequest(http.MethodPost, cofferv1connect.ReservationServiceHoldCartProcedure, strings.NewReader("{}"))
+		send := func(baseURL, protocol, resent string) *httptest.ResponseRecorder {
+			r := httptest.NewRequest(http.MethodPost, baseURL+cofferv1connect.ReservationServiceHoldCartProcedure, strings.NewReader("{}"))
+			r.Proto = protocol
 			r.Header.Set("Content-Type", "application/json")
 			r.Header.Set(client.TenantHeader, storetest.Budget("sale").Tenant)
 			r.Header.Set(client.ResentHeader, resent)
 
 			w := httptest.NewRecorder()
 			s.server.ServeHTTP(w, r)
-			return w.Body.String()
+			return w
 		}
+		post := func(resent string) string { return send("http://node", "HTTP/1.1", resent).Body.String() }
 
 		refusal := post("false")
-		for _, want := range []string{`"code":"unavailable"`, `"reason":"OVERLOADED"`, `"retry_after_ms":6000`} {
+		for _, want := range []string{`"code":"unavailable"`, `"reason":"OVERLOADED"`, `"retry_after_ms":6000`, `"flood":true`} {
 			if !strings.Contains(refusal, want) {
 				t.Errorf("the refusal lacks %s: %s", want, refusal)
 			}
 		}
 		if got := post("true"); !strings.Contains(got, "INVALID_ARGUMENT") {
 			t.Errorf("a resent call gets %s, want INVALID_ARGUMENT", got)
+		}
+
+		// Once refusals cost more than the node can afford, they end the connections that need a handshake to return.
+		hangsUp := func(baseURL, protocol string) bool {
+			return send(baseURL, protocol, "false").Header().Get("Connection") == "close"
+		}
+		if hangsUp("https://node", "HTTP/1.1") {
+			t.Error("the node hangs up while it has refused only a few calls")
+		}
+
+		for range 1000 {
+			post("false")
+		}
+		if !hangsUp("https://node", "HTTP/1.1") {
+			t.Error("the node keeps a connection after a thousand refusals without a sale")
+		}
+		if hangsUp("https://node", "HTTP/2.0") {
+			t.Error("the node hangs up on HTTP/2")
+		}
+		if hangsUp("http://node", "HTTP/1.1") {
+			t.Error("the node hangs up without TLS")
 		}
 	})
 }

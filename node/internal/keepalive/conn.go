@@ -65,7 +65,7 @@ func (c *conn) serve(firstRequest *http.Request) (giveBack bool) {
 		body.Reset(c.unread[:r.ContentLength])
 		r.Body, c.unread = bodyCloser, c.unread[r.ContentLength:]
 		c.handle(r)
-		closing := c.server.draining.Err() != nil
+		closing := c.server.draining.Err() != nil || c.response.header.Get("Connection") == "close"
 		if err := c.response.send(c.Conn, closing); err != nil || closing {
 			return false
 		}

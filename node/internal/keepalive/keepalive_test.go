@@ -72,6 +72,8 @@ func (s *testServer) echo(w http.ResponseWriter, r *http.Request) {
 	case "fail":
 		w.Header().Set("Retry-After", "1")
 		w.WriteHeader(http.StatusServiceUnavailable)
+	case "close":
+		w.Header().Set("Connection", "close")
 	case "wait":
 		select {
 		case <-s.release:
@@ -230,6 +232,18 @@ func inFlight(t *testing.T, test func(*testing.T, *testServer, *testClient)) {
 		s.mu.Unlock()
 		test(t, s, c)
 	})
+}
+
+func TestHandlerClosesTheConnection(t *testing.T) {
+	t.Parallel()
+	got, direct := transcript(t, true, []string{post("/", "", "close"), usual[0]})
+
+	if direct != 1 {
+		t.Errorf("%d requests were served directly, want only the first", direct)
+	}
+	if n := strings.Count(got, "Connection: close"); n != 1 {
+		t.Errorf("the responses announce the close %d times, want once:\n%s", n, got)
+	}
 }
 
 func TestSlowRequest(t *testing.T) {

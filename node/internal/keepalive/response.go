@@ -35,6 +35,7 @@ func (r *response) send(w io.Writer, closing bool) error {
 	r.WriteHeader(http.StatusOK)
 	b := strconv.AppendInt(append(r.wire.AvailableBuffer(), "HTTP/1.1 "...), int64(r.status), 10)
 	r.wire.Write(append(append(append(b, ' '), http.StatusText(r.status)...), "\r\n"...))
+	delete(r.header, "Connection")
 	_ = r.header.Write(&r.wire) // a buffer does not fail
 	b = time.Now().UTC().AppendFormat(append(r.wire.AvailableBuffer(), "Date: "...), http.TimeFormat)
 	b = strconv.AppendInt(append(b, "\r\nContent-Length: "...), int64(r.body.Len()), 10)

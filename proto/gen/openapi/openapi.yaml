@@ -2856,6 +2856,9 @@ components:
         field:
           description: The invalid field, or empty.
           type: string
+        flood:
+          description: Present and true if more new work keeps arriving than the node can serve (OVERLOADED).
+          type: boolean
         limit:
           description: The allowed values.
           type: string
@@ -2937,6 +2940,9 @@ components:
         field:
           description: For an invalid request, field, value and limit contain the offending field, its value and the allowed values. Long values are truncated.
           type: string
+        flood:
+          description: For OVERLOADED, true if more new work keeps arriving than the node can serve. Send less of it, because a retry only takes the place of another call. Otherwise the load is a burst, and a retry should succeed.
+          type: boolean
         limit:
           type: string
         limits:

@@ -29,6 +29,8 @@ class CofferError(Exception):
         self.next: str = answer.get("next", "")
         #: The milliseconds to wait before a retry, or 0 if the server asks for no delay.
         self.retry_after_ms: int = answer.get("retry_after_ms", 0)
+        #: Whether more new work keeps arriving than the server can serve (OVERLOADED).
+        self.flood: bool = answer.get("flood", False)
         #: The currency of the amounts in this error, if known.
         self.currency: str = answer.get("currency", "")
         #: The fields in which the command differs from the first command with the same key (IDEMPOTENCY_CONFLICT).

@@ -29,7 +29,8 @@ _ENGAGE_AT: int = 10 * _CALL
 _PROBES_PER_SECOND: int = 2 * _CALL
 
 _MEMORY: float = 5.0  # seconds after the last refusal
-_MAX_BURST_DELAY_MS: int = 5000  # the longest retry delay that a server asks for unless it is flooded
+# The longest retry delays that a server asks for.
+_BURST_DELAY_MS: int = 5000
 _FLOOD_DELAY_MS: int = 6000
 
 # The fields that name a configured rate limit. Such a limit says nothing about the server's load.
@@ -56,7 +57,7 @@ class Throttles:
             if throttle is None or throttle.admit(now, is_retry):
                 return None
 
-            return _not_sent(throttle.retry_after_ms)
+            return _not_sent(throttle.last.get("retry_after_ms", 0), throttle.last.get("flood", False))
 
     def is_engaged(self, work: str) -> bool:
         """Reports whether attempts of a class may be refused."""
@@ -77,7 +78,7 @@ class Throttles:
 
         if error.get("reason") == "OVERLOADED":
             if _needs_throttle(error, is_last):
-                self._count_refusal(work, error.get("retry_after_ms", 0))
+                self._count_refusal(work, error)
         elif timed_out or error["code"] == "deadline_exceeded":
             self._count_timeout(work)
         elif from_server:
@@ -89,13 +90,13 @@ class Throttles:
             now = monotonic()
             throttle = self._find(work, now)
             if throttle is not None:
-                throttle.count_refusal(now, throttle.retry_after_ms)
+                throttle.count_refusal(now, throttle.last)
 
-    def _count_refusal(self, work: str, retry_after_ms: int) -> None:
+    def _count_refusal(self, work: str, refusal: Mapping[str, Any]) -> None:
         with self._lock:
             now = monotonic()
             throttle = self._find(work, now) or _Throttle()
-            throttle.count_refusal(now, retry_after_ms)
+            throttle.count_refusal(now, refusal)
             self._by_class[work] = throttle
 
     def _find(self, work: str, now: float) -> _Throttle | None:
@@ -111,7 +112,7 @@ class _Throttle:
 
     def __init__(self) -> None:
         self.refused_at: float = 0.0
-        self.retry_after_ms: int = 0
+        self.last: Mapping[str, Any] = {}  # the last refusal
 
         self._refusals: int = 0
         self.engaged_at: float | None = None
@@ -119,9 +120,9 @@ class _Throttle:
         self._retries: int = 0
         self._probes: int = 0  # what time has added to each allowance
 
-    def count_refusal(self, now: float, retry_after_ms: int) -> None:
+    def count_refusal(self, now: float, refusal: Mapping[str, Any]) -> None:
         self.refused_at = now
-        self.retry_after_ms = retry_after_ms
+        self.last = refusal
         self._refusals += _CALL
 
         if self.engaged_at is None and self._refusals >= _ENGAGE_AT:
@@ -165,16 +166,16 @@ def _needs_throttle(refusal: Mapping[str, Any], is_last: bool) -> bool:
 
     # An import with 3,000 callers is refused now and then, and its retries get every call through. A throttle would give
     # their turns to newer calls.
-    is_flood: bool = refusal.get("retry_after_ms", 0) > _MAX_BURST_DELAY_MS
+    is_flood: bool = refusal.get("flood", False)
     return is_flood or is_last
 
 
 def overflow(in_flood: bool) -> dict[str, Any]:
     """Returns the refusal of the client's own queue, with the delay that the server's would ask for."""
-    return _not_sent(_FLOOD_DELAY_MS if in_flood else _MAX_BURST_DELAY_MS, "it has more new work than the server can start in time")
+    return _not_sent(_FLOOD_DELAY_MS if in_flood else _BURST_DELAY_MS, in_flood, "it has more new work than the server can start in time")
 
 
-def _not_sent(retry_after_ms: int, because: str = "the server is refusing new work") -> dict[str, Any]:
+def _not_sent(retry_after_ms: int, flood: bool, because: str = "the server is refusing new work") -> dict[str, Any]:
     advice = "wait for the retry delay, then send the same request"
     return {
         "code": "unavailable",
@@ -182,4 +183,5 @@ def _not_sent(retry_after_ms: int, because: str = "the server is refusing new wo
         "message": f"OVERLOADED: this client did not send the request, because {because}; {advice}",
         "next": advice,
         "retry_after_ms": retry_after_ms,
+        "flood": flood,
     }

@@ -32,6 +32,7 @@ type jsonReason struct {
 	Limit        string `json:"limit"`
 	State        string `json:"state"`
 	RetryAfterMS uint32 `json:"retry_after_ms"`
+	Flood        bool   `json:"flood,omitempty"`
 	// DifferingFields lists the fields in which a repeated command differs from the original.
 	DifferingFields []string `json:"differing_fields"`
 	ApprovalID      string   `json:"approval_id"`

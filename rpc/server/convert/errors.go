@@ -49,6 +49,7 @@ func DetailOf(r *ledger.Rejection) *cofferv1.ErrorDetail {
 		DifferingFields: r.Fields, State: r.State, Attempt: r.Attempt,
 		RequestedMinor: r.Requested, AvailableMinor: r.Available, Replayed: r.Replayed, RetryAfterMs: milliseconds(r.RetryAfter),
 		Limits: limitUsages(r.Limits), ApprovalId: r.Approval, Address: r.Address, Region: r.Region, Currency: r.Currency,
+		Flood: r.Flood,
 	}
 	d.Benefits = refusalMessages(r.Refusals)
 	if r.Code == ledger.OrderPaid {

@@ -287,7 +287,7 @@ func readRejection(tenant string, d *cofferv1.ErrorDetail) *ledger.Rejection {
 		Fields: d.GetDifferingFields(), State: d.GetState(), Attempt: d.GetAttempt(), Requested: d.GetRequestedMinor(), Available: d.GetAvailableMinor(),
 		RetryAfter: time.Duration(d.GetRetryAfterMs()) * time.Millisecond, Replayed: d.GetReplayed(),
 		Limits: readLimitUsages(d.GetLimits()), Approval: d.GetApprovalId(), Address: d.GetAddress(), Currency: d.GetCurrency(),
-		CodeReason: ledger.CodeReason(d.GetCodeReason()), Region: d.GetRegion(),
+		CodeReason: ledger.CodeReason(d.GetCodeReason()), Region: d.GetRegion(), Flood: d.GetFlood(),
 	}
 	r.Refusals = readRefusals(tenant, d.GetBenefits())
 	if d.GetNext() != r.Advice() {

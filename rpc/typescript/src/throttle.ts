@@ -37,8 +37,6 @@ const probesPerSecond = 2 * call;
 
 /** How long a throttle lasts after its last refusal. */
 const memoryMs = 5_000;
-/** The longest retry delay that a server asks for unless it is flooded. */
-const maxBurstDelayMs = 5_000;
 /** The maximum number of throttles for one server. Calls can name any tenant in their headers. */
 const maxThrottles = 1024;
 /** The fields that name a configured rate limit. Such a limit says nothing about the server's load. */
@@ -87,7 +85,7 @@ export class Throttles {
       return undefined;
     }
 
-    return notSent(throttle.retryAfterMs);
+    return notSent(throttle.last);
   }
 
   /** Counts an attempt that the server has evaluated. */
@@ -106,7 +104,7 @@ export class Throttles {
 
     if (detail?.reason === "OVERLOADED") {
       if (needsThrottle(detail, isLast)) {
-        this.countRefusal(key, detail.retryAfterMs);
+        this.countRefusal(key, detail);
       }
     } else if (error.code === Code.DeadlineExceeded) {
       this.countTimeout(key);
@@ -119,13 +117,13 @@ export class Throttles {
   private countTimeout(key: string): void {
     const throttle = this.find(key);
     if (throttle !== undefined) {
-      this.countRefusal(key, throttle.retryAfterMs);
+      this.countRefusal(key, throttle.last);
     }
   }
 
-  private countRefusal(key: string, retryAfterMs: number): void {
+  private countRefusal(key: string, refusal: Refusal): void {
     const throttle = this.find(key) ?? new Throttle();
-    throttle.countRefusal(performance.now(), retryAfterMs);
+    throttle.countRefusal(performance.now(), refusal);
 
     this.byKey.delete(key);
     this.byKey.set(key, throttle);
@@ -144,10 +142,13 @@ export class Throttles {
   }
 }
 
+/** What the client's own refusals repeat of the server's. */
+type Refusal = Pick<ErrorDetail, "retryAfterMs" | "flood">;
+
 /** The state of one tenant and class, from its first refusal until that is forgotten. Times are in milliseconds. */
 class Throttle {
   refusedAt = 0;
-  retryAfterMs = 0;
+  last: Refusal = { retryAfterMs: 0, flood: false };
 
   private refusals = 0;
   private engagedAt: number | undefined;
@@ -156,9 +157,9 @@ class Throttle {
   /** What time has added to each allowance. */
   private probes = 0;
 
-  countRefusal(now: number, retryAfterMs: number): void {
+  countRefusal(now: number, refusal: Refusal): void {
     this.refusedAt = now;
-    this.retryAfterMs = retryAfterMs;
+    this.last = refusal;
     this.refusals += call;
 
     if (this.refusals >= engageAt) {
@@ -211,13 +212,12 @@ function needsThrottle(refusal: ErrorDetail, isLast: boolean): boolean {
 
   // An import with 3,000 callers is refused now and then, and its retries get every call through. A throttle would give
   // their turns to newer calls.
-  const isFlood = refusal.retryAfterMs > maxBurstDelayMs;
-  return isFlood || isLast;
+  return refusal.flood || isLast;
 }
 
-function notSent(retryAfterMs: number): ConnectError {
+function notSent({ retryAfterMs, flood }: Refusal): ConnectError {
   const message = "this client did not send the request, because the server is refusing new work";
   const next = "wait for the retry delay, then send the same request";
-  const detail = { desc: ErrorDetailSchema, value: { reason: "OVERLOADED", message, next, retryAfterMs } };
+  const detail = { desc: ErrorDetailSchema, value: { reason: "OVERLOADED", message, next, retryAfterMs, flood } };
   return new ConnectError(`OVERLOADED: ${message}; ${next}`, Code.Unavailable, undefined, [detail]);
 }

@@ -109,7 +109,7 @@ export class Link {
       return;
     }
     if (this.overloaded?.test(url)) {
-      reject(outgoing, 503, "unavailable", { reason: "OVERLOADED", retryAfterMs: 6000 });
+      reject(outgoing, 503, "unavailable", { reason: "OVERLOADED", retryAfterMs: 6000, flood: true });
       return;
     }
     if (this.revoked?.test(url)) {
@@ -128,7 +128,7 @@ export class Link {
   }
 }
 
-function reject(outgoing: ServerResponse, status: number, code: string, fields: { reason: string; retryAfterMs?: number }): void {
+function reject(outgoing: ServerResponse, status: number, code: string, fields: { reason: string; retryAfterMs?: number; flood?: boolean }): void {
   const detail = toBinary(ErrorDetailSchema, create(ErrorDetailSchema, fields));
   const details = [{ type: ErrorDetailSchema.typeName, value: Buffer.from(detail).toString("base64") }];
   outgoing.writeHead(status, { "Content-Type": "application/json" });

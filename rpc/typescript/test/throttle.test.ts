@@ -21,11 +21,11 @@ const others = [
 ];
 
 const next = "wait for the retry delay, then send the same request";
-const rejection = (code: Code, reason: string, field = "", retryAfterMs = 0) =>
-  new ConnectError(reason, code, undefined, [{ desc: ErrorDetailSchema, value: { reason, field, next, retryAfterMs } }]);
+const rejection = (code: Code, reason: string, field = "", retryAfterMs = 0, flood = false) =>
+  new ConnectError(reason, code, undefined, [{ desc: ErrorDetailSchema, value: { reason, field, next, retryAfterMs, flood } }]);
 
 type Answer = "done" | ConnectError;
-const busy = rejection(Code.Unavailable, "OVERLOADED", "queue", 6000);
+const busy = rejection(Code.Unavailable, "OVERLOADED", "queue", 6000, true);
 const rejected = rejection(Code.FailedPrecondition, "INSUFFICIENT_BUDGET");
 const lost = new ConnectError("connection reset", Code.Aborted);
 const timedOut = new ConnectError("timed out", Code.DeadlineExceeded);

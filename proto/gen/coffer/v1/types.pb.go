@@ -2002,7 +2002,10 @@ type ErrorDetail struct {
 	// the order belongs here, and cannot use what that region has.
 	Region string `protobuf:"bytes,22,opt,name=region,proto3" json:"region,omitempty"`
 	// For ORDER_PAID, the revision that is paid.
-	PaidRevision  uint64 `protobuf:"varint,23,opt,name=paid_revision,json=paidRevision,proto3" json:"paid_revision,omitempty"`
+	PaidRevision uint64 `protobuf:"varint,23,opt,name=paid_revision,json=paidRevision,proto3" json:"paid_revision,omitempty"`
+	// For OVERLOADED, true if more new work keeps arriving than the node can serve. Send less of it, because a retry only
+	// takes the place of another call. Otherwise the load is a burst, and a retry should succeed.
+	Flood         bool `protobuf:"varint,24,opt,name=flood,proto3" json:"flood,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2189,6 +2192,13 @@ func (x *ErrorDetail) GetPaidRevision() uint64 {
 		return x.PaidRevision
 	}
 	return 0
+}
+
+func (x *ErrorDetail) GetFlood() bool {
+	if x != nil {
+		return x.Flood
+	}
+	return false
 }
 
 // BenefitError is the rejection of one benefit of an order.
@@ -2543,7 +2553,7 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fcorrelation_ids\x18\n" +
 	" \x03(\tR\x0ecorrelationIds\x12\x14\n" +
 	"\x05about\x18\v \x01(\tR\x05about\x12\x19\n" +
-	"\babout_id\x18\f \x01(\tR\aaboutId\"\xda\x05\n" +
+	"\babout_id\x18\f \x01(\tR\aaboutId\"\xf0\x05\n" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2569,7 +2579,8 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"codeReason\x123\n" +
 	"\bbenefits\x18\x15 \x03(\v2\x17.coffer.v1.BenefitErrorR\bbenefits\x12\x16\n" +
 	"\x06region\x18\x16 \x01(\tR\x06region\x12#\n" +
-	"\rpaid_revision\x18\x17 \x01(\x04R\fpaidRevisionJ\x04\b\f\x10\rR\vretry_delay\"_\n" +
+	"\rpaid_revision\x18\x17 \x01(\x04R\fpaidRevision\x12\x14\n" +
+	"\x05flood\x18\x18 \x01(\bR\x05floodJ\x04\b\f\x10\rR\vretry_delay\"_\n" +
 	"\fBenefitError\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12.\n" +

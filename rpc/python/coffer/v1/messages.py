@@ -2465,6 +2465,9 @@ class ErrorDetail(TypedDict):
     region: str
     #: For ORDER_PAID, the revision that is paid.
     paid_revision: int
+    #: For OVERLOADED, true if more new work keeps arriving than the node can serve. Send less of it, because a
+    #: retry only takes the place of another call. Otherwise the load is a burst, and a retry should succeed.
+    flood: bool
 
 
 class ResolveResponse(TypedDict):

@@ -14,7 +14,7 @@ type crowd struct {
 	callers sync.WaitGroup
 
 	served, servedLate int // the second counts those that took over two seconds
-	// refusedInBurst and refusedInFlood count the refusals by their delay.
+	// refusedInBurst and refusedInFlood count the refusals.
 	refusedInBurst, refusedInFlood int
 }
 
@@ -43,7 +43,7 @@ func (c *crowd) hold(timeout time.Duration) (retryAfter time.Duration) {
 			c.servedLate++
 		}
 		return 0
-	case r.RetryAfter == floodRetryAfter:
+	case r.Flood:
 		c.refusedInFlood++
 	default:
 		c.refusedInBurst++

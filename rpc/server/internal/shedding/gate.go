@@ -36,6 +36,7 @@ import (
 	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -65,8 +66,13 @@ const (
 
 	// floodWait bounds a wait during a flood. It leaves enough in the queue to keep the node busy.
 	floodWait = 500 * time.Millisecond
-	// floodRetryAfter is the retry delay during a flood. It is longer than any other, by which the clients know a flood.
+	// floodRetryAfter is the retry delay during a flood. It is longer than most callers wait, so that few retry.
 	floodRetryAfter = maxWait + time.Second
+
+	// Each finished item pays for refusalsPerItem refusals during a flood, which then take about a sixth of the node's time.
+	// Up to spareRefusals can be saved, as many as the clients need to notice a flood.
+	refusalsPerItem = 2
+	spareRefusals   = 1000
 )
 
 // Flooded is the refusal of every call during a flood. It is shared, so do not change it.
@@ -75,12 +81,15 @@ var Flooded = &ledger.Rejection{
 	Field:      "queue",
 	Message:    "is full, because more holds and checks keep arriving than this node can serve",
 	RetryAfter: floodRetryAfter,
+	Flood:      true,
 }
 
 // Gate admits the new work of one tenant. It is safe for concurrent use.
 type Gate struct {
 	// Distance, if not nil, returns the round trip to the store without load. Set it before the first call.
 	Distance func() time.Duration
+	// Queued counts the calls that wait. Gates may share it, if it is set before the first call.
+	Queued *atomic.Int64
 
 	maxCheckCalls int
 
@@ -92,11 +101,13 @@ type Gate struct {
 	// floodEnds is in the future during a flood. Only then is work refused on an estimate, which is too high while the
 	// window opens for a burst, and after a stall.
 	floodEnds time.Time
+	// unpaidRefusals counts the refusals of RefusesFlood that finished work has not paid for.
+	unpaidRefusals int
 }
 
 // New returns an open gate at which up to maxCheckCalls calls with checks may wait.
 func New(maxCheckCalls int) *Gate {
-	return &Gate{maxCheckCalls: maxCheckCalls, window: window{size: minSize}}
+	return &Gate{Queued: new(atomic.Int64), maxCheckCalls: maxCheckCalls, window: window{size: minSize}}
 }
 
 type waiter struct {
@@ -153,6 +164,7 @@ func (g *Gate) arrive(ctx context.Context, w *waiter) *ledger.Rejection {
 	w.decided = make(chan struct{})
 	w.place = g.queues[w.kind].PushBack(w)
 	g.waiting[w.kind] += w.items
+	g.Queued.Add(1)
 	return nil
 }
 
@@ -225,6 +237,7 @@ func (g *Gate) leave(items int, began time.Time) {
 		g.window.distance = g.Distance()
 	}
 	g.window.leave(items, time.Since(began))
+	g.unpaidRefusals = max(g.unpaidRefusals-refusalsPerItem*items, 0)
 
 	started := 0
 	for kind := range kinds {
@@ -262,6 +275,7 @@ func (g *Gate) beginFlood() {
 func (g *Gate) dequeue(w *waiter) {
 	g.queues[w.kind].Remove(w.place)
 	g.waiting[w.kind] -= w.items
+	g.Queued.Add(-1)
 	w.place = nil
 
 	if g.allWaiting() == 0 {
@@ -270,15 +284,24 @@ func (g *Gate) dequeue(w *waiter) {
 }
 
 // RefusesFlood reports whether Do would return Flooded at once. If so, the caller must refuse its work.
-func (g *Gate) RefusesFlood(kind Kind) bool {
+//
+// isOverrun is set if there are more such refusals than the node can afford.
+func (g *Gate) RefusesFlood(kind Kind) (refuses, isOverrun bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
-	refuses := g.isFlooded() && g.expectedWait(kind) > g.longestWait()
-	if refuses {
-		g.prolongFlood()
+	hasRoom := !g.isFlooded() || g.expectedWait(kind) <= g.longestWait()
+	if hasRoom {
+		return false, false
 	}
-	return refuses
+
+	g.prolongFlood()
+	if g.unpaidRefusals >= spareRefusals {
+		return true, true
+	}
+
+	g.unpaidRefusals++
+	return true, false
 }
 
 func (g *Gate) prolongFlood() { g.floodEnds = time.Now().Add(floodRetryAfter) }
