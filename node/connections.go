@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"github.com/coffer-ledger/coffer/node/internal/handshake"
 )
 
 const (
@@ -52,7 +55,9 @@ type limitListener struct {
 	net.Listener
 	limit         int
 	requiresToken bool
-	unreadySince  atomic.Pointer[time.Time] // nil while the node is ready
+	// callsWait reports whether the node has more work than it runs at once.
+	callsWait    func() bool
+	unreadySince atomic.Pointer[time.Time] // nil while the node is ready
 
 	mu   sync.Mutex
 	open int // number of open connections
@@ -76,6 +81,8 @@ type connection struct {
 	authFailures  atomic.Int64 // consecutive requests without a valid token
 	// readGate is closed when an unauthenticated connection may be read again. It is nil if reads need not wait.
 	readGate chan struct{}
+	// handshake is the connection's turn for its TLS handshake.
+	handshake handshake.Turn
 }
 
 // maxConnections returns the configured limit if positive, or else a default based on the memory limit.
@@ -89,7 +96,7 @@ func maxConnections(configured int) int {
 // newLimitListener returns a limitListener whose metrics are labeled with address.
 func newLimitListener(address string, limit int, reg prometheus.Registerer) *limitListener {
 	f, label := promauto.With(reg), prometheus.Labels{"address": address}
-	c := &limitListener{limit: limit}
+	c := &limitListener{limit: limit, callsWait: func() bool { return false }}
 	c.closed = f.NewCounter(prometheus.CounterOpts{
 		Name: "coffer_connections_closed_total", Help: "Connections closed because the limit was reached.", ConstLabels: label,
 	})
@@ -220,7 +227,25 @@ func (k *connection) Read(p []byte) (int, error) {
 	if !k.authenticated.Load() {
 		k.throttle()
 	}
+
+	// One HTTP/2 connection can start calls faster than the node runs them. Each step of a commit would then wait for the
+	// processor behind thousands of carts, and no work would end by which the node could notice a flood.
+	if k.listener.callsWait() {
+		runtime.Gosched()
+	}
 	return k.TCPConn.Read(p)
+}
+
+// Write writes to the connection. The first write is the answer of a handshake, whose work is then done.
+func (k *connection) Write(p []byte) (int, error) {
+	k.handshake.End()
+	return k.TCPConn.Write(p)
+}
+
+// Close closes the connection, whose handshake may have failed without an answer.
+func (k *connection) Close() error {
+	k.handshake.End()
+	return k.TCPConn.Close()
 }
 
 // throttle waits for the requests in flight, then sleeps for a time that is quadratic in the number of authentication

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/coffer-ledger/coffer/node/internal/handshake"
 	"github.com/coffer-ledger/coffer/node/internal/keepalive"
 	"github.com/coffer-ledger/coffer/rpc/server"
 )
@@ -18,6 +19,7 @@ import (
 type httpServer struct {
 	*keepalive.Server
 	connections *limitListener
+	handshakes  *handshake.Gate // nil unless handshakes take turns
 }
 
 // server returns a server for HTTP/1.1 and HTTP/2, with or without TLS.
@@ -57,6 +59,21 @@ func (n *Node) server(h http.Handler, connections *limitListener) (*httpServer, 
 	return s, nil
 }
 
+// rationHandshakes makes the server's TLS handshakes take turns, and yield to the calls that wait.
+func (s *httpServer) rationHandshakes() {
+	if s.TLSConfig == nil {
+		return
+	}
+
+	s.handshakes = handshake.NewGate(s.connections.callsWait)
+	s.TLSConfig.GetConfigForClient = func(hello *tls.ClientHelloInfo) (sameConfig *tls.Config, err error) {
+		if k := connectionOf(hello.Conn); k != nil {
+			err = k.handshake.Begin(s.handshakes, k.TCPConn)
+		}
+		return nil, err
+	}
+}
+
 // serverTLS returns the TLS configuration of the node's addresses.
 func (n *Node) serverTLS() (*tls.Config, error) {
 	config, err := n.cfg.TLS.load(n.log)
@@ -77,6 +94,9 @@ func (n *Node) serverTLS() (*tls.Config, error) {
 
 // serveHTTP serves requests until the server is closed.
 func (n *Node) serveHTTP(s *httpServer, ln net.Listener) (err error) {
+	if s.handshakes != nil {
+		ln = s.handshakes.Listen(ln)
+	}
 	ln = s.connections.wrap(ln)
 
 	if s.TLSConfig != nil {

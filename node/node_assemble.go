@@ -288,16 +288,18 @@ func (n *Node) buildServers(p *components) error {
 	}
 
 	connections := newLimitListener("listen", maxConnections(n.cfg.HTTP.MaxConnections), reg)
+	connections.callsWait = p.api.HasWaitingWork
 	if p.http, err = n.server(handler, connections); err != nil {
 		return err
 	}
+	p.http.rationHandshakes()
 	reg.MustRegister(certificateExpiry(p.http.TLSConfig))
 
 	if n.cfg.OperatorListen == "" {
 		return nil
 	}
 
-	// Operators have their own limit, so that they get in when callers have taken every other connection.
+	// Operators have their own limit, and wait for no other handshake, so that they get in when callers flood the node.
 	p.operatorServer, err = n.server(handler, newLimitListener("operator_listen", operatorConnections, reg))
 	return err
 }
