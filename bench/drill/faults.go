@@ -34,6 +34,7 @@ var faults = []fault{
 	{name: "store-slow", apply: func(context.Context, *round) { database.delay(100 * time.Millisecond) }, control: true},
 	{name: "receiver-slow", apply: slowReceiver, control: true},
 	{name: "overload", apply: overload, control: true, capped: true},
+	{name: "overload-plain", apply: overloadPlainly, control: true, capped: true},
 }
 
 func faultNames() (names []string) {

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 const (
@@ -27,11 +25,14 @@ const (
 
 	// minFlood leaves the nodes and the clients time to notice the flood before its second half.
 	minFlood = 30 * time.Second
-	recovery = 20 * time.Second
+	// recovery lets the retries of Coffer's clients end in its first half, and plainRecovery those of plain callers.
+	recovery      = 20 * time.Second
+	plainRecovery = 60 * time.Second
 
-	// minSold is a share of the capacity, and minRecovered a share of the offer.
-	minSold      = 0.7
-	minRecovered = 0.95
+	// minSold and minSoldPlainly are shares of the capacity, and minRecovered is a share of the offer.
+	minSold        = 0.7
+	minSoldPlainly = 0.5
+	minRecovered   = 0.95
 
 	// maxHoldTime bounds the median hold, and so tests the nodes' gates: the clients' throttles keep the sales up even
 	// without them. A flooded gate lets a cart wait for 0.5 s however slow the machine is, and a full queue for about 4 s.
@@ -40,6 +41,8 @@ const (
 
 // floodResult is what the callers and the balancer saw of an overload.
 type floodResult struct {
+	// plain is set if the flood came from plain callers.
+	plain bool
 	// capacity and sold are paid checkouts a second: before the flood, and in its second half.
 	capacity, sold float64
 	// holdTime is the median time of the accepted holds that began in the second half of the flood.
@@ -58,14 +61,21 @@ func (f floodResult) judge() error {
 		return errors.New("the cluster sold nothing before the flood")
 	}
 
-	var missed []error
-	if f.soldShare() < minSold {
-		missed = append(missed, fmt.Errorf("sales in the flood were %.2f of the capacity (required: %g)", f.soldShare(), minSold))
+	required := minSold
+	if f.plain {
+		required = minSoldPlainly
 	}
-	if f.holdTime > maxHoldTime {
+
+	var missed []error
+	if f.soldShare() < required {
+		missed = append(missed, fmt.Errorf("sales in the flood were %.2f of the capacity (required: %g)", f.soldShare(), required))
+	}
+
+	// Plain callers run out of connections, and a node cannot tell what a connection is for before its handshake.
+	if !f.plain && f.holdTime > maxHoldTime {
 		missed = append(missed, fmt.Errorf("the median hold in the flood took %s (allowed: %s)", f.holdTime, maxHoldTime))
 	}
-	if f.failedCommits > 0 {
+	if !f.plain && f.failedCommits > 0 {
 		missed = append(missed, fmt.Errorf("commits of accepted carts failed: %d", f.failedCommits))
 	}
 	if f.unready > 0 {
@@ -92,13 +102,30 @@ func (f floodResult) compare(spent int64) (lost, doubled int64) {
 	return max(0, f.paid-spent), max(0, spent-f.paid-f.failedCommits)
 }
 
-// overload caps the nodes and measures their capacity. It then offers three times as much, and afterwards half as much.
+// overload floods the nodes through the Go client.
 func overload(_ context.Context, r *round) {
 	s := &shop{}
 	for _, m := range voters {
-		s.clients = append(s.clients, r.cluster.client(m))
+		c := r.cluster.client(m)
+		s.patient, s.hurried = append(s.patient, c), append(s.hurried, c.Orders())
 	}
+	r.flood = s.flood(r, recovery)
+}
 
+// overloadPlainly floods the nodes without Coffer's clients.
+func overloadPlainly(_ context.Context, r *round) {
+	s := &shop{}
+	for _, m := range voters {
+		s.patient = append(s.patient, &plainCaller{url: m.url(apiPort), trust: r.cluster.cert.Trust})
+	}
+	s.hurried = s.patient
+
+	r.flood = s.flood(r, plainRecovery)
+	r.flood.plain = true
+}
+
+// flood caps the nodes and measures their capacity. It then offers three times as much, and afterwards half as much.
+func (s *shop) flood(r *round, recovery time.Duration) *floodResult {
 	check(r.cluster.caps.Limit(nodeCores))
 	capacity := s.measureCapacity()
 
@@ -114,17 +141,18 @@ func overload(_ context.Context, r *round) {
 	s.shoppers.Wait()
 	check(r.cluster.caps.Lift())
 
-	r.flood = &floodResult{
+	return &floodResult{
 		capacity: capacity, sold: sold, holdTime: during.medianHoldTime(),
 		offeredAfter: after.offered, paidAfter: after.paid.Load(),
 		paid: s.paid.Load(), failedCommits: s.held.Load() - s.paid.Load(),
 	}
 }
 
-// A shop sells from floodBudget, through one Go client for each node.
+// A shop sells from floodBudget, through one caller for each node.
 type shop struct {
-	clients  []*client.Client
-	shoppers sync.WaitGroup
+	// patient measure the capacity, and hurried make the calls of the later phases.
+	patient, hurried []orderCalls
+	shoppers         sync.WaitGroup
 
 	begun, held, paid atomic.Int64
 }
@@ -146,16 +174,16 @@ func (s *shop) sell(through orderCalls, w *wave) {
 	w.paid.Add(1)
 }
 
-// measureCapacity returns the paid checkouts a second of shoppers who each wait for their last one. Their calls have no
-// deadline, so a refused shopper backs off instead of spinning.
+// measureCapacity returns the paid checkouts a second of shoppers who each wait for their last one. Their calls are
+// patient, so a refused shopper backs off instead of spinning.
 func (s *shop) measureCapacity() float64 {
 	w := &wave{}
 
 	began := time.Now()
-	for i := range shoppersPerNode * len(s.clients) {
+	for i := range shoppersPerNode * len(s.patient) {
 		s.shoppers.Go(func() {
 			for time.Since(began) < measurement {
-				s.sell(s.clients[i%len(s.clients)], w)
+				s.sell(s.patient[i%len(s.patient)], w)
 			}
 		})
 	}
@@ -190,8 +218,7 @@ func (w *wave) medianHoldTime() time.Duration {
 	return w.holdTimes[len(w.holdTimes)/2]
 }
 
-// offer begins checkouts at a rate per second, whether or not the earlier ones have ended. Each call has the default
-// deadline of client.Orders.
+// offer begins checkouts at a rate per second, whether or not the earlier ones have ended.
 func (s *shop) offer(rate float64, d time.Duration) *wave {
 	w := &wave{offered: int64(rate * d.Seconds())}
 
@@ -200,7 +227,7 @@ func (s *shop) offer(rate float64, d time.Duration) *wave {
 		due := d * time.Duration(i+1) / time.Duration(w.offered)
 		time.Sleep(due - time.Since(began))
 
-		orders := s.clients[int(i)%len(s.clients)].Orders()
+		orders := s.hurried[int(i)%len(s.hurried)]
 		s.shoppers.Go(func() { s.sell(orders, w) })
 	}
 	return w

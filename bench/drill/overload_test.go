@@ -38,6 +38,13 @@ func TestJudgeFlood(t *testing.T) {
 			floodResult{capacity: 200, offeredAfter: 1000},
 			"sales in the flood were 0.00 of the capacity (required: 0.7)\nsales after the flood were 0.00 of the offer (required: 0.95)",
 		},
+		"plain callers at the limits": {
+			seen: floodResult{plain: true, capacity: 200, sold: 100, holdTime: time.Minute, offeredAfter: 1000, paidAfter: 950, failedCommits: 9},
+		},
+		"plain callers buy too little": {
+			floodResult{plain: true, capacity: 200, sold: 98, offeredAfter: 1000, paidAfter: 1000},
+			"sales in the flood were 0.49 of the capacity (required: 0.5)",
+		},
 		"no capacity": {want: "the cluster sold nothing before the flood"},
 	} {
 		var got string

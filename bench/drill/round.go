@@ -158,7 +158,7 @@ func spentBy(ctx context.Context, c *client.Client, order string) (cents int64, 
 	return cents, err
 }
 
-var columns = slices.Concat([]string{"fault        ", "orders", "lost", "doubled", "audit"}, balanced, []string{direct, "events", "expiry", "moves", "unready", ""})
+var columns = slices.Concat([]string{"fault         ", "orders", "lost", "doubled", "audit"}, balanced, []string{direct, "events", "expiry", "moves", "unready", ""})
 
 func printRow(cells ...string) {
 	const minWidth = len("99/99 s")

@@ -1,0 +1,118 @@
+//go:build linux
+
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/coffer-ledger/coffer/internal/pause"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+)
+
+const (
+	plainAttempts = 4
+	plainTimeout  = 5 * time.Second // of each attempt
+)
+
+// A plainCaller calls a node as a shop without Coffer's clients does: with JSON over HTTP/1.1, the manual's retries, and
+// no throttle. Like curl, it takes the connection that it has used last, and opens another whenever none is free.
+type plainCaller struct {
+	url   string
+	trust *tls.Config
+
+	mu   sync.Mutex
+	idle []*http.Client // each has one connection
+}
+
+// HoldCart implements orderCalls.
+func (p *plainCaller) HoldCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
+	res := &cofferv1.HoldCartResponse{}
+	return res, p.call(ctx, cofferv1connect.ReservationServiceHoldCartProcedure, req, res)
+}
+
+// CommitOrder implements orderCalls.
+func (p *plainCaller) CommitOrder(ctx context.Context, req *cofferv1.CommitOrderRequest) (*cofferv1.Order, error) {
+	res := &cofferv1.CommitOrderResponse{}
+	err := p.call(ctx, cofferv1connect.ReservationServiceCommitOrderProcedure, req, res)
+	return res.GetOrder(), err
+}
+
+func (p *plainCaller) call(ctx context.Context, procedure string, req, res proto.Message) error {
+	request := must(protojson.Marshal(req))
+
+	for attempt := 1; ; attempt++ {
+		status, body, err := p.post(ctx, procedure, request)
+		if err == nil && status == http.StatusOK {
+			return protojson.Unmarshal(body, res)
+		}
+
+		mayRetry := err != nil || status >= http.StatusInternalServerError
+		if !mayRetry || attempt == plainAttempts {
+			return cmp.Or(err, errors.New(string(body)))
+		}
+		time.Sleep(cmp.Or(retryAfter(body), pause.Backoff(20*time.Millisecond, 2*time.Second, attempt-1)))
+	}
+}
+
+// retryAfter returns the delay that an error asks for, or 0.
+func retryAfter(body []byte) time.Duration {
+	var refusal struct {
+		Milliseconds int64 `json:"retry_after_ms"`
+	}
+	_ = json.Unmarshal(body, &refusal) // a call without an answer has no body
+	return time.Duration(refusal.Milliseconds) * time.Millisecond
+}
+
+func (p *plainCaller) post(ctx context.Context, procedure string, request []byte) (status int, body []byte, err error) {
+	req := must(http.NewRequestWithContext(ctx, http.MethodPost, p.url+procedure, bytes.NewReader(request)))
+	req.Header.Set("Content-Type", "application/json")
+
+	connection := p.take()
+	res, err := connection.Do(req)
+	if err == nil {
+		body, err = io.ReadAll(res.Body)
+		_ = res.Body.Close()
+	}
+	if err != nil {
+		connection.CloseIdleConnections() // this also ends a dial
+		return 0, nil, err
+	}
+
+	if !res.Close {
+		p.giveBack(connection)
+	}
+	return res.StatusCode, body, nil
+}
+
+func (p *plainCaller) take() *http.Client {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if len(p.idle) == 0 {
+		dialer := &tls.Dialer{Config: p.trust}
+		return &http.Client{Timeout: plainTimeout, Transport: &http.Transport{DialTLSContext: dialer.DialContext}}
+	}
+
+	last := p.idle[len(p.idle)-1]
+	p.idle = p.idle[:len(p.idle)-1]
+	return last
+}
+
+func (p *plainCaller) giveBack(connection *http.Client) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.idle = append(p.idle, connection)
+}
