@@ -20,8 +20,6 @@ type Options struct {
 	OnSummary func(*Row)
 	// BareQuotes accepts a quote inside an unquoted field, as in 12" pizza.
 	BareQuotes bool
-	// MaxLines limits the lines of the file; 0 means no limit.
-	MaxLines int
 	// NoHeader reads a file without a header. Its headings are 1, 2 and so on.
 	NoHeader bool
 	// SkipRows lists the first cells of rows that hold no data, such as the footers of a report's sections.
@@ -69,7 +67,7 @@ type Row struct {
 // NewReader reads decoded text up to and including the header. If it finds no header, it returns ErrEmpty or a
 // *MissingError.
 func NewReader(text io.Reader, opt Options) (*Reader, error) {
-	r := &Reader{Skipped: map[string]int{}, opt: opt, lines: newLineReader(text, opt.MaxLines), index: map[string]int{}}
+	r := &Reader{Skipped: map[string]int{}, opt: opt, lines: newLineReader(text), index: map[string]int{}}
 	if err := r.readHeader(); err != nil {
 		return nil, err
 	}

@@ -126,8 +126,16 @@ func TestRefusalsNameTheCause(t *testing.T) {
 			t.Errorf("%.40q: %v, want %q", content, err, words)
 		}
 	}
-	if _, err := NewReader(strings.NewReader(cleanFile), Options{MaxLines: 2}); err == nil || !strings.Contains(err.Error(), "more than 2 lines") {
-		t.Errorf("limit of lines: %v", err)
+}
+
+func TestHasMoreLines(t *testing.T) {
+	for _, text := range []string{"a\nb\nc\n", "a\r\nb\r\nc", "a\r\rc\r"} {
+		if !HasMoreLines(strings.NewReader(text), 2) {
+			t.Errorf("%q has no more than 2 lines", text)
+		}
+		if HasMoreLines(strings.NewReader(text), 3) {
+			t.Errorf("%q has more than 3 lines", text)
+		}
 	}
 }
 

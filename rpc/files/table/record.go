@@ -139,15 +139,25 @@ type line struct {
 type lineReader struct {
 	in        *bufio.Scanner // if nil, only the lines in lookahead are read
 	n         int            // number of lines read from in
-	limit     int            // maximum number of lines; 0 means no limit
 	lookahead []line         // lines to return before reading from in
 }
 
-func newLineReader(in io.Reader, limit int) *lineReader {
+func newLineReader(in io.Reader) *lineReader {
 	s := bufio.NewScanner(in)
 	s.Buffer(make([]byte, sniffBytes), MaxLineBytes+len("\r\n"))
 	s.Split(scanLine)
-	return &lineReader{in: s, limit: limit}
+	return &lineReader{in: s}
+}
+
+// HasMoreLines reports whether decoded text has more lines than limit. It parses no cells, and leaves errors to a [Reader].
+func HasMoreLines(text io.Reader, limit int) bool {
+	lines := newLineReader(text).in
+	for range limit + 1 {
+		if !lines.Scan() {
+			return false
+		}
+	}
+	return true
 }
 
 // scanLine is a bufio.SplitFunc whose tokens include their terminator.
@@ -185,9 +195,7 @@ func (r *lineReader) next() (line, error) {
 	case !more:
 		return line{}, io.EOF
 	}
-	if r.n++; r.limit > 0 && r.n > r.limit {
-		return line{}, fmt.Errorf("it has more than %d lines; split it", r.limit)
-	}
+	r.n++
 	text := bytes.TrimRight(r.in.Bytes(), "\r\n")
 	return line{r.n, strings.TrimPrefix(string(text), "\ufeff"), len(text) == len(r.in.Bytes())}, nil
 }

@@ -135,7 +135,8 @@ func TestStatementWithAnUnmappedColumn(t *testing.T) {
 	}{
 		{"Kind", "45.00,authorization;45.00,capture", true},
 		{"Type", "45.00,SALE;2.69,FEE", true},
-		{"Status", "45.00,authorized;45.00,captured", true},
+		{"Type", "45.00,SALE;-2.69,FEE", true},
+		{"Status", "45.00,approved;45.00,captured", true},
 		{"Status", "45.00,captured;45.00,settled", true},
 		{"Record type", "45.00,T0006;2.69,T0100", true},
 		{"Kind", "45.00,authorization;45.00,capture;-10.00,refund", true},
@@ -180,4 +181,30 @@ func TestStatementWithAnUnmappedColumn(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestStatementWithAnUnknownStatus(t *testing.T) {
+	t.Parallel()
+	const load = "statement import <id,amount,day,Status|p-1,50.00,TODAY,Pending> --channel psp --currency EUR" +
+		" --column payment=id --column amount=amount --column date=day"
+
+	runStories(t, map[string]string{"pending": inputUnknown + load + ` => "Pending" (1) & --booked & --column status="Status" & nothing was booked
+` + load + ` --column status=Status => "bookings":0 & "unclear_entries":1
+` + load + " --booked Pending" + inputSettled})
+}
+
+func TestStatementIsRefusedBeforeItsBookings(t *testing.T) {
+	t.Parallel()
+	const (
+		flags   = " --channel psp --currency EUR --column payment=id --column amount=amount --column date=day"
+		load    = "statement import <id,amount,day|p-1,50.00,TODAY>" + flags
+		tooLong = "statement import <id,amount,day|p-0,1.00,2020-01-01|p-1,50.00,TODAY>" + flags
+		refused = " => up to 400 days & nothing was booked\n"
+	)
+
+	runStories(t, map[string]string{"period": inputUnknown +
+		tooLong + " --dry-run" + refused +
+		tooLong + refused +
+		load + " --to 2020-01-01 --dry-run" + refused +
+		load + inputSettled})
 }

@@ -2,6 +2,7 @@ package importcmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -14,30 +15,34 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/ingest"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/payment"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 type statementImport struct {
-	File        string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
-	Channel     string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
-	Layout      string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, paypal-settlement, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
-	Column      map[string]string `help:"Map a field to a column heading. Fields: payment, order, refund, reference, amount (or credit and debit), currency, date, type, status, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
-	Paid        []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
-	Returned    []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
-	Ignore      []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
-	DateOrder   string            `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
-	MinorUnits  bool              `help:"Amounts are in minor units: 1250 for 12.50."`
-	formatFlags `embed:""`
-	From        time.Time `help:"First day that the statement covers (default: from its header or its first booking)." type:"day" placeholder:"2026-03-01"`
-	To          time.Time `help:"Last day that the statement covers." type:"day" placeholder:"2026-03-31"`
-	DryRun      bool      `help:"Show the result without writing anything."`
+	File         string            `arg:"" help:"ISO 20022 camt.053 or CSV file, optionally gzip- or zip-compressed, or - for standard input."`
+	Channel      string            `help:"Channel that issued the statement." required:"" placeholder:"NAME"`
+	Layout       string            `help:"Columns and row types of a CSV file: adyen, alipay, paypal, paypal-settlement, stripe, wechat, or the path of a layout file (default: none, which recognizes these by their header)." default:"none" placeholder:"LAYOUT"`
+	Column       map[string]string `help:"Map a field to a column heading. Fields: payment, order, refund, reference, amount (or credit and debit), currency, date, type, status, side, original_amount, original_currency." placeholder:"payment=NAME" mapsep:"none"`
+	Paid         []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
+	Returned     []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
+	Ignore       []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
+	Booked       []string          `help:"Values of the status column for rows whose money has moved." placeholder:"STATUS"`
+	IgnoreColumn []string          `help:"This column holds neither the types nor the statuses of the rows; repeatable." placeholder:"NAME" sep:"none"`
+	DateOrder    string            `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
+	MinorUnits   bool              `help:"Amounts are in minor units: 1250 for 12.50."`
+	formatFlags  `embed:""`
+	From         time.Time `help:"First day that the statement covers (default: from its header or its first booking)." type:"day" placeholder:"2026-03-01"`
+	To           time.Time `help:"Last day that the statement covers." type:"day" placeholder:"2026-03-31"`
+	DryRun       bool      `help:"Show the result without writing anything."`
 }
 
 func (statementImport) Help() string {
 	return `The whole file is validated first. Nothing is booked if it is truncated or contains an
 ambiguous amount. Each row is booked or counted according to its type, and an unknown type
-stops the import. Importing the same or an overlapping file again has no further effect.
+or status stops the import, also in a column that no flag maps. A statement covers at most
+400 days. Importing the same or an overlapping file again has no further effect.
 A row counts as settled if its order did not know of it and yet needs no case.
 
 A booking settles a payment whose outcome was unknown. A booking that contradicts its
@@ -124,6 +129,7 @@ func (p *statementImport) layout(name string) (l ingest.Layout, err error) {
 	l.Paid, l.Returned = append(without(l.Paid, explicit), p.Paid...), append(without(l.Returned, explicit), p.Returned...)
 	l.Columns, l.DateOrder = withColumns(l.Columns, p.Column), cmp.Or(p.DateOrder, l.DateOrder)
 	l.MinorUnits = l.MinorUnits || p.MinorUnits
+	l.Booked, l.IgnoredColumns = p.Booked, p.IgnoreColumn
 	p.override(&l.Dialect, &l.Currency, &l.DecimalComma)
 	if len(explicit) > 0 && len(l.Columns) > 0 && l.Columns["type"] == "" {
 		return l, cli.Usagef("--paid, --returned and --ignore refer to values of the type column; specify it with --column type=NAME")
@@ -162,6 +168,9 @@ func (p *statementImport) Run(c *cli.Context) error {
 		noteRowErrors(c, err)
 		return notBooked(err)
 	}
+	if err := p.checkRecord(fileSum); err != nil {
+		return notBooked(err)
+	}
 	c.NoteColumns(fileSum.Columns, p.DryRun)
 
 	s, err := c.Dial()
@@ -188,6 +197,32 @@ func (p *statementImport) Run(c *cli.Context) error {
 		}
 	}
 	return p.report(c, sum)
+}
+
+// name returns the name under which the statement is listed.
+func (p *statementImport) name() string {
+	return ledger.Truncate(filepath.Base(p.File), ledger.MaxIDBytes)
+}
+
+// checkRecord rejects a statement that closeStatement could not record after its bookings.
+func (p *statementImport) checkRecord(fileSum *ingest.StatementSum) error {
+	const tenant = "default" // any valid name will do
+	record := payment.Statement{Tenant: tenant, Channel: p.Channel, ID: fileSum.ID, Name: p.name()}
+
+	hasPeriod := !fileSum.From.IsZero() && !fileSum.To.IsZero()
+	if hasPeriod {
+		record.From, record.To = payment.Day(fileSum.From), payment.Day(fileSum.To)
+	}
+
+	switch rej := record.Validate(); {
+	case rej == nil:
+		return nil
+	case rej.Field == "to_date":
+		return fmt.Errorf("it runs from %s to %s (allowed: an end up to %d days after the start); split the file, or correct its dates, --from or --to",
+			record.From.Format(time.DateOnly), record.To.Format(time.DateOnly), payment.MaxDays)
+	default:
+		return errors.New(rej.Reason())
+	}
 }
 
 // complete reports whether every entry of the statement was booked. If not, the import cannot show that a payment is
@@ -253,7 +288,7 @@ func (s *statementSummary) trimProblems() {
 // sum.
 func (p *statementImport) closeStatement(c *cli.Context, s *cli.Server, fileSum *ingest.StatementSum, sum *statementSummary) error {
 	st := &cofferv1.Statement{
-		Channel: p.Channel, StatementId: fileSum.ID, Name: ledger.Truncate(filepath.Base(p.File), ledger.MaxIDBytes), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
+		Channel: p.Channel, StatementId: fileSum.ID, Name: p.name(), FromDate: fileSum.From.Format(time.DateOnly), ToDate: fileSum.To.Format(time.DateOnly),
 		Bookings: uint32(sum.Bookings), Unknown: uint32(sum.Unknown),
 	}
 	for currency, minor := range sum.unknown {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -60,7 +59,7 @@ func (l *Layout) check() error {
 }
 
 func (l *Layout) options() table.Options {
-	opt := table.Options{BareQuotes: true, MaxLines: maxLines, SkipRows: l.skipRows}
+	opt := table.Options{BareQuotes: true, SkipRows: l.skipRows}
 	// A data row has a date. The minimum length rules out summary rows, which may have a row count in that column.
 	opt.IsData = func(r *table.Row) bool {
 		return len(r.Get("date")) >= len("4.3.26") && strings.ContainsFunc(r.Get("date"), unicode.IsDigit)
@@ -89,7 +88,7 @@ type bookingRows struct {
 	sum             *StatementSum
 	types, statuses map[string]rowClass
 	purchaseTypes   map[string]rowClass
-	statusColumns   []statusColumn
+	statusColumns   []*statusColumn
 	unknown         map[string]valueCounts // unrecognized values, by column
 	shortest        map[string]int         // length of the shortest id or decimal part so far, by column
 	skippedDays     period                 // period spanned by skipped rows
@@ -109,6 +108,9 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 		statuses: classify[rowClass](l.statuses.Booked, nil, nil, l.statuses.Review, l.statuses.Ignored),
 	}
 	r.purchaseTypes = classify[rowClass](l.purchases.Paid, l.purchases.Returned)
+	if len(r.statuses) > 0 {
+		maps.Copy(r.statuses, classify[rowClass](l.Booked))
+	}
 	r.statusColumns = r.findStatusColumns()
 	unread, unmapped := r.findUnreadColumns(), r.findUnmappedColumns()
 	err = eachRow(t, validating, func(row *table.Row) error {
@@ -129,7 +131,7 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 			r.skip(row, "zero amount")
 			return nil
 		}
-		unread.add(row, b.Returned)
+		unread.add(row, b)
 		unmapped.add(row, b, validating)
 		return emit(b)
 	})
@@ -139,18 +141,16 @@ func readColumns(text io.Reader, l *Layout, formats *valueFormats, validating bo
 	case len(r.unknown["type"]) > 0:
 		return fmt.Errorf("it has rows of unknown types: %v; classify them with --paid, --returned or --ignore, or in a layout file", r.unknown["type"])
 	case len(r.unknown["status"]) > 0:
-		return fmt.Errorf("it has rows of unknown statuses: %v; list them under statuses in a layout file", r.unknown["status"])
+		return fmt.Errorf("it has rows of unknown statuses: %v; name those whose money has moved with --booked, or list them under statuses in a layout file", r.unknown["status"])
 	}
 	maps.Copy(sum.Skipped, t.Skipped)
-	sum.Warnings = slices.Concat(t.Warnings(), r.judgeStatusColumns(), unread.warnings())
+	sum.Warnings = t.Warnings()
+	statusErr := r.judgeStatusColumns()
 	r.judgeUnmappedColumns(unmapped)
 	if sum.Bookings == 0 {
 		sum.extendPeriod(r.skippedDays.from, r.skippedDays.to)
 	}
-	if err != nil {
-		return err
-	}
-	return unread.check()
+	return cmp.Or(err, statusErr, r.checkUnreadColumns(unread))
 }
 
 // maxProblems is the number of bad rows after which the validation of a file stops.

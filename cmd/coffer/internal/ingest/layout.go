@@ -52,6 +52,10 @@ type Layout struct {
 	// Ignored and Review list types that are counted but not booked. A Review row that names a payment is reported
 	// for manual review. A type that is in none of the lists is an error.
 	Ignored, Review []string
+	// Booked lists further statuses of rows whose money has moved.
+	Booked []string
+	// IgnoredColumns lists the headings of columns that hold neither types nor statuses, whatever they look like.
+	IgnoredColumns []string
 	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool
 	// Currency is the default for rows without a currency.

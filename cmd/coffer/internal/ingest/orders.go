@@ -88,7 +88,7 @@ var orderColumns = [...][2]string{
 
 // open reads the header.
 func (f *Orders) open(in io.Reader) (*table.Reader, error) {
-	opt := table.Options{BareQuotes: true, MaxLines: maxLines, IsData: func(r *table.Row) bool { return r.Get("order") != "" && r.Get("state") != "" }}
+	opt := table.Options{BareQuotes: true, IsData: func(r *table.Row) bool { return r.Get("order") != "" && r.Get("state") != "" }}
 	var keys []string
 	for i, c := range orderColumns {
 		column := table.Column{Key: c[0], Names: []string{c[1]}, Optional: i >= 2}
@@ -118,6 +118,10 @@ func (f *Orders) open(in io.Reader) (*table.Reader, error) {
 // are also written to the progress writer.
 func (f *Orders) Read(progress io.Writer, visit func(*cofferv1.OrderLine) error) (*OrdersSum, error) {
 	if f.numbers == nil || visit == nil {
+		if err := checkLength(f.Path, f.Dialect); err != nil {
+			return nil, err
+		}
+
 		numbers := table.NewNumbers(f.DecimalComma, f.DecimalPoint)
 		none := func(*cofferv1.OrderLine) error { return nil }
 		sum, err := f.read(progress, &numbers, none)

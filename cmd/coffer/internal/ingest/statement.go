@@ -20,9 +20,6 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
-// maxLines bounds memory use by limiting the lines of a statement or order file, and the bookings of a statement.
-const maxLines = 10_000_000
-
 // Statement reads a payment channel's statement in ISO 20022 camt.053 or CSV format, optionally in a gzip or zip file.
 // The whole file is validated before the first booking is emitted, so an invalid file books nothing. The file is
 // therefore read more than once, and cannot be a pipe.
@@ -48,7 +45,7 @@ type StatementSum struct {
 	Bookings, Ignored int
 	// Skipped counts the ignored rows by type, as well as title, comment and summary rows.
 	Skipped map[string]int
-	// Warnings describes unknown statuses, unmapped types, and the hidden rows and the rounded amounts of a workbook.
+	// Warnings describes the doubt, and the hidden rows and the rounded amounts of a workbook.
 	Warnings []string
 	// Doubt is nil unless the first check of the file has found rows that may not be payments.
 	Doubt *Doubt
@@ -112,6 +109,9 @@ func (f *Statement) Each(visit func(Booking) error) (err error) {
 func (f *Statement) Check(progress io.Writer, payments map[uint64]uint32) (*StatementSum, error) {
 	dates, err := table.NewDates(f.Layout.DateOrder)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkLength(f.Path, f.Layout.Dialect); err != nil {
 		return nil, err
 	}
 	f.valueFormats, f.unclear = valueFormats{table.NewNumbers(f.Layout.DecimalComma, f.Layout.DecimalPoint), dates, map[int]bool{}}, nil
@@ -205,14 +205,13 @@ func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*Statem
 
 // parse parses the whole input as XML or as a table.
 func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booking) error) (err error) {
-	head, _ := text.Peek(4 << 10) // a read error is reported later, by the parser
-	start := bytes.TrimSpace(head)
-	if bytes.HasPrefix(start, []byte("<")) {
+	head := headOf(text)
+	if isXML(head) {
 		f.unclear, err = readCAMT(text, f.unclear, sum, emit)
 		return err
 	}
 	if err := f.Layout.check(); err != nil {
-		if len(start) == 0 {
+		if len(bytes.TrimSpace(head)) == 0 {
 			return table.ErrEmpty
 		}
 		if other := table.Identify(string(head)); other != nil {
@@ -222,6 +221,13 @@ func (f *Statement) parse(text *bufio.Reader, sum *StatementSum, emit func(booki
 	}
 	return readColumns(text, &f.Layout, &f.valueFormats, !f.checked, sum, emit)
 }
+
+func headOf(text *bufio.Reader) []byte {
+	head, _ := text.Peek(4 << 10) // a read error is reported later, by the parser
+	return head
+}
+
+func isXML(head []byte) bool { return bytes.HasPrefix(bytes.TrimSpace(head), []byte("<")) }
 
 // add adds a booking to the totals, assigns its occurrence number and passes it to visit. The occurrences map counts
 // the identical bookings so far, by hash.

@@ -36,20 +36,21 @@ type statusColumn struct {
 	named bool
 	// failed has the codes that built-in layouts ignore under this heading, such as PayPal's D.
 	failed []string
-	// unknown counts the statuses that were booked without being understood.
+	// unknown counts the values that say neither that the money has moved nor that it has not.
 	unknown valueCounts
-	survey  *statusSurvey
+	// hasStatus is set once a value has shown that the column holds no places.
+	hasStatus bool
 }
 
 // findStatusColumns returns the columns to judge by their words, and marks them as read in the mapping.
-func (r *bookingRows) findStatusColumns() (columns []statusColumn) {
+func (r *bookingRows) findStatusColumns() (columns []*statusColumn) {
 	named := r.table.Has("status")
 	if named && len(r.statuses) > 0 {
 		return nil
 	}
 
 	for i, h := range r.sum.Columns {
-		isStatus := h.Key == "" && statusHeading.MatchString(table.Fold(h.Name))
+		isStatus := r.isUnmapped(h) && statusHeading.MatchString(table.Fold(h.Name))
 		if named {
 			isStatus = i == r.table.Index("status")
 		}
@@ -57,7 +58,7 @@ func (r *bookingRows) findStatusColumns() (columns []statusColumn) {
 			continue
 		}
 
-		column := statusColumn{position: i, heading: h.Name, named: named, unknown: valueCounts{}, survey: &statusSurvey{}}
+		column := &statusColumn{position: i, heading: h.Name, named: named, unknown: valueCounts{}}
 		for _, l := range Layouts {
 			if table.Fold(l.Columns["status"]) == table.Fold(h.Name) {
 				column.failed = append(column.failed, l.statuses.Ignored...)
@@ -77,7 +78,7 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 	}
 
 	for _, column := range r.statusColumns {
-		column.survey.add(table.Fold(row.Cells[column.position]))
+		column.hasStatus = column.hasStatus || namesStatus(table.Fold(row.Cells[column.position]))
 	}
 
 	for _, column := range r.statusColumns {
@@ -85,7 +86,7 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 		status := table.Fold(value)
 
 		switch {
-		case bookedStatus.MatchString(status):
+		case bookedStatus.MatchString(status), table.Among(value, r.Booked):
 		case !isDebit && aboutReturn.MatchString(table.Fold(column.heading)+status):
 			// A payment stays paid if its refund fails.
 		case failedStatus.MatchString(status), table.Among(value, column.failed), status == "no" && !r.booksNo[column.position]:
@@ -95,7 +96,6 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 			r.review(row, statusLabel(row, value))
 			return false
 		default:
-			// Even "pending" may be paid: Stripe says so of money that cannot be paid out yet.
 			column.unknown.add(value)
 		}
 	}
@@ -107,24 +107,19 @@ func statusLabel(row *table.Row, status string) string {
 	return strings.TrimSpace(row.Get("type") + " (" + status + ")")
 }
 
-// judgeStatusColumns decides, after the last row, which columns hold statuses.
-func (r *bookingRows) judgeStatusColumns() (warnings []string) {
+// judgeStatusColumns decides, after the last row, which columns hold statuses, and rejects the unknown ones. Even "pending"
+// has two meanings: a bank has not got the money yet, whereas Stripe has, but cannot pay it out yet.
+func (r *bookingRows) judgeStatusColumns() (err error) {
 	for _, column := range r.statusColumns {
-		if column.named {
-			continue
-		}
+		holdsPlaces := !column.named && !column.hasStatus && placeHeading.MatchString(table.Fold(column.heading))
 
-		heading := table.Fold(column.heading)
-		if !column.survey.failsWithNo(heading) {
-			r.booksNo[column.position] = true
-		}
-
-		if column.survey.holdsPlaces(heading) {
-			r.sum.Columns[column.position].Key = ""
-		} else if len(column.unknown) > 0 {
-			warnings = append(warnings, fmt.Sprintf("rows with unknown statuses are booked: %v; to leave them out, pass --column status=%q",
-				column.unknown, column.heading))
+		switch {
+		case holdsPlaces:
+			r.booksNo[column.position], r.sum.Columns[column.position].Key = true, ""
+		case len(column.unknown) > 0 && err == nil:
+			err = fmt.Errorf("column %q has unknown statuses: %v; name those whose money has moved with --booked, "+
+				"and pass --column status=%[1]q to leave the others out, or --ignore-column %[1]q if it holds no statuses", column.heading, column.unknown)
 		}
 	}
-	return warnings
+	return err
 }

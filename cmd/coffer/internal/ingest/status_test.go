@@ -54,10 +54,13 @@ func TestFailedRowIsNotBooked(t *testing.T) {
 		{"Status", "5.00,Canceled_Reversal", "booked"},
 		{"Result", "5.00,No error", "booked"},
 		{"CVC Status,Order Status,Note", "5.00,fail,cancelled,failed", "booked"},
-		{"Status", "5.00,pending", "booked with a warning"},
-		{"Status", "5.00,D", "booked with a warning"},
+
+		{"Status", "90.00,Pending", `column "Status" has unknown statuses: "Pending" (1)`},
+		{"Status", "-5.00,D", `column "Status" has unknown statuses: "D" (1)`},
+		{"Stato", "5.00,In attesa", `column "Stato" has unknown statuses: "In attesa" (1)`},
 	} {
-		if got := fate(t, "day,ref,cur,amount,"+c.headings+"\n2026-03-13,p1,EUR,"+c.cells, plain); got != c.want {
+		got, _, _ := strings.Cut(fate(t, "day,ref,cur,amount,"+c.headings+"\n2026-03-13,p1,EUR,"+c.cells, plain), ";")
+		if got != c.want {
 			t.Errorf("%s with %s: %s, want %s", c.headings, c.cells, got, c.want)
 		}
 	}
@@ -72,6 +75,8 @@ func TestStatusBesideALayout(t *testing.T) {
 	named.Columns["status"] = "Status"
 	listed := named
 	listed.statuses.Booked = list{"expired"}
+	stated, listedAndStated := stripe, listed
+	stated.Booked, listedAndStated.Booked = []string{"Pending"}, []string{"Pending"}
 
 	for _, c := range []struct {
 		layout    Layout
@@ -81,6 +86,10 @@ func TestStatusBesideALayout(t *testing.T) {
 		{stripe, "refund,-5.00,failed", "counted"},
 		{stripe, "refund_failure,5.00,failed", "booked"},
 		{stripe, "charge_failure,-5.00,failed", "booked"},
+		{stripe, "charge,5.00,pending", `column "Status" has unknown statuses: "pending" (1)`},
+		{stated, "charge,5.00,pending", "booked"},
+		{stated, "charge,5.00,failed", "counted"},
+		{listedAndStated, "charge,5.00,pending", "booked"},
 		{named, "charge,5.00,failed", "counted"},
 		{named, "charge,5.00,succeeded", "booked"},
 		{named, "charge,5.00,pending", "unclear"},
@@ -105,23 +114,30 @@ func TestColumnIsAStatusByItsValues(t *testing.T) {
 	for _, c := range []struct {
 		heading, rows string
 		booked        int64
-		warnings      int
+		unknown       string
 	}{
-		{"State", "1,NO", 100, 0},
-		{"State", "1,NO;2,CA;4,OK;8,", 1500, 0},
-		{"Stato", "1,NO;2,SI", 300, 0},
-		{"state_code", "1,OK;2,NO", 300, 0},
-		{"State", "1,NO;2,CA;4,failed", 300, 1},
-		{"State", "1,no;2,yes", 200, 0},
-		{"State", "1,paid;2,failed", 100, 0},
-		{"State", "1,pending", 100, 1},
-		{"Status", "1,NO;2,OK", 200, 0},
-		{"Status", "1,NO;2,SE;4,DK", 700, 1},
-		{"Success", "1,no;2,oui", 200, 1},
-		{"Payment state", "1,no", 0, 0},
+		{"State", "1,NO", 100, ""},
+		{"State", "1,NO;2,CA;4,OK;8,", 1500, ""},
+		{"Stato", "1,NO;2,SI", 300, ""},
+		{"state_code", "1,OK;2,NO", 300, ""},
+		{"State", "1,no;2,yes", 200, ""},
+		{"State", "1,paid;2,failed", 100, ""},
+		{"Status", "1,NO;2,OK", 200, ""},
+		{"Payment state", "1,no", 0, ""},
+
+		{"State", "1,NO;2,CA;4,failed", 0, "CA"},
+		{"State", "1,pending", 0, "pending"},
+		{"Status", "1,NO;2,SE;4,DK", 0, "SE"},
+		{"Success", "1,no;2,oui", 0, "oui"},
 	} {
 		t.Run(c.heading+" "+c.rows, func(t *testing.T) {
 			sum, _, err := read(t, statementWith(c.heading, c.rows), plain)
+			if c.unknown != "" {
+				if err == nil || !strings.Contains(err.Error(), `"`+c.unknown+`" (1)`) {
+					t.Errorf("the error is %v, want one that names %s", err, c.unknown)
+				}
+				return
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -129,8 +145,8 @@ func TestColumnIsAStatusByItsValues(t *testing.T) {
 			if got := sum.Came["EUR"]; got != c.booked {
 				t.Errorf("booked %d, want %d", got, c.booked)
 			}
-			if len(sum.Warnings) != c.warnings {
-				t.Errorf("warnings %q, want %d", sum.Warnings, c.warnings)
+			if len(sum.Warnings) != 0 {
+				t.Errorf("warnings %q, want none", sum.Warnings)
 			}
 		})
 	}

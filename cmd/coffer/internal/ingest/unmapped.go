@@ -2,15 +2,14 @@ package ingest
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
-// An authorization of 45.00 and its capture would count as 90.00 paid in, and a fee of 2.69 without a sign as another
-// payment. Providers have too many words for such rows, so this file only looks at whether the rows differ.
+// A capture of 45.00 and its settlement would count as 90.00 paid in, although each alone is a payment. This file only looks
+// at whether the rows of a payment differ.
 
 // Doubt is the finding that the incoming rows of a payment differ in an unmapped column of types or statuses. They may
 // be two captures, but may also be steps or fees of one.
@@ -41,7 +40,7 @@ type unmappedColumns []*unmappedColumn
 func (r *bookingRows) findUnmappedColumns() (columns unmappedColumns) {
 	for i, h := range r.sum.Columns {
 		isStatus := h.Key == "status" && !r.table.Has("status")
-		isType := h.Key == "" && !r.table.Has("type") && typeHeading.MatchString(table.Fold(h.Name))
+		isType := r.isUnmapped(h) && !r.table.Has("type") && typeHeading.MatchString(table.Fold(h.Name))
 		if isStatus || isType {
 			columns = append(columns, &unmappedColumn{
 				position: i, heading: h.Name, isStatus: isStatus,
@@ -108,24 +107,17 @@ func (c *unmappedColumn) compare(payment string, number uint16) {
 	}
 }
 
-// judgeUnmappedColumns sets the statement's doubt and adds its warnings, after those of the other checks.
+// judgeUnmappedColumns sets the statement's doubt, and adds a warning for the case that the ledger agrees with the rows.
 func (r *bookingRows) judgeUnmappedColumns(columns unmappedColumns) {
 	for _, c := range columns {
 		holdsPlaces := c.isStatus && r.sum.Columns[c.position].Key == ""
-		if holdsPlaces || len(c.values) < 2 {
+		if holdsPlaces || len(c.differing) == 0 {
 			continue
 		}
 
 		advice := r.howToMap(c)
-		if len(c.differing) > 0 {
-			r.sum.addDoubt(c.differing, c.example+"; "+advice)
-		}
-
-		isMentioned := slices.ContainsFunc(r.sum.Warnings, func(w string) bool { return strings.Contains(w, fmt.Sprintf("=%q", c.heading)) })
-		isRelevant := c.isStatus || len(c.differing) > 0 || isAboutRow(c.heading)
-		if isRelevant && !isMentioned {
-			r.sum.Warnings = append(r.sum.Warnings, fmt.Sprintf("column %q is not mapped, so rows with %s are booked alike; %s", c.heading, c.shownValues(), advice))
-		}
+		r.sum.addDoubt(c.differing, c.example+"; "+advice)
+		r.sum.Warnings = append(r.sum.Warnings, fmt.Sprintf("column %q is not mapped, so rows with %s are booked alike; %s", c.heading, c.shownValues(), advice))
 	}
 }
 
@@ -142,7 +134,7 @@ func (r *bookingRows) howToMap(c *unmappedColumn) string {
 	if r.table.Has("type") {
 		return fmt.Sprintf("pass --column status=%q, or classify its values under statuses in a layout file", c.heading)
 	}
-	return fmt.Sprintf("pass --column type=%q, and classify its values with --paid, --returned and --ignore, or in a layout file", c.heading)
+	return howToMapTypes(c.heading)
 }
 
 func (c *unmappedColumn) shownValues() string {
@@ -156,10 +148,4 @@ func (c *unmappedColumn) shownValues() string {
 		shown = append(shown, "…")
 	}
 	return strings.Join(shown, ", ")
-}
-
-// isAboutRow tells a heading such as "Transaction type" from one such as "Card type", whose values vary harmlessly.
-func isAboutRow(heading string) bool {
-	rest := typeHeading.ReplaceAllString(table.Fold(heading), "")
-	return statusHeading.MatchString(rest + "status")
 }
