@@ -14,17 +14,18 @@
  * Floods: if setCart or openSession throws OVERLOADED, keep the cart and its codes, tell the shopper that the shop is
  * busy, and call again after the error's `detail.retryAfterMs`.
  *
- * Slow payments: the holds are extended to 20 days for a bank debit or transfer, and past the end of a voucher such as
- * Pix or Boleto, but never beyond their max_lifetime. After a failed debit, they stay until the shopper pays or you
- * release the order.
+ * Slow payments: the holds are extended to 20 days for a bank debit, its microdeposits or a transfer, and past the end of
+ * a QR code or a voucher such as Pix or Boleto, but never beyond their max_lifetime. After a failed debit, they stay until
+ * the shopper pays or you release the order.
  *
  * Captures: capture before you ship, because an expired authorization returns the gift cards. What a partial capture
  * leaves out is a payout, so return the missing goods, and capture `owedMinor` less.
  *
  * Refunds: every refund is a payout, so a refund without a return or an overpayment leaves the order underpaid. A
  * failed refund is owed again, and goes to `review`. Give store credit or finish an exchange before payOut, which calls
- * `review` if the order is disputed, overpaid or not captured. Stripe may repeat an error for 24 hours. A lost dispute
- * is a reversal that keeps gift cards spent. payOut also calls `review` if a refund was undone in Coffer, but not at Stripe.
+ * `review` if the order is disputed, overpaid or not captured, or if Stripe refuses the refund, as it does for a Boleto.
+ * Stripe may repeat an error for 24 hours. A lost dispute is a reversal that keeps gift cards spent. payOut also calls
+ * `review` if a refund was undone in Coffer, but not at Stripe.
  *
  * An order that was paid without priced lines cannot be edited or paid out, and its refunds count as reversals. A
  * refund with the metadata `coffer_lines` or `coffer_uncaptured` goes to `review` until you call RefundOrder with its
@@ -39,7 +40,8 @@ import { type BenefitState, type Coffer, CofferError, type OrderDetails, type Pl
 import type Stripe from "stripe";
 
 import {
-  atFullPrice, type Bill, type Cart, type Carts, comparedWith, fullPrice, holdCart, type Offer, type Price, priceCart, type Purchase, type Shown, type View,
+  atFullPrice, type Bill, type Cart, type Carts, checkCurrency, comparedWith, fullPrice, holdCart, type Offer, type Price, priceCart, type Purchase,
+  type Shown, type View,
 } from "./cart.js";
 import { metadataOf, type Payment, purchaseOf, readPayment, type Repayment, unpaid, type Wait, waitOf } from "./intent.js";
 
@@ -103,6 +105,8 @@ export class StripeCheckout {
 
   /** Says what an intent pays. Call it yourself only for an edit of a paid order, which you have held with HoldOrder. */
   async setBill(intentId: string, bill: Bill): Promise<void> {
+    checkCurrency(bill.currency);
+
     // In one update, so that no payment has one cart's amount and another's revision.
     await this.stripe.paymentIntents.update(intentId, { amount: bill.dueMinor, currency: bill.currency.toLowerCase(), metadata: metadataOf(bill) });
   }
@@ -173,6 +177,7 @@ export class StripeCheckout {
    */
   async payOut(orderId: string): Promise<void> {
     let lastId = "";
+    let refused: { refund: object; message: string } | undefined;
     for (;;) {
       const payments = await this.paymentsOf(orderId);
       const obstacle = await this.book(payments);
@@ -203,7 +208,17 @@ export class StripeCheckout {
       const idempotencyKey = `${orderId}:payout-${payouts.length}`;
       const amount = Math.min(owedMinor, source.standingMinor!);
       const refund = { payment_intent: source.paymentId, amount, metadata: { coffer_payout: idempotencyKey } };
-      lastId = (await this.stripe.refunds.create(refund, { idempotencyKey })).id;
+      if (refused && isDeepStrictEqual(refund, refused.refund)) {
+        await this.shop.review(orderId, `cannot pay out: Stripe refuses to refund ${amount} of ${source.paymentId}: ${refused.message}`);
+        return this.settleOrder(orderId);
+      }
+
+      try {
+        lastId = (await this.stripe.refunds.create(refund, { idempotencyKey })).id;
+      } catch (error) {
+        // A refund in the dashboard may have come first, so the staff hear of a refusal only if the same is still owed.
+        refused = { refund, message: refusalNote(error) };
+      }
     }
   }
 
@@ -431,8 +446,8 @@ export class StripeCheckout {
     if (!allowed.includes(intent.status)) {
       throw new Error(`the cart cannot change, because payment ${intentId} has the status ${intent.status}`);
     }
-    if (waitOf(intent)) {
-      throw new Error(`the cart cannot change, because the shopper can still pay the voucher or transfer of ${intentId}`);
+    if (waitOf(intent)?.fixesCart) {
+      throw new Error(`the cart cannot change, because the shopper can still pay the voucher, debit or transfer of ${intentId}`);
     }
   }
 
@@ -468,6 +483,15 @@ function rejectionNote(error: unknown): string {
     throw error;
   }
   return error.message;
+}
+
+/** Returns the message of an error that Stripe would repeat. Throws any other, such as an outage or a rate limit. */
+function refusalNote(error: unknown): string {
+  const { type, message } = error as Stripe.errors.StripeError;
+  if (!["StripeInvalidRequestError", "StripeCardError", "StripePermissionError"].includes(type)) {
+    throw error;
+  }
+  return message;
 }
 
 /** Returns the longest extension that a TTL_TOO_LONG allows, as in "0s to 167h59m58s", less a minute for the next call. */

@@ -31,6 +31,8 @@ export interface Wait {
   seconds: number;
   /** Your staff are told if the holds cannot last this long. */
   leastSeconds: number;
+  /** Set if the cart must not change meanwhile. */
+  fixesCart: boolean;
 }
 
 const day = 86_400;
@@ -38,22 +40,43 @@ const day = 86_400;
 /** A bank reports a paid slip on its next business day. A QR code is paid at once, so only its webhook takes time. */
 const marginSeconds = { slip: 4 * day, code: 10 * 60 };
 
-/** Returns undefined unless the intent awaits a bank debit, a bank transfer, or a voucher such as Pix or Boleto. */
+/** How long a QR code counts as payable if Stripe does not state its end, as for PayNow, PromptPay and WeChat Pay. */
+const scanSeconds = 6 * 3600;
+
+/** Returns undefined unless the intent awaits a bank debit, a bank transfer, a voucher such as Pix or Boleto, or a QR code. */
 export function waitOf(intent: Stripe.PaymentIntent): Wait | undefined {
   const action = intent.status === "requires_action" ? intent.next_action : undefined;
-  if (intent.status === "processing" || action?.display_bank_transfer_instructions) {
-    return { id: chargeOf(intent)?.id ?? intent.id, seconds: 20 * day, leastSeconds: 6 * day };
+  const awaitsBank = intent.status === "processing" || action?.verify_with_microdeposits || action?.display_bank_transfer_instructions;
+  if (awaitsBank) {
+    return { id: chargeOf(intent)?.id ?? intent.id, seconds: 20 * day, leastSeconds: 6 * day, fixesCart: true };
   }
 
   const slip = action?.boleto_display_details ?? action?.konbini_display_details ?? action?.multibanco_display_details;
-  const code = action?.pix_display_qr_code;
-  const end = (slip ?? code)?.expires_at ?? action?.oxxo_display_details?.expires_after;
-  if (!end) {
-    return undefined;
+  const slipEnd = slip?.expires_at ?? action?.oxxo_display_details?.expires_after;
+  if (slipEnd) {
+    return waitUntil(intent, slipEnd, marginSeconds.slip);
   }
 
+  const pixEnd = action?.pix_display_qr_code?.expires_at;
+  if (pixEnd) {
+    return waitUntil(intent, pixEnd, marginSeconds.code);
+  }
+
+  // Other codes belong to the payment form, which the shopper may close to change the cart.
+  const app = action?.upi_handle_redirect_or_display_qr_code ?? action?.cashapp_handle_redirect_or_display_qr_code;
+  const scanEnd = app?.qr_code.expires_at ?? action?.klarna_display_qr_code?.expires_at;
+  if (scanEnd) {
+    return { ...waitUntil(intent, scanEnd, marginSeconds.code), fixesCart: false };
+  }
+  if (action?.type.endsWith("_qr_code")) {
+    return { id: `${intent.id}:scan-${intent.metadata.coffer_revision}`, seconds: scanSeconds, leastSeconds: marginSeconds.code, fixesCart: false };
+  }
+  return undefined;
+}
+
+function waitUntil({ id }: Stripe.PaymentIntent, end: number, margin: number): Wait {
   const leastSeconds = Math.max(0, end - Math.floor(Date.now() / 1000));
-  return { id: `${intent.id}:${end}`, seconds: leastSeconds + (code ? marginSeconds.code : marginSeconds.slip), leastSeconds };
+  return { id: `${id}:${end}`, seconds: leastSeconds + margin, leastSeconds, fixesCart: true };
 }
 
 /** An empty value makes Stripe delete the key that an earlier offer has set. */

@@ -123,6 +123,41 @@ test("a refund that fails at once stays owed, and the staff hear of it", async (
   assert.deepEqual([...p.reviews], ["re_failing_0 has not reached the customer"]);
 });
 
+for (const [status, type] of [[400, "invalid_request_error"], [402, "card_error"], [403, "invalid_request_error"]] as const) {
+  test(`a refund that Stripe refuses with ${status} goes to the staff, who pay by transfer`, async () => {
+    const p = await owing(`refused-${status}`);
+    p.refundError = { status, type, message: "this payment cannot be refunded" };
+    await p.payOut();
+    await assertRefunds(p, [], 700);
+    assert.deepEqual([...p.reviews], [`cannot pay out: Stripe refuses to refund 700 of ${p.intent.id}: this payment cannot be refunded`]);
+
+    p.reviews.clear();
+    await dev.coffer.orders.refundOrder({ orderId: p.id, refundId: "transfer-1", paymentId: p.intent.id, paymentAmountMinor: 700 });
+    await p.payOut();
+    await assertRefunds(p, []);
+    assert.deepEqual([...p.reviews], []);
+    assert.equal(p.decision?.action, "ship");
+  });
+}
+
+for (const [status, type] of [[429, "invalid_request_error"], [409, "idempotency_error"], [500, "api_error"]] as const) {
+  test(`a refund that gets ${status} is left to the next attempt`, async () => {
+    const p = await owing(`passing-${status}`);
+    p.refundError = { status, type, message: "try again" };
+    await assert.rejects(p.payOut(), /try again/);
+    assert.deepEqual([...p.reviews], []);
+  });
+}
+
+test("a refusal needs no staff if the dashboard has refunded the order first", async () => {
+  const p = await owing("too-late");
+  await p.takeBack(2, "return-2");
+  p.beforeRefund = () => void p.refund(2100);
+  await p.payOut();
+  await assertRefunds(p, [2100]);
+  assert.deepEqual([...p.reviews], []);
+});
+
 test("a dispute delays the refund until it is won", async () => {
   const p = await owing("disputed");
   p.dispute();

@@ -77,3 +77,24 @@ test("a gift card does not replace a lost discount unasked", async () => {
   assert.equal(offer.dueMinor, 0);
   assert.equal(offer.next, "confirm");
 });
+
+for (const currency of ["ISK", "UGX", "MGA", "KWD"]) {
+  test(`a cart in ${currency} is refused before it reaches Stripe`, async () => {
+    const p = await start(`in-${currency}`);
+    const cart = { ...(await p.cartOf(coat)), currency };
+    const refusal = new RegExp(`cannot charge ${currency}`);
+
+    await assert.rejects(p.checkout.priceCart(cart), refusal);
+    await assert.rejects(p.checkout.setCart(p.intent.id, cart), refusal);
+    await assert.rejects(p.checkout.openSession(undefined, cart, {}), refusal);
+    await assert.rejects(p.checkout.setBill(p.intent.id, { orderId: p.id, currency, revision: 1, dueMinor: 10_000 }), refusal);
+    assert.equal(p.intent.amount, 0);
+    assert.equal(p.sessions.size, 0);
+  });
+}
+
+test("a cart in yen is charged as it is", async () => {
+  const p = await start("in-JPY");
+  await p.checkout.setCart(p.intent.id, { ...(await p.cartOf(coat)), currency: "JPY" });
+  assert.equal(p.intent.amount, 10_000);
+});

@@ -62,6 +62,8 @@ export class Purchase {
   beforeRefund?: () => void | Promise<void>;
   /** The first status of the refunds that the handler makes. */
   refundStatus = "succeeded";
+  /** Stripe's answer to each request for a refund, instead of a refund. */
+  refundError?: { status: number; type: string; message: string };
 
   readonly refunds: Refund[] = [];
   readonly idempotencyKeys = new Map<string, { request: string; response: Response }>();
@@ -91,7 +93,7 @@ export class Purchase {
 
     this.checkout = new StripeCheckout(coffer, new Stripe("sk_test_offline", { host: "127.0.0.1", httpClient, telemetry: false }), {
       webhookSecret: secret,
-      minimumMinor: { USD: 50, BRL: 50 },
+      minimumMinor: { USD: 50, BRL: 50, JPY: 50, ISK: 50, UGX: 50, MGA: 50, KWD: 50 },
       saveLines: async (_, revision, lines) => void this.carts.set(revision, lines),
       saveHold: async (hold) => {
         this.lastHold = hold;
@@ -122,7 +124,7 @@ export class Purchase {
     }
 
     const intent = this.intents.get(id)!;
-    if ((action || fields.has("amount")) && intent.status !== open) {
+    if ((action || fields.has("amount")) && ![open, "requires_action"].includes(intent.status)) {
       return refuse("payment_intent_unexpected_state");
     }
     if (fields.has("amount") && Number(fields.get("amount")) < 50) {
@@ -147,10 +149,15 @@ export class Purchase {
 
     const first = this.idempotencyKeys.get(key) ?? { request: String(fields), response: this.createRefund(fields) };
     this.idempotencyKeys.set(key, first);
-    return first.request === String(fields) ? first.response.clone() : refuse("the key was used with other parameters");
+    return first.request === String(fields) ? first.response.clone() : refuse("the key was used with other parameters", "idempotency_error");
   }
 
   private createRefund(fields: URLSearchParams): Response {
+    if (this.refundError) {
+      const { message, type, status } = this.refundError;
+      return refuse(message, type, status);
+    }
+
     const intent = this.intents.get(fields.get("payment_intent")!)!;
     const amount = Number(fields.get("amount"));
     if (amount < 1 || amount > intent.amount_received - intent.latest_charge.amount_refunded) {
@@ -410,8 +417,8 @@ function socks(quantity: number): CartLineInput[] {
   return [{ lineId: "socks", quantity, priceMinor: 1000 * quantity }];
 }
 
-function refuse(message: string): Response {
-  return Response.json({ error: { type: "invalid_request_error", message } }, { status: 400 });
+function refuse(message: string, type = "invalid_request_error", status = 400): Response {
+  return Response.json({ error: { type, message } }, { status, headers: { "Stripe-Should-Retry": "false" } });
 }
 
 /** Returns the form's fields that are named like parent[key], by key. */

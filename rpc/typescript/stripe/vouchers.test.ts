@@ -50,6 +50,10 @@ for (const [action, details, paidAfter] of [
   ["konbini_display_details", { expires_at: inHours(48) }, 47n],
   ["multibanco_display_details", { expires_at: inHours(48) }, 47n],
   ["display_bank_transfer_instructions", {}, 120n],
+  ["verify_with_microdeposits", { arrival_date: inHours(48) }, 120n],
+  ["upi_handle_redirect_or_display_qr_code", { qr_code: { expires_at: inHours(2) } }, 1n],
+  ["paynow_display_qr_code", {}, 1n],
+  ["wechat_pay_display_qr_code", {}, 5n],
 ] as const) {
   test(`the holds wait for ${action}`, async () => {
     const p = await awaiting(action, action, details);
@@ -104,6 +108,12 @@ test("the cart cannot change until its voucher has expired", async () => {
   await p.expect({ held: 3 });
 
   p.payment("payment_failed", "requires_payment_method");
+  await p.cart(1);
+  await p.expect({ held: 1 });
+});
+
+test("the cart can change after a QR code in the payment form", async () => {
+  const p = await awaiting("scan", "paynow_display_qr_code", {});
   await p.cart(1);
   await p.expect({ held: 1 });
 });
