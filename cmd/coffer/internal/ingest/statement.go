@@ -3,6 +3,7 @@ package ingest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -156,15 +157,26 @@ func (f *Statement) Recognize() (closest string) {
 }
 
 // AdoptUnits completes a layout whose columns were named one by one. Amounts are in minor units if their heading says
-// so, or a built-in layout for the file does. That layout also supplies the report's headers and footers.
+// so, or a built-in layout for the file does. That layout also supplies the report's headers and footers, and its types.
 func (f *Statement) AdoptUnits() {
 	if table.NamesMinorUnits(f.Layout.Columns["amount"] + f.Layout.Columns["credit"]) {
 		f.Layout.MinorUnits = true
 	}
 	known := Layouts[f.Recognize()]
-	if known.MinorUnits && table.Fold(known.Columns["amount"]) == table.Fold(f.Layout.Columns["amount"]) {
-		f.Layout.MinorUnits, f.Layout.hundredths, f.Layout.skipRows = true, known.hundredths, known.skipRows
+	if !known.MinorUnits || table.Fold(known.Columns["amount"]) != table.Fold(f.Layout.Columns["amount"]) {
+		return
 	}
+
+	l := &f.Layout
+	l.MinorUnits, l.hundredths, l.skipRows = true, known.hundredths, known.skipRows
+	if l.Columns["type"] != "" {
+		return
+	}
+
+	l.Columns["type"], l.Columns["side"] = known.Columns["type"], cmp.Or(l.Columns["side"], known.Columns["side"])
+	l.headings = headings{known.headings.names, []string{"type", "side"}}
+	l.Paid, l.Returned, l.Reversed, l.Review, l.Ignored = known.Paid, known.Returned, known.Reversed, known.Review, known.Ignored
+	l.purchases = known.purchases
 }
 
 func (f *Statement) read(progress io.Writer, visit func(Booking) error) (*StatementSum, error) {
