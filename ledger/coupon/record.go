@@ -25,6 +25,19 @@ type Record struct {
 
 	// implied is what UsedUp has added to Used.
 	implied int64
+	// claimable is set by AllowClaims, and withheld by WithholdIfNew.
+	claimable, withheld bool
+}
+
+// AllowClaims lets the record put its code into the stock, even if an earlier record has kept it out.
+func (r *Record) AllowClaims() { r.claimable = !r.Terms.NoClaims }
+
+// WithholdIfNew keeps a new code out of the stock, unless the record has a state. An existing code stays where it is.
+func (r *Record) WithholdIfNew() {
+	mayGoIntoStock := cmp.Or(r.Kind, Unique) == Unique && r.State == 0 && !r.UsedUp
+	if mayGoIntoStock && !r.Terms.NoClaims {
+		r.Terms.NoClaims, r.withheld = true, true
+	}
 }
 
 // Origin is what a code remembers of the last [Record] that was applied to it.
@@ -104,14 +117,14 @@ func (r *Record) Apply(now time.Time, id string, b *ledger.Budget, old *Code) (*
 	case old.Origin.Digest == c.Origin.Digest:
 		return old, nil
 	default:
-		rej = c.succeed(old)
+		rej = c.succeed(old, r.claimable)
 	}
 	c.State = c.StateAt(now)
 	return c, rej
 }
 
 // succeed carries over to c what has happened here to the code that it replaces.
-func (c *Code) succeed(old *Code) *ledger.Rejection {
+func (c *Code) succeed(old *Code, claimable bool) *ledger.Rejection {
 	conflict := func(message string) *ledger.Rejection {
 		return &ledger.Rejection{
 			Code: ledger.CodeIllegalState, Field: "code", Value: old.Masked(), State: old.State.String(), Message: message,
@@ -129,7 +142,8 @@ func (c *Code) succeed(old *Code) *ledger.Rejection {
 	case claimed || c.Holder == old.Holder:
 		c.Holder, c.Assigned, c.Claim = old.Holder, old.Assigned, old.Claim
 	}
-	if old.State == Revoked || old.State == Active && c.State == InStock {
+	returnsToStock := claimable && old.NoClaims && old.Holder == ""
+	if old.State == Revoked || old.State == Active && c.State == InStock && !returnsToStock {
 		c.State, c.Reason = old.State, old.Reason
 	}
 	if c.State == InStock && c.Holder != "" {

@@ -25,6 +25,12 @@ func (r *Record) Keeping(now time.Time, old *Code, used int64, keep func(field s
 			field.take(&next.Terms, &old.Terms)
 		}
 	}
+	switch {
+	case r.claimable:
+		next.Terms.NoClaims = false
+	case r.withheld:
+		next.Terms.NoClaims = old.NoClaims
+	}
 
 	next.Terms.Payload = keepMembers(next.Terms.Payload, old.Payload, keep)
 	if keep("max_uses") {
@@ -116,6 +122,9 @@ var termFields = []struct {
 // normalized yet.
 func (r *Record) Differences(now time.Time, c *Code, used int64) (fields []string) {
 	alone := *r
+	if r.withheld && c.State != InStock { // no claim gets the code either way
+		alone.Terms.NoClaims = c.NoClaims
+	}
 	_ = alone.Normalize() // even a record that is valid only with its kept fields gets its defaults
 	note := func(field string, differs bool) {
 		if differs {

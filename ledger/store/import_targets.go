@@ -37,6 +37,7 @@ type ImportTarget struct {
 	Records  []string
 	Balance  int64
 	Currency string
+	GiftCard bool
 	// Lookalikes has the Imported.Likeness of its IDs, and Rounded that of what a spreadsheet makes of long numbers.
 	Lookalikes, Rounded []string
 }
@@ -102,6 +103,7 @@ func (t targetReader) wallet(r kv.Reader, row kv.KeyValue) (target ImportTarget,
 	target = ImportTarget{
 		ID: id.String(), Label: "wallet " + id.String(), Records: openingRecords(bucket, now),
 		Balance: max(0, bucket.Available+bucket.Reserved-bucket.ExpiredCredits(now)), Currency: wallet.Currency,
+		GiftCard: len(cards) > 0,
 	}
 	t.addLookalikes(&target, id.String())
 	for i := range cards {

@@ -29,9 +29,16 @@ const (
 
 	errImportTooLarge = formError("The file is larger than 2 MiB. Split it, or import it with the command line.")
 	replaceChoice     = "Replace them"
-	noClaimsChoice    = "Are already handed out"
+	claimsChoice      = "Can be claimed, because nobody has them yet"
+	stopChoice        = "Stop the import"
+	keepChoice        = "Keep them"
+	spentChoice       = "Empty them, because they are spent"
+	noCombiningChoice = "Convert them; a cart then takes only one"
+	allShippingChoice = "Convert it for every country and rate"
 	translateChoice   = "Convert them for carts"
 )
+
+var missingChoices = map[string]importer.Missing{keepChoice: importer.MissingIsKept, spentChoice: importer.MissingIsSpent}
 
 // importData is the template data of the import page.
 type importData struct {
@@ -72,12 +79,16 @@ func (v *visit) importPage() {
 
 func importFields(codes bool) []field {
 	first := []field{{Name: "currency", Label: "Currency", Hint: "If the file has no currency column (--currency)."}}
+	missing := []string{stopChoice, keepChoice, spentChoice}
 	if codes {
+		missing = []string{stopChoice, keepChoice}
 		first = []field{
 			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number, or unlimited (--uses)."},
 			{Name: "translate", Label: "Discounts from Shopify or WooCommerce (--translate)", Options: []string{"Keep them as text", translateChoice}},
+			{Name: "combining", Label: "Converted codes that have combined (--no-combining)", Options: []string{stopChoice, noCombiningChoice}},
+			{Name: "shipping", Label: "Converted free shipping (--all-shipping)", Options: []string{stopChoice, allShippingChoice}},
 			{Name: "payload", Label: "Columns for the payload", Hint: "Headings, separated by commas (--payload-column)."},
-			{Name: "claims", Label: "Unused codes without a customer (--no-claims)", Options: []string{"Can be claimed", noClaimsChoice}},
+			{Name: "claims", Label: "Unused codes without a customer (--claims)", Options: []string{"Are already handed out", claimsChoice}},
 		}
 	}
 	return append(first, []field{
@@ -85,7 +96,8 @@ func importFields(codes bool) []field {
 		{Name: "columns", Label: "Columns", Hint: "For other headings, such as code=Voucher, ends=Last day (--column)."},
 		{Name: "ignore", Label: "Columns to leave out", Hint: "Headings, separated by commas (--ignore-column)."},
 		{Name: "dates", Label: "Order of day and month", Hint: "dmy or mdy, if the file does not show it (--date-order)."},
-		{Name: "update", Label: "Changed rows (--update)", Options: []string{"Stop the import", replaceChoice}},
+		{Name: "update", Label: "Changed rows (--update)", Options: []string{stopChoice, replaceChoice}},
+		{Name: "missing", Label: "Earlier rows that an update lacks (--missing)", Options: missing},
 	}...)
 }
 
@@ -122,7 +134,7 @@ func (v *visit) runImport(d *importData) error {
 
 	d.Report, err = file.Check(v.r.Context(), send)
 	if err == nil {
-		err = file.Compare(v.r.Context(), list, d.Report)
+		err = file.Compare(v.r.Context(), list, send, d.Report)
 	}
 	if err == nil && reason != "" && d.Report.ProblemCount == 0 { // only the preview's form has a reason
 		d.Report, err = file.Import(v.r.Context(), send)
@@ -160,12 +172,13 @@ func (v *visit) importOptions(budget string) (importer.Options, error) {
 	opt := importer.Options{
 		Kind: importer.Wallets, Budget: budget, Zone: v.zone, Currency: v.arg("currency"), DateOrder: v.arg("dates"),
 		Update: v.arg("update") == replaceChoice, Ignore: strings.Split(v.arg("ignore"), ","), Columns: map[string]string{},
-		Terms: &cofferv1.CodeTerms{NoClaims: v.arg("claims") == noClaimsChoice},
+		Terms: &cofferv1.CodeTerms{}, Claimable: v.arg("claims") == claimsChoice, Missing: missingChoices[v.arg("missing")],
 	}
 	isComma := func(r rune) bool { return r == ',' }
 	if budget != "" {
 		opt.Kind, opt.Payload = importer.Codes, strings.FieldsFunc(v.arg("payload"), isComma)
 		opt.Translate = v.arg("translate") == translateChoice
+		opt.NoCombining, opt.AllShipping = v.arg("combining") == noCombiningChoice, v.arg("shipping") == allShippingChoice
 		opt.GetBudget = func(name string) (*cofferv1.Budget, error) {
 			res, err := v.budgets.GetBudget(v.ctx, &cofferv1.GetBudgetRequest{Budget: name})
 			return res.GetBudget(), err

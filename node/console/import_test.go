@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
@@ -45,8 +46,19 @@ func TestImport(t *testing.T) {
 
 	second := b.upload("import", "code,balance,currency\nCARD-0002,5.00,BRL\n")
 	second = b.send("import", "form", second.field("form"), "content", second.field("content"), "update", "Replace them")
+	b.send("import", "form", second.field("form"), "content", second.field("content"), "update", "Replace them", "reason", "cut over").
+		has(t, "the file lacks card", "nothing has changed")
+
+	second = b.send("import", "form", second.field("form"), "content", second.field("content"), "update", "Replace them", "missing", "Keep them")
 	second.has(t, "1 updated", "wallet w-1 with 25.00 BRL", "30.00 BRL")
 	b.fill(second, "reason", "cut over").has(t, "The file was imported", "wallet w-1 with 25.00 BRL", "30.00 BRL")
+
+	second = b.send("import", "form", second.field("form"), "content", second.field("content"), "update", "Replace them",
+		"missing", "Empty them, because they are spent")
+	b.fill(second, "reason", "cut over").has(t, "The file was imported", "and emptied</dt><dd>1 wallet")
+	if got := w.Totals(storetest.Budget("w-1")).Available; got != 0 {
+		t.Errorf("the missing card has %d", got)
+	}
 
 	b.upload("import", strings.Repeat(cards, 30_000)).has(t, "larger than 2 MiB")
 
@@ -78,4 +90,27 @@ func TestImportTranslatesDiscounts(t *testing.T) {
 
 	preview = b.send(path, "form", preview.field("form"), "content", preview.field("content"), "translate", "Convert them for carts")
 	b.fill(preview, "reason", "move").has(t, "The file was imported", "2 new", "the codes on line 3, which cannot be translated")
+}
+
+func TestImportKeepsCodesFromClaims(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, access.Operator)
+	b := newBrowser(t, serve(t, w.node(t)))
+	b.login(w.tokens["operator"], "")
+	w.Must(storetest.Create("B", 1, ledger.Policy{}))
+
+	const path = "import?id=B"
+	b.fill(b.upload(path, "code\nMAILED-1\nMAILED-2\n"), "reason", "move").has(t, "2 new")
+
+	preview := b.upload(path, "code\nFRESH-1\n")
+	preview = b.send(path, "form", preview.field("form"), "content", preview.field("content"), "claims", "Can be claimed, because nobody has them yet")
+	b.fill(preview, "reason", "move").has(t, "1 new")
+
+	stock, err := w.Store.Coupons.Stock(t.Context(), storetest.Budget("B"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := (coupons.Stock{InStock: 1, Active: 2}); stock != want {
+		t.Errorf("the stock is %+v, want %+v", stock, want)
+	}
 }

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -28,6 +29,19 @@ func (s *couponService) submit(ctx context.Context, m codeBatchRequest, kind cou
 		return nil, false, r
 	}
 	spec := coupon.BatchSpec{Budget: budget, ID: m.GetBatchId(), Kind: kind, Count: cmp.Or(m.GetCount(), int64(len(rows))), Pattern: pattern, Terms: terms}
+	if upload, ok := m.(*cofferv1.ImportCodesRequest); ok && !upload.GetClaimable() {
+		if err := defaultClaimsOfBatch(ctx, s.store, &spec); err != nil {
+			return nil, false, err
+		}
+	}
+
+	if upload, ok := m.(interface{ GetDryRun() bool }); ok && upload.GetDryRun() {
+		if len(rows) > 0 {
+			return nil, false, ledger.Invalid("rows", strconv.Itoa(len(rows)), "none in a dry run", "is out of range")
+		}
+		return nil, false, s.codes.TrySubmit(ctx, spec)
+	}
+
 	b, replayed, err := s.codes.Submit(ctx, spec, offset, convert.CodeRowsOf(offset, rows))
 	if err != nil {
 		return nil, false, err

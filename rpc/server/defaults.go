@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
@@ -34,6 +35,34 @@ func defaultLateCommit(ctx context.Context, st *store.Store, c *ledger.Command) 
 	if isRepeat := err == nil && bytes.Equal(existing.Definition, rejecting.Canonical()); !isRepeat {
 		c.Policy.LateCommit = ledger.LateReclaim
 	}
+	return nil
+}
+
+// Imported codes have often been mailed or printed, and a claim would give one of them to a second customer. So they stay
+// out of the stock, unless their import is claimable.
+
+// defaultClaimsOfRecord completes the record of a coupon.
+func defaultClaimsOfRecord(st *store.Store, record *coupon.Record, claimable bool) {
+	switch {
+	case claimable:
+		record.AllowClaims()
+	case hasFormat10Defaults(st):
+		record.WithholdIfNew()
+	}
+}
+
+// defaultClaimsOfBatch completes an import that is not claimable. The request that created a batch must stay a repeat.
+func defaultClaimsOfBatch(ctx context.Context, st *store.Store, spec *coupon.BatchSpec) error {
+	if spec.Terms.NoClaims || !hasFormat10Defaults(st) {
+		return nil
+	}
+
+	existing, err := st.Coupons.Batch(ctx, spec.Budget.Tenant, spec.ID)
+	if isNew := errors.Is(err, &ledger.Rejection{Code: ledger.BatchNotFound}); err != nil && !isNew {
+		return err
+	}
+
+	spec.Terms.NoClaims = existing == nil || existing.Terms.NoClaims
 	return nil
 }
 

@@ -23,6 +23,7 @@ func (s *importService) ImportRecords(ctx context.Context, m *cofferv1.ImportRec
 		record, r := convert.ImportRecordOf(req.Tenant, message)
 		if r == nil && message.GetCode() != nil {
 			r = checkBudget(record.Code.Budget)
+			defaultClaimsOfRecord(s.store, record.Code, m.GetClaimable())
 		}
 		if r == nil {
 			r = checkAmounts(ctx, s.store, message.GetBalance())
@@ -57,7 +58,7 @@ func (s *importService) ListImportTargets(ctx context.Context, m *cofferv1.ListI
 	for _, t := range targets {
 		res.Targets = append(res.Targets, &cofferv1.ImportTarget{
 			Id: t.ID, Label: t.Label, RecordIds: t.Records, BalanceMinor: t.Balance, Currency: t.Currency,
-			Lookalikes: t.Lookalikes, Rounded: t.Rounded,
+			Lookalikes: t.Lookalikes, Rounded: t.Rounded, GiftCard: t.GiftCard,
 		})
 	}
 	return res, nil

@@ -27,22 +27,14 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 	}
 	wrote := false // an earlier attempt of the transaction wrote the batch
 	err = s.db.Transact(ctx, func(tx kv.Tx, a kv.Attempt) error {
-		now, budgetRow := s.db.Now(), tx.Get(s.keys.Budget(spec.Budget))
-		old, err := schema.CodeBatches.Get(s.keys, tx, s.keys.CodeBatch(spec.Budget.Tenant, spec.ID))
+		now := s.db.Now()
+		next, old, err := s.start(tx, now, &spec)
 		if err != nil {
 			return err
 		}
 		secret, err := s.EnsureSecret(tx)
 		if err != nil {
 			return err
-		}
-		budget, err := awaitBudget(budgetRow, spec.Budget)
-		if err != nil {
-			return err
-		}
-		next, rej := coupon.Start(now, &spec, budget, old)
-		if rej != nil {
-			return rej
 		}
 		duplicate := old != nil
 		if b = next; spec.Kind != coupon.Generate {
@@ -57,6 +49,47 @@ func (s *Store) Submit(ctx context.Context, spec coupon.BatchSpec, offset int64,
 		return nil
 	})
 	return b, replayed, err
+}
+
+// TrySubmit returns the error with which Submit would reject an upload, whatever its rows. It writes nothing.
+func (s *Store) TrySubmit(ctx context.Context, spec coupon.BatchSpec) error {
+	if rej := spec.Normalize(); rej != nil {
+		return rej
+	}
+	if spec.Kind != coupon.Import {
+		if err := s.checkPatternCapacity(ctx, &spec); err != nil {
+			return err
+		}
+	}
+
+	return s.db.Read(ctx, func(r kv.Reader) error {
+		b, _, err := s.start(r, s.db.Now(), &spec)
+		if err != nil {
+			return err
+		}
+		if _, rej := b.CheckUpload(0, 0); rej != nil {
+			return rej
+		}
+		return nil
+	})
+}
+
+// start returns the batch of a normalized spec, and the stored one or nil.
+func (s *Store) start(r kv.Reader, now time.Time, spec *coupon.BatchSpec) (next, old *coupon.Batch, err error) {
+	budgetRow := r.Get(s.keys.Budget(spec.Budget))
+	if old, err = schema.CodeBatches.Get(s.keys, r, s.keys.CodeBatch(spec.Budget.Tenant, spec.ID)); err != nil {
+		return nil, nil, err
+	}
+	budget, err := awaitBudget(budgetRow, spec.Budget)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	next, rej := coupon.Start(now, spec, budget, old)
+	if rej != nil {
+		return nil, nil, rej
+	}
+	return next, old, nil
 }
 
 // upload stores rows as pending codes of b. If the rows were already uploaded, it only checks that they match.

@@ -52,6 +52,8 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 		state("lateCommit", "LATE_COMMIT_REJECT")
 	case path == "" && strings.HasSuffix(c.Method, "/HoldCart"):
 		state("automatic", false)
+	case path == "" && (strings.HasSuffix(c.Method, "/ImportCodes") || strings.HasSuffix(c.Method, "/ImportRecords")):
+		state("claimable", true)
 	case strings.HasSuffix(path, ".balance") && strings.HasSuffix(c.Method, "/ImportRecords"):
 		state("balanceMinor", "0")
 	case strings.HasSuffix(path, ".settle"), strings.HasSuffix(path, ".charge"):

@@ -91,7 +91,7 @@ func (w campaign) generate(id, pattern string, n int64, terms *cofferv1.CodeTerm
 }
 
 func (w campaign) importCodes(id string, count, offset int64, codes ...string) (*cofferv1.ImportCodesResponse, error) {
-	req := &cofferv1.ImportCodesRequest{Budget: "SPRING", BatchId: id, Count: count, Offset: offset}
+	req := &cofferv1.ImportCodesRequest{Budget: "SPRING", BatchId: id, Count: count, Offset: offset, Claimable: true}
 	for _, code := range codes {
 		req.Rows = append(req.Rows, &cofferv1.CodeRow{Code: code})
 	}

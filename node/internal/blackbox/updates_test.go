@@ -73,7 +73,7 @@ var updates = []struct {
 	},
 	{
 		"ImportService.ImportRecords", "CouponService.UpdateCodeBatch", "CouponService.GetCodeBatch",
-		`"records": [{"code": {"code": "PRINTED", "budget": "B", "batch_id": "b"}}]`,
+		`"claimable": true, "records": [{"code": {"code": "PRINTED", "budget": "B", "batch_id": "b"}}]`,
 		[]string{`"no_claims": true`, "no_claims", `"paused": true`, "paused", `"no_claims": false`, "no_claims"},
 	},
 }

@@ -41,6 +41,7 @@ func (g *giveaway) fill(a *agent) {
 	for i := range g.size {
 		must(a, (*api).ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: stockBudget, BatchId: "stock", Count: g.size, Offset: i, Rows: []*cofferv1.CodeRow{{Code: fmt.Sprint("GIVE-AWAY-", i)}},
+			Claimable: true,
 		})
 	}
 	if b := awaitBatch(a, "stock"); b.GetDone() != g.size {

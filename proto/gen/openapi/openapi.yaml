@@ -1716,7 +1716,7 @@ components:
             - CODE_KIND_GIFT_CARD
           type: string
         state:
-          description: Defaults to IN_STOCK for an unused unique code without a customer, and otherwise to ACTIVE.
+          description: Defaults to ACTIVE. Claims hand out a code that is IN_STOCK; see ImportRecordsRequest.claimable.
           enum:
             - CODE_STATE_UNSPECIFIED
             - CODE_STATE_IN_STOCK
@@ -1770,7 +1770,7 @@ components:
           description: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
           type: boolean
         no_claims:
-          description: Keeps the codes of a batch out of the stock, so that no claim hands them out.
+          description: Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are claimable.
           type: boolean
         notice:
           description: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
@@ -4800,17 +4800,24 @@ components:
         budget:
           maxLength: 257
           type: string
+        claimable:
+          description: Puts the codes without a customer into the stock, from which ClaimCode hands them out. Set it only if nobody has them yet.
+          type: boolean
         count:
           description: The number of rows in the whole list. Defaults to the number in this call.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        dry_run:
+          description: Checks the batch without its rows, and writes nothing. Send count, and no rows.
+          type: boolean
         offset:
           description: The number of rows that earlier calls have sent.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         rows:
+          description: Required, except in a dry run.
           items:
             $ref: '#/components/schemas/CodeRow'
           type: array
@@ -4819,7 +4826,6 @@ components:
       required:
         - budget
         - batch_id
-        - rows
       type: object
     ImportCodesResponse:
       properties:
@@ -4839,6 +4845,9 @@ components:
       type: object
     ImportRecordsRequest:
       properties:
+        claimable:
+          description: Puts the unused unique codes without a state or a customer into the stock, from which ClaimCode hands them out. Set it only if nobody has them yet. Without it, a code that is in the stock already stays there.
+          type: boolean
         dry_run:
           description: If true, the results are computed but nothing is written.
           type: boolean
@@ -4950,6 +4959,9 @@ components:
           type: string
         currency:
           type: string
+        gift_card:
+          description: True for the wallet of a gift card.
+          type: boolean
         id:
           description: The name of the wallet, or the ID of the code or use.
           type: string
@@ -4986,6 +4998,9 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        dry_run:
+          description: As in ImportCodesRequest.
+          type: boolean
         offset:
           description: The number of rows that earlier calls have sent.
           example: "1250"
@@ -4996,6 +5011,7 @@ components:
           maxLength: 128
           type: string
         rows:
+          description: Required, except in a dry run.
           items:
             $ref: '#/components/schemas/CodeRow'
           type: array
@@ -5004,7 +5020,6 @@ components:
       required:
         - budget
         - batch_id
-        - rows
       type: object
     IssueCodesResponse:
       properties:

@@ -227,6 +227,14 @@ const (
 	dayEnd   = 24
 )
 
+// endHour returns the hour at which a row ends if its end is a date.
+func (f *File) endHour() int {
+	if f.layout.EndsAtDayStart {
+		return dayStart
+	}
+	return dayEnd
+}
+
 // time reads a time, or returns nil if there is none.
 func (r *row) time(field string, hour int) *timestamppb.Timestamp {
 	s := r.text(field)

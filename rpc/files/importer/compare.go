@@ -22,13 +22,15 @@ type Comparison struct {
 	Missing       int      `json:"missing"`
 	MissingItems  []string `json:"missing_items,omitempty"`
 	MissingTotals Totals   `json:"missing_minor,omitempty"`
+	// Emptied counts the other wallets that the file lacks, which count as spent.
+	Emptied int `json:"emptied,omitempty"`
 	// Owed is what all of the tenant's wallets hold after the import.
 	Owed Totals `json:"owed_minor,omitempty"`
 }
 
 // Compare adds to the report of Check what the store has and the file lacks, and the rows that would import something a
 // second time under another ID. It reads all of the tenant's wallets, codes or usage, unless a first import has no such risk.
-func (f *File) Compare(ctx context.Context, list List, report *Report) error {
+func (f *File) Compare(ctx context.Context, list List, send Send, report *Report) error {
 	if report.ProblemCount > 0 || !f.opt.Update && !f.sent.fragile {
 		return nil
 	}
@@ -36,6 +38,7 @@ func (f *File) Compare(ctx context.Context, list List, report *Report) error {
 	kinds := map[Kind]cofferv1.ImportKind{Codes: cofferv1.ImportKind_IMPORT_KIND_CODES, Usage: cofferv1.ImportKind_IMPORT_KIND_USAGE}
 	req := &cofferv1.ListImportTargetsRequest{Kind: kinds[f.opt.Kind], Budget: f.opt.Budget, PageSize: targetsPerCall}
 	found := Comparison{MissingTotals: Totals{}, Owed: Totals{}}
+	var missing []*cofferv1.ImportTarget // of wallets
 	for more := true; more; more = req.PageToken != "" {
 		page, err := list(ctx, req)
 		if err != nil {
@@ -45,16 +48,33 @@ func (f *File) Compare(ctx context.Context, list List, report *Report) error {
 		for _, target := range page.GetTargets() {
 			f.findLookalikes(target, report)
 			f.findRenamedBalance(target, report)
-			found.add(target, f.lacks(target))
+			f.sent.noteKind(target)
+
+			if target.GetCurrency() != "" {
+				found.Owed[target.GetCurrency()] += target.GetBalanceMinor()
+			}
+			switch {
+			case !f.lacks(target):
+			case f.opt.Missing == MissingIsSpent:
+				missing = append(missing, target)
+			default:
+				found.addMissing(target)
+			}
 		}
 		req.PageToken = page.GetNextPageToken()
 	}
 
-	if f.opt.Update {
-		f.comparison = found
-		report.setComparison(found)
+	if !f.opt.Update {
+		return nil
 	}
-	return nil
+
+	f.planSpent(missing, &found, report)
+	f.requireMeaningOfMissing(&found, report)
+	err := f.emptySpent(ctx, send, report)
+
+	f.comparison = found
+	report.setComparison(found)
+	return err
 }
 
 // lacks reports whether the file lacks one of a target's records.
@@ -66,14 +86,8 @@ func (f *File) lacks(target *cofferv1.ImportTarget) bool {
 	return slices.ContainsFunc(target.GetRecordIds(), func(id string) bool { return !f.sent.has(id) })
 }
 
-func (c *Comparison) add(target *cofferv1.ImportTarget, isMissing bool) {
+func (c *Comparison) addMissing(target *cofferv1.ImportTarget) {
 	label, currency := target.GetLabel(), target.GetCurrency()
-	if currency != "" {
-		c.Owed[currency] += target.GetBalanceMinor()
-	}
-	if !isMissing {
-		return
-	}
 
 	c.Missing++
 	if currency != "" {

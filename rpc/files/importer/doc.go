@@ -5,7 +5,7 @@
 //
 //   - [Open] maps its columns, learns its formats of amounts and dates, and finds repeated rows by their hashes.
 //   - [File.Check] lists the problems of all rows, including those that the server's dry run finds.
-//   - [File.Compare] finds what the store has and the file lacks.
+//   - [File.Compare] finds what the store has and the file lacks, and stops an update until [Options.Missing] explains that.
 //   - [File.Import] sends the rows. The server recognizes each by its content, so an import that stopped is repeated.
 //
 // Headings are data: layouts/default.yaml has the common ones, and the other layouts add those of one product.

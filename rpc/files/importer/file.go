@@ -44,6 +44,9 @@ type Options struct {
 	Payload []string
 	// Translate turns the plain discounts of Shopify and WooCommerce into payloads that HoldCart can price.
 	Translate bool
+	// NoCombining accepts translated codes that have combined with others in the old system. AllShipping accepts translated
+	// free shipping, whose conditions the exports omit.
+	NoCombining, AllShipping bool
 	// GetBudget reads a campaign, for its currency and its discount. Translate requires it.
 	GetBudget func(name string) (*cofferv1.Budget, error)
 
@@ -58,10 +61,14 @@ type Options struct {
 	// Budget pays for all codes, and Batch collects them. Terms holds the defaults for empty cells.
 	Budget, Batch string
 	Terms         *cofferv1.CodeTerms
+	// Claimable puts the unused codes without a customer into the stock.
+	Claimable bool
 	// Limits lists the limits in which every row of usage counts.
 	Limits []string
 	// Update lets rows replace those imported before.
 	Update bool
+	// Missing says what it means that an update lacks a balance or a code that is still in effect.
+	Missing Missing
 }
 
 // File is an opened file. It is not safe for concurrent use.
@@ -92,9 +99,10 @@ type File struct {
 	seed    maphash.Seed
 	// firstBudget is the first value in the budget column.
 	firstBudget string
-	// stateLabels holds the values of the state column that are no states, and hasStates is set if others are.
-	stateLabels []string
-	hasStates   bool
+	// onlyNew is set if a code that exists is a problem.
+	onlyNew bool
+	// spent has the records that empty the missing wallets.
+	spent []*cofferv1.ImportRecord
 	// unpriced is the warning about the first coupon that HoldCart would refuse, or empty.
 	unpriced string
 	// untranslated has the rows that Translate leaves as they are, and firstObstacle the reason for the first.
@@ -138,8 +146,6 @@ func Open(ctx context.Context, opt Options) (f *File, err error) {
 	if len(f.totals) > 0 { // their cells say nothing about the columns
 		_, err = f.survey(ctx)
 	}
-
-	f.ignoreLabelledStates()
 	return f, err
 }
 
@@ -149,6 +155,9 @@ func (f *File) Plain() bool {
 		return h.Key != "" && h.Key != "code" && h.Key != "customer"
 	})
 }
+
+// RequireNew makes Check reject the codes that exist, as the upload of a new batch does.
+func (f *File) RequireNew() { f.onlyNew = true }
 
 type campaignRead struct {
 	budget *cofferv1.Budget

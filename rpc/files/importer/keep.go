@@ -21,7 +21,7 @@ func (f *File) unstated() (fields []string) {
 	}
 
 	t := cmp.Or(f.opt.Terms, &cofferv1.CodeTerms{})
-	hasStates := f.has("state") && f.Mapping[f.fields["state"]].Key != ""
+	hasStates := f.has("state")
 	stated := map[string]bool{
 		"state":    hasStates || f.has("active") || f.has("disabled"),
 		"expired":  hasStates || f.has("expired"),

@@ -37,6 +37,8 @@ type layout struct {
 	Paused []string
 	// Titles is set if the column of codes also has the titles of automatic discounts.
 	Titles bool
+	// EndsAtDayStart is set if an end without a time is the first day on which a row is no longer valid.
+	EndsAtDayStart bool `yaml:"ends_at_day_start"`
 }
 
 func parseLayout(text []byte, kind Kind) (*layout, error) {
@@ -112,6 +114,7 @@ func (l *layout) extend(over *layout, settled bool) error {
 	l.Hundredths = append(l.Hundredths, over.Hundredths...)
 	l.Paused = append(l.Paused, over.Paused...)
 	l.Titles = l.Titles || over.Titles
+	l.EndsAtDayStart = l.EndsAtDayStart || over.EndsAtDayStart
 	merge := func(old, added map[string][]string) map[string][]string {
 		merged := map[string][]string{}
 		maps.Copy(merged, old)

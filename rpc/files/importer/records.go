@@ -96,7 +96,6 @@ func (r *row) parseCustomer() {
 
 func (r *row) parseCode() {
 	if r.text("state") == "REUSED" {
-		r.hasStates = true
 		r.skipped = "a later code has the same text"
 		return
 	}
@@ -146,7 +145,7 @@ func (r *row) terms() *cofferv1.CodeTerms {
 	}
 	t := &cofferv1.CodeTerms{
 		StartTime:         cmp.Or(r.time("starts", dayStart), defaults.GetStartTime()),
-		EndTime:           cmp.Or(r.time("ends", dayEnd), defaults.GetEndTime()),
+		EndTime:           cmp.Or(r.time("ends", r.endHour()), defaults.GetEndTime()),
 		ValidFor:          duration("valid_for_ms", defaults.GetValidFor()),
 		Notice:            duration("notice_ms", defaults.GetNotice()),
 		ClaimsPerCustomer: r.count("claims_per_customer", defaults.GetClaimsPerCustomer()),
@@ -204,7 +203,7 @@ func (r *row) setMaximum(c *cofferv1.CodeRecord) {
 func (r *row) parseBalance() {
 	b := &cofferv1.BalanceRecord{
 		Wallet: cmp.Or(r.id("wallet"), r.id("customer")), Grant: r.raw("grant"), Currency: r.currency(),
-		ExpireTime: r.time("ends", dayEnd), Kinds: splitList(r.text("kinds")),
+		ExpireTime: r.time("ends", r.endHour()), Kinds: splitList(r.text("kinds")),
 	}
 	b.BalanceMinor = new(r.amount("balance", b.Currency))
 	if b.GetBalanceMinor() < 0 {

@@ -100,7 +100,7 @@ func (l *Lines) String() string {
 	return text
 }
 
-// Problem is a reason not to import a file. Line is 0 if it concerns a whole column.
+// Problem is a reason not to import a file. Line is 0 if it concerns a whole column, or what the file lacks.
 type Problem struct {
 	Line   int    `json:"line,omitempty"`
 	Reason string `json:"reason"`
@@ -202,9 +202,7 @@ func (r *Report) count(it *item, result *cofferv1.ImportResult) (problem string)
 	case cofferv1.ImportOutcome_IMPORT_OUTCOME_PENDING:
 		r.Pending++
 	default:
-		d := result.GetError()
-		rej := ledger.Rejection{Field: d.GetField(), Value: d.GetValue(), Message: d.GetMessage(), Limit: d.GetLimit()}
-		return strings.TrimSuffix(rej.Reason()+"; "+d.GetNext(), "; ")
+		return reasonOf(result.GetError())
 	}
 
 	r.noteEffects(it.line, result, currency)
@@ -217,6 +215,21 @@ func (r *Report) count(it *item, result *cofferv1.ImportResult) (problem string)
 	return ""
 }
 
+func reasonOf(d *cofferv1.ErrorDetail) string {
+	rej := ledger.Rejection{Field: d.GetField(), Value: d.GetValue(), Message: d.GetMessage(), Limit: d.GetLimit()}
+	return strings.TrimSuffix(rej.Reason()+"; "+d.GetNext(), "; ")
+}
+
+// noteChange records what an accepted record does to its wallet, if it has one.
+func (r *Report) noteChange(result *cofferv1.ImportResult, currency string) {
+	if result.GetWallet() != "" {
+		r.change[currency] += result.GetChangeMinor()
+	}
+	if debt := result.GetDebtMinor(); debt > 0 && len(r.Overdrawn) < maxProblems {
+		r.Overdrawn = append(r.Overdrawn, result.GetWallet()+" owes "+money.Text(debt, currency))
+	}
+}
+
 // noteEffects records what an accepted record does beyond its outcome.
 func (r *Report) noteEffects(line int, result *cofferv1.ImportResult, currency string) {
 	for _, field := range result.GetKept() {
@@ -224,14 +237,9 @@ func (r *Report) noteEffects(line int, result *cofferv1.ImportResult, currency s
 		r.Kept[field].add(line)
 	}
 
-	if result.GetWallet() != "" {
-		r.change[currency] += result.GetChangeMinor()
-	}
+	r.noteChange(result, currency)
 	if result.GetWarning() != "" {
 		r.warn(line, result.GetWarning())
-	}
-	if debt := result.GetDebtMinor(); debt > 0 && len(r.Overdrawn) < maxProblems {
-		r.Overdrawn = append(r.Overdrawn, result.GetWallet()+" owes "+money.Text(debt, currency))
 	}
 
 	switch result.GetCodeState() {

@@ -24,7 +24,13 @@ func (f *File) Check(ctx context.Context, send Send) (*Report, error) { return f
 
 // Import sends the records of a file in which Check has found no problem. After an error, some may be stored.
 func (f *File) Import(ctx context.Context, send Send) (*Report, error) {
-	return f.send(ctx, send, false)
+	report, err := f.send(ctx, send, false)
+	if err == nil {
+		err = f.emptySpent(ctx, send, report)
+	}
+
+	report.setComparison(f.comparison)
+	return report, err
 }
 
 func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error) {
@@ -53,7 +59,7 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 		delete(pending, translated)
 		req := &cofferv1.ImportRecordsRequest{
 			Update: f.opt.Update, DryRun: dryRun, Keep: f.unstated(), PayloadKeys: f.payloadKeys(translated),
-			SkipUnknownCodes: f.opt.Kind == Usage,
+			SkipUnknownCodes: f.opt.Kind == Usage, Claimable: f.opt.Claimable,
 		}
 		for _, it := range items {
 			req.Records = append(req.Records, it.ImportRecord)
@@ -85,7 +91,6 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 	}
 
 	report.judgeUnknownCodes()
-	report.setComparison(f.comparison)
 	return report, readErr
 }
 
@@ -100,6 +105,9 @@ func (f *File) noteResult(report *Report, it *item, result *cofferv1.ImportResul
 	problem := report.count(it, result)
 	if result.GetCustomerLostZeros() && !f.opt.KeepIDs {
 		problem = "the customer has lost the leading zeros of the earlier import; export the column as text, or pass --keep-ids if the checkout has none"
+	}
+	if f.onlyNew && result.GetOutcome() == cofferv1.ImportOutcome_IMPORT_OUTCOME_UNCHANGED {
+		problem = it.label + " exists already; remove the row, or pass --update"
 	}
 	if problem != "" {
 		report.problem(it.line, problem)

@@ -25,6 +25,8 @@ type sentRecords struct {
 	raised map[string]raise
 	// fragile is set if a new record has an ID that a spreadsheet or a new column may have changed.
 	fragile bool
+	// hasCards and hasCredit are set if the file is known to list gift cards and store credit.
+	hasCards, hasCredit bool
 }
 
 type raise struct {
@@ -44,7 +46,11 @@ func (s *sentRecords) has(id string) bool {
 }
 
 func (s *sentRecords) add(it *item, result *cofferv1.ImportResult) {
+	isCard := it.GetBalance().GetCode() != nil
+	s.hasCards = s.hasCards || isCard
+
 	if result.GetLikeness() != "" {
+		s.hasCredit = s.hasCredit || it.GetBalance() != nil && !isCard
 		code := cmp.Or(it.GetCode(), it.GetBalance().GetCode()).GetCode()
 		s.fresh[s.hash(result.GetLikeness())] = int32(it.line)
 		s.fragile = s.fragile || !strings.ContainsFunc(code, unicode.IsLetter)

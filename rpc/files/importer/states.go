@@ -15,13 +15,16 @@ const (
 	expired = cofferv1.CodeState_CODE_STATE_EXPIRED
 	revoked = cofferv1.CodeState_CODE_STATE_REVOKED
 	paused  = cofferv1.CodeState_CODE_STATE_PAUSED
+	// unused does not say whether a customer has the code.
+	unused = cofferv1.CodeState_CODE_STATE_UNSPECIFIED
 	// disabled is a pause during which a gift card has no funds, because its issuer no longer counts it as owed.
 	disabled cofferv1.CodeState = -1
 )
 
 // stateWords maps folded words to states.
 var stateWords = wordsOf(map[cofferv1.CodeState]string{
-	inStock: `instock unassigned available unused new verfügbar disponible disponível 未使用`,
+	inStock: `instock`,
+	unused:  `unassigned available unused new verfügbar disponible disponível 未使用`,
 	active: `active enabled valid open publish published scheduled issued assigned sent unredeemed partiallyused partiallyredeemed
 		aktiv gültig offen ativo ativa activo activa válido válida vigente actif valide attivo attiva valido actief geldig aktywny aktywna 有效 正常 有効`,
 	used: `used usedup redeemed fullyredeemed spent consumed depleted exhausted eingelöst verbraucht verwendet usado usada utilizado
@@ -91,15 +94,9 @@ func (r *row) namedState() cofferv1.CodeState {
 		state, known = paused, true
 	}
 
-	switch {
-	case text == "":
-	case known:
-		r.hasStates = true
-	case r.isStateLabel(text):
-		r.noteStateLabel(text)
-	default:
+	if text != "" && !known {
 		r.failf("%s %.40q is not a state (allowed: active, in_stock, inactive, disabled, used, expired, revoked); replace it with one, "+
-			"or map a column in which yes means valid with --column active=NAME", r.heading("state"), text)
+			"map a column in which yes means valid with --column active=NAME, or pass --ignore-column %[1]q if every row is valid", r.heading("state"), text)
 	}
 	return state
 }
@@ -114,5 +111,5 @@ func codeState(state cofferv1.CodeState) cofferv1.CodeState {
 
 // isRedeemable reports whether a state, which may be unspecified, lets a code be redeemed.
 func isRedeemable(state cofferv1.CodeState) bool {
-	return state == 0 || state == inStock || state == active
+	return state == unused || state == inStock || state == active
 }

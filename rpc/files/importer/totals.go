@@ -310,7 +310,7 @@ func (r *row) isNoTotal() bool {
 func (f *File) totalWarnings() (warnings []string) {
 	for _, line := range slices.Sorted(maps.Keys(f.totals)) {
 		outcome := map[verdict]string{mayBeTotal: "it is imported, so remove it if it is one", isTotal: "it is left out"}[f.judgeTotal(line)]
-		if outcome != "" && len(warnings) < maxStateLabels {
+		if outcome != "" && len(warnings) < maxTotalWarnings {
 			warnings = append(warnings, fmt.Sprintf("line %d: %s; %s", line, f.totals[line].describe(), outcome))
 		}
 	}

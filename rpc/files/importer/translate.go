@@ -38,6 +38,8 @@ type rules struct {
 	// cells has the filled cells that no method has taken yet, by their folded headings.
 	cells    map[string]ruleCell
 	obstacle error
+	// combining is the heading of a column that lets the code combine with other discounts, or empty.
+	combining string
 }
 
 type ruleCell struct{ heading, text string }
@@ -77,7 +79,24 @@ func (r *row) translate(c *cofferv1.CodeRecord) bool {
 
 	payload, _ := json.Marshal(discount) // Check has excluded NaN
 	c.Terms.Payload = string(payload)
+
+	mayBeRedeemed := c.GetState() == paused || canBeSpent(&cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
+	if mayBeRedeemed {
+		r.requireConsent(in, discount)
+	}
 	return true
+}
+
+// requireConsent rejects a translation that changes what a code does, unless the options accept that.
+func (r *row) requireConsent(in *rules, d coupon.Discount) {
+	if in.combining != "" && !r.opt.NoCombining {
+		r.failf("column %q lets the code combine with other discounts, but a cart takes only one code with a payload; "+
+			"pass --no-combining to accept that, or remove the row and give the code a campaign of its own with --combines", in.combining)
+	}
+	if d.FreeShipping && !r.opt.AllShipping {
+		r.failf("the export does not say to which countries and rates the code's free shipping is limited; " +
+			"pass --all-shipping if all shipping may be free, or remove the row and give the code a campaign of its own")
+	}
 }
 
 // rulesOf collects the columns of the payload, and those that are not read although they may restrict the discount.
@@ -104,6 +123,10 @@ func (in *rules) take(heading string) string {
 	text := in.cells[key].text
 	delete(in.cells, key)
 	return text
+}
+
+func (in *rules) hasColumn(heading string) bool {
+	return slices.ContainsFunc(in.row.payload, func(i int) bool { return table.Fold(in.row.Mapping[i].Name) == table.Fold(heading) })
 }
 
 func (in *rules) percent(text string) float64 {
@@ -141,7 +164,11 @@ func (in *rules) amount(text string) int64 {
 
 // wooDiscount translates a coupon of WooCommerce.
 func wooDiscount(in *rules) (d coupon.Discount) {
-	in.take("individual_use") // a payload never combines with another
+	// A coupon combines unless its owner has ticked this box.
+	isIndividual, _ := boolean(in.take("individual_use"))
+	if !isIndividual && in.hasColumn("individual_use") {
+		in.combining = "individual_use"
+	}
 
 	value := in.take("coupon_amount")
 	if value == "" {
@@ -171,7 +198,10 @@ func wooDiscount(in *rules) (d coupon.Discount) {
 // shopifyDiscount translates a discount of Shopify, whose export writes 10 % as -10.0, and free shipping as -100.0.
 func shopifyDiscount(in *rules) (d coupon.Discount) {
 	for _, class := range []string{"Order", "Product", "Shipping"} {
-		in.take("Combines with " + class + " Discounts")
+		heading := "Combines with " + class + " Discounts"
+		if text := in.take(heading); text != "" && !noRestriction.MatchString(text) {
+			in.combining = heading
+		}
 	}
 
 	kind, class, unit := table.Fold(in.take("Type")), table.Fold(in.take("Discount Class")), table.Fold(in.take("Value Type"))

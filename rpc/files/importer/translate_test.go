@@ -48,7 +48,38 @@ func TestTranslation(t *testing.T) {
 
 		{"EUR", "code,payload¶A1,x", "problem: --translate needs"},
 	} {
-		checkOutcome(t, c.file, outcome(t, translating(c.currency), c.file), c.want)
+		opt := translating(c.currency)
+		opt.NoCombining, opt.AllShipping = true, true
+		checkOutcome(t, c.file, outcome(t, opt, c.file), c.want)
+	}
+}
+
+func TestTranslationStopsAtAChangeOfMeaning(t *testing.T) {
+	const (
+		woo     = "post_title,discount_type,coupon_amount,free_shipping,individual_use,date_expires¶A1,"
+		shopify = "Name,Times Used In Total,Value,Value Type,Type,Discount Class," +
+			"Combines with Order Discounts,Combines with Product Discounts,Combines with Shipping Discounts,Status¶A1,0,"
+		tenOff    = "-10.0,percentage,Amount Off,order,"
+		combining = "problem: & --no-combining & !--all-shipping & !code:A1 & "
+		shipping  = "problem: & --all-shipping & !--no-combining & !code:A1"
+	)
+
+	for file, want := range map[string]string{
+		woo + "percent,10,no,no,":           combining + "individual_use",
+		woo + "percent,10,,,":               combining + "individual_use",
+		woo + "percent,10,no,yes,":          "payload:{percent:10}",
+		woo + "percent,10,no,no,2020-01-01": "payload:{percent:10}",
+		woo + "fixed_cart,0,yes,yes,":       shipping,
+
+		shopify + tenOff + ",,1,Active":                                 combining + "Combines with Shipping Discounts",
+		shopify + tenOff + ",true,,Active":                              combining + "Combines with Product Discounts",
+		shopify + tenOff + "1,,,Disabled":                               combining + "Combines with Order Discounts",
+		shopify + tenOff + "1,1,1,Expired":                              "payload:{percent:10}",
+		shopify + tenOff + "false,0,,Active":                            "payload:{percent:10}",
+		shopify + "-100.0,percentage,Free Shipping,shipping,,,,Active":  shipping,
+		shopify + "-100.0,percentage,Free Shipping,shipping,1,,,Active": "problem: & --all-shipping & --no-combining",
+	} {
+		checkOutcome(t, file, outcome(t, translating("EUR"), file), want)
 	}
 }
 

@@ -41,6 +41,8 @@ var (
 	zeroCell         = regexp.MustCompile(`^0([.,]0+)?$`)
 	amountCell       = regexp.MustCompile(`^-?(\d[\d.,]* ?(%|\p{Sc})|\pL{0,2}\p{Sc} ?\d[\d.,]*|\d[\d.,]* [A-Z]{3}|\d+([.,]\d{3})*[.,]\d\d)( \pL+)?$`)
 	discountTypeCell = regexp.MustCompile(`(?i)^(%|\p{Sc}|pct|fix[eo]?|fijo|fisso|fest|flat)$|p(er|or|our)cent|prozent|procent|^fixed|amount|absolut|betrag|montant`)
+	// lossCell matches folded states that end a row, without saying whether its balance is still owed.
+	lossCell = regexp.MustCompile(`^(stolen|lost|fraud(ulent)?|compromised|leaked|refunded|replaced|gestohlen|verloren|volée?|perdue?|robad[oa]|roubad[oa]|perdid[oa])$`)
 	// bareNumber matches what is more often an ID than a compact date or a Unix time.
 	bareNumber = regexp.MustCompile(`^\d+$`)
 )
@@ -116,7 +118,7 @@ func (r *row) surveyCell(c *unreadColumn, record *cofferv1.ImportRecord) {
 	if addressCell.MatchString(cell) {
 		c.addresses++
 	}
-	if goesIntoStock(record.GetCode()) {
+	if r.goesIntoStock(record.GetCode()) {
 		c.claimable++
 	}
 }
@@ -146,6 +148,10 @@ func (r *row) anyState(cell string) (isState, isEnding bool) {
 		return known, !counts
 	}
 
+	if lossCell.MatchString(word) {
+		return true, true
+	}
+
 	state, known := stateWords[word]
 	return known, !isRedeemable(state)
 }
@@ -159,9 +165,10 @@ func isCurrency(cell string) bool {
 }
 
 // goesIntoStock reports whether anybody could claim a code, which may be nil.
-func goesIntoStock(c *cofferv1.CodeRecord) bool {
+func (f *File) goesIntoStock(c *cofferv1.CodeRecord) bool {
 	isFree := c != nil && c.GetCustomer() == "" && c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED
-	return isFree && c.GetState() != active && !c.GetTerms().GetNoClaims()
+	isOffered := c.GetState() == inStock || f.opt.Claimable && c.GetState() != active
+	return isFree && isOffered && !c.GetTerms().GetNoClaims()
 }
 
 // mostly reports whether n is at least half of the filled cells.

@@ -30,6 +30,7 @@ var (
 	endHeading   = regexp.MustCompile(`venc|valid|caduc|scad|verfall|verval|geldig|échéance|ważn|giltig|\b(bis|fim|fin|hasta|thru|through|due)\b|` +
 		`até|last day|best before|prazo|plazo|frist|lapse|forfeit|\b(good|till?|tot|ende|eind\pL*|fine|to|termino|término|koniec|slut\pL*)\b|` +
 		`limite|utgår|udløb|utløp|platn|lejár|voimassa|geçerli|срок|만료|유효|到期|过期|期限`)
+	stateHeading    = regexp.MustCompile(`statut|estado|\bstato\b|état|situa[cç]|zustand|toestand|\b(lage|stan|stage|condition)\b|状態`)
 	offHeading      = regexp.MustCompile(`sperr|storn|bloq|blocc|blokk|ann?ul|inativ|desativ|utiliz|utilis|resgat|canje|gebruikt|stolen|lost|fraud|suspend|frozen|refunded`)
 	onHeading       = regexp.MustCompile(`\b(ativ|attiv|actif|actief|aktyw|habilit|live\b)`)
 	usesHeading     = regexp.MustCompile(`\busos\b|utiliza|utilis|utilizz|nutzung|einlösung|resgates|canjes|次数`)
@@ -104,7 +105,13 @@ func (f *File) judgeStates(c *unreadColumn) finding {
 	}
 
 	isRemark := remarkHeading.MatchString(c.words)
-	return finding{weigh(c.endingStates > 0 && !isRemark, c.endingStates > 0), "states that end some rows", advice}
+	if c.endingStates > 0 {
+		return finding{weigh(!isRemark, true), "states that end some rows", advice}
+	}
+
+	// Beside "ativo", a word that the import does not know may be the opposite.
+	hasUnknown := c.states > 0 && c.states < c.filled
+	return finding{weigh(hasUnknown && stateHeading.MatchString(c.words), hasUnknown && c.mostly(c.states) && !isRemark), "unknown states", advice}
 }
 
 func (*File) judgeSecrets(c *unreadColumn) finding {
@@ -151,7 +158,7 @@ func (f *File) judgeHolders(c *unreadColumn) finding {
 	}
 
 	namesPeople := c.mostly(c.addresses) || holderHeading.MatchString(c.words)
-	const advice = "map it with --column customer=NAME if the checkout names customers so; otherwise pass --no-claims, and whoever has a code can redeem it"
+	const advice = "map it with --column customer=NAME if the checkout names customers so; otherwise whoever has a code can redeem it, and it must not be open to claims"
 	return finding{weigh(namesPeople && c.claimable > 0, namesPeople), "the customers who have the codes", advice}
 }
 

@@ -3,13 +3,11 @@ package importer
 import (
 	"strings"
 	"testing"
-
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 	codes, wallets, usage := Options{Kind: Codes}, Options{Kind: Wallets}, Options{Kind: Usage}
-	handedOut := Options{Kind: Codes, Terms: &cofferv1.CodeTerms{NoClaims: true}}
+	claimable := Options{Kind: Codes, Claimable: true}
 
 	for _, c := range []struct {
 		opt  Options
@@ -24,6 +22,9 @@ func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 		{wallets, "code,balance,ref¶A,1,20930101", harmless},
 		{wallets, "code,balance,Lage¶A,1,aktiv¶B,1,gesperrt", decisive},
 		{wallets, "code,balance,Lage¶A,1,aktiv¶B,0,gesperrt", harmless},
+		{codes, "code,Situação¶A,ativo¶B,extraviado", decisive},
+		{codes, "code,flag¶A,¶B,stolen", decisive},
+		{codes, "code,Estado¶A,SP¶B,RJ", harmless},
 		{wallets, "code,balance,note¶A,1,cancelled", suspicious},
 		{wallets, "code,balance,Gesperrt¶A,1,nein¶B,1,ja", decisive},
 		{wallets, "code,balance,Gesperrt¶A,1,nein", harmless},
@@ -33,9 +34,10 @@ func TestUnreadColumnsAreJudgedByTheirCells(t *testing.T) {
 		{wallets, "code,balance,Moeda¶A,1,BRL", decisive},
 		{wallets, "code,balance,Moeda¶A,1,EUR", harmless},
 		{wallets, "code,balance,email¶A,1,a@example.com", harmless},
-		{codes, "code,email¶A,a@example.com", decisive},
+		{claimable, "code,email¶A,a@example.com", decisive},
+		{codes, "code,status,email¶A,in_stock,a@example.com", decisive},
 		{codes, "code,created by¶A,a@example.com", harmless},
-		{handedOut, "code,email¶A,a@example.com", suspicious},
+		{codes, "code,email¶A,a@example.com", suspicious},
 		{codes, "code,discount_percent¶A,15", decisive},
 		{codes, "code,discount_percentage¶A,10.0", decisive},
 		{codes, "code;discount_percentage¶A;12,5", decisive},

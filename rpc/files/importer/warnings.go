@@ -12,42 +12,17 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
-// A file of codes often has labels of its owner's, such as a column "campaign code" or the status "printed". They say
-// nothing about a code's worth, so the import leaves them out and warns.
-
-// maxStateLabels is the number of different labels that the warnings name.
-const maxStateLabels = 20
+// maxTotalWarnings is the number of totals that the warnings name.
+const maxTotalWarnings = 20
 
 const payloadAdvice = `import the columns code and payload, such as {"percent":10}, with --update`
 
-var (
-	codeWord = regexp.MustCompile(`codes?\b`)
-	// flagWord matches a folded status that switches a code on or off, without saying which.
-	flagWord = regexp.MustCompile(`^(y|yes|n|no|t|true|f|false|on|off|\d+)$`)
-)
+var codeWord = regexp.MustCompile(`codes?\b`)
 
-// isLabelColumn reports whether a heading, in separate lower-case words, is suspect only for the word "code".
+// isLabelColumn reports whether a heading, in separate lower-case words, is suspect only for the word "code". A column
+// such as "campaign code" says nothing about a code's worth, so the import leaves it out and warns.
 func (f *File) isLabelColumn(words string) bool {
 	return f.opt.Kind == Codes && !f.opt.NoHeader && !valueWords.MatchString(codeWord.ReplaceAllString(words, ""))
-}
-
-// isStateLabel reports whether a status that names no state may be left out.
-func (f *File) isStateLabel(status string) bool {
-	isChosen := f.opt.Columns["state"] != ""
-	return f.opt.Kind == Codes && !isChosen && !flagWord.MatchString(table.Fold(status))
-}
-
-func (f *File) noteStateLabel(status string) {
-	if len(f.stateLabels) < maxStateLabels && !slices.Contains(f.stateLabels, status) {
-		f.stateLabels = append(f.stateLabels, status)
-	}
-}
-
-// ignoreLabelledStates marks a status column as ignored if it holds only labels, so that the file can be a plain list.
-func (f *File) ignoreLabelledStates() {
-	if len(f.stateLabels) > 0 && !f.hasStates {
-		f.Mapping[f.fields["state"]].Key = ""
-	}
 }
 
 func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
@@ -95,10 +70,6 @@ func (f *File) warnings() (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("column %q is left out; the codes are read from column %q",
 				f.Mapping[s.index].Name, f.Mapping[f.fields["code"]].Name))
 		}
-	}
-	for _, status := range f.stateLabels {
-		warnings = append(warnings, fmt.Sprintf("%s %.40q is not a state, so it does not keep its codes from being redeemed",
-			f.Mapping[f.fields["state"]].Name, status))
 	}
 	if f.mayHaveTitles() {
 		warnings = append(warnings, "this export does not mark automatic discounts; remove any whose title looks like a code, or it becomes one")

@@ -50,7 +50,7 @@ func TestCodeFiles(t *testing.T) {
 
 	good := file("\ufeffGutschein;Customer ID\r\nLONG-1;\r\n'=SUM;c-1\r\n") // the rejected import left LONG-1 free
 	for range 2 {
-		contains(t, s.cli(t, "code", "import", "SPRING", good, "--column", "code=Gutschein"), "COMPLETED", "2 of 2")
+		contains(t, s.cli(t, "code", "import", "SPRING", good, "--column", "code=Gutschein", "--claims"), "COMPLETED", "2 of 2")
 	}
 	contains(t, s.cli(t, "code", "claim", "SPRING", "--customer", "c-2", "--key", "k"), "LONG-1", "ACTIVE")
 	contains(t, s.cli(t, "code", "issue", "SPRING", file("customer\nc-2\n"), "--pattern", "HI-######", "--id", "mail"), "1 of 1")

@@ -8,6 +8,7 @@ import (
 
 const (
 	secondCards  = " --currency EUR --update"
+	keepMissing  = " --missing keep"
 	secondOnce   = inputBudget + "code create B HI --uses 500 --per-customer 1\n"
 	secondOrders = "Name,Email,Financial_Status,Discount_Code"
 )
@@ -42,8 +43,28 @@ usage import <order,code,customer,status|1,HI,a,refunded> --update => "missing":
 usage import <order,code,customer|1,HI,a> --update
 code check HI --customer a` + inputValid,
 	"a card is left out": `wallet import <code,balance|LEFT-0001,25|KEPT-0002,10|NONE-0003,0> --currency EUR
-wallet import <code,balance|KEPT-0002,4>` + secondCards + ` --dry-run => "missing":1 & "owed_minor":{"EUR":2900}
-wallet import <code,balance|KEPT-0002,4>` + secondCards + ` => "missing":1 & card …0001 & "missing_minor":{"EUR":2500} & "owed_minor":{"EUR":2900}`,
+wallet import <code,balance|KEPT-0002,4>` + secondCards + ` --dry-run => "missing":1 & "problem_count":1
+wallet import <code,balance|KEPT-0002,4>` + secondCards + ` => card …0001 & --missing spent & nothing was imported
+report => "outstanding_minor":"3500"
+wallet import <code,balance|KEPT-0002,4>` + secondCards + keepMissing + ` => "missing":1 & card …0001 & "missing_minor":{"EUR":2500} & "owed_minor":{"EUR":2900}
+wallet import <code,balance|KEPT-0002,4>` + secondCards + ` --missing spent --dry-run => "emptied":1 & "owed_minor":{"EUR":400}
+report => "outstanding_minor":"2900"
+wallet import <code,balance|KEPT-0002,4>` + secondCards + ` --missing spent => "missing":0 & "emptied":1 & "owed_minor":{"EUR":400}
+report => "outstanding_minor":"400"
+wallet import <code,balance|KEPT-0002,4>` + secondCards + `
+wallet import <code,balance|LEFT-0001,25|KEPT-0002,4>` + secondCards + `
+code check LEFT-0001 => "balance_minor":"2500"`,
+	"cards say nothing about credit": `wallet import <code,balance|LEFT-0001,25|KEPT-0002,10> --currency EUR
+wallet import <wallet,grant,balance|a,,1|b,,2|c,x,4> --currency EUR
+wallet import <code,balance|KEPT-0002,10>` + secondCards + ` --missing spent => "missing":3 & "emptied":1 & "owed_minor":{"EUR":1700}
+wallet import <wallet,balance|a,1>` + secondCards + ` --missing spent => wallet c that has a grant name & nothing was imported
+wallet import <wallet,grant,balance|a,,1|c,x,0>` + secondCards + ` --missing spent => "missing":1 & "emptied":1 & "owed_minor":{"EUR":1100}
+report => "outstanding_minor":"1000" & "outstanding_minor":"100"`,
+	"an export lacks a code": inputBudget + `code import B <code,used|ONE,0|TWO,0>
+code import B <code,used|ONE,1> --update => --missing keep & nothing was imported
+code check ONE` + inputValid + `
+code import B <code,used|ONE,1> --update` + keepMissing + `
+code check ONE` + inputRefused,
 	"a code and a use are left out": inputBudget + `code import B <code,max_uses|ONE,5|TWO,5>
 code import B <code,max_uses|ONE,5> --update => "missing":1 & code TWO
 usage import <order,code,customer|1,ONE,a|2,ONE,b>
@@ -92,7 +113,7 @@ code check OURS` + inputRefused + `
 wallet import <code,balance,status|CARD-1,5,inactive|CARD-2,6,disabled> --currency EUR => "paused":2
 code resume CARD-1
 code check CARD-1 => "balance_minor":"500"
-wallet import <code,balance,status|CARD-2,6,enabled>` + secondCards + `
+wallet import <code,balance,status|CARD-2,6,enabled>` + secondCards + keepMissing + `
 code check CARD-2 => "balance_minor":"600"`,
 	"inactive credit": `wallet import <wallet,balance,active|a,5,no|b,5,yes> --currency EUR
 campaign freeze b
@@ -101,7 +122,7 @@ wallet get a => FROZEN
 wallet import <wallet,balance,active|a,4,yes|b,5,yes>` + secondCards + ` => "state":{"count":1,"lines":[3]}
 wallet get a => !FROZEN
 wallet get b => FROZEN
-wallet import <wallet,balance,active|a,4,no>` + secondCards + `
+wallet import <wallet,balance,active|a,4,no>` + secondCards + keepMissing + `
 wallet get a => FROZEN`,
 	"a refunded use": secondOnce + `usage import <` + secondOrders + `|#1,a,paid,HI|#2,b,paid,HI>
 usage import <` + secondOrders + `|#1,a,refunded,HI|#1,a,,|#2,b,paid,HI|#3,c,voided,HI> --update => "created":0,"updated":1,"unchanged":1 & "missing":0

@@ -32,9 +32,43 @@ code import B <code|LIST-1|LIST-2> --dry-run => "created":2
 code import B <code|LIST-1|LIST-2>
 code import B <code|LIST-2|LIST-1>
 code import B <code|LIST-2|LIST-3> --dry-run => "problem_count":1
-code stock B => "in_stock":"2","active":"2"
-code import B <code,used|LIST-1,1> --update
+code stock B => "in_stock":"0","active":"4"
+code import B <code,used|LIST-1,1> --update --missing keep
 code check LIST-1` + inputRefused,
+	"an unknown status": inputBudget + `code import B <code,status|GOOD-1,active|GONE-1,stolen> => status "stolen" & nothing was imported
+code check GOOD-1` + inputRefused + `
+code check GONE-1` + inputRefused,
+	"mailed codes": inputBudget + `code import B <code|LIST-1> --id list
+code import B <code,status|MAIL-1,unused|MAIL-2,>
+code claim B --customer a --key k => OUT_OF_STOCK
+code check LIST-1` + inputValid + `
+code check MAIL-1` + inputValid + `
+code import B <code,status|MAIL-1,unused|MAIL-2,> => "unchanged":2
+code batch update list --claims
+code import B <code|LIST-1> --id list
+code import B <code,status|MAIL-1,unused> --update --claims => "updated":1
+code stock B => "in_stock":"2","active":"1"`,
+	"codes for claims": inputBudget + `code import B <code|LIST-1> --claims
+code import B <code,used|NEW-1,0> --claims
+code import B <code,status|NEW-2,in_stock>
+code import B <code|LIST-1>
+code import B <code,used|NEW-1,0> => "unchanged":1
+code import B <code,payload|NEW-1,x> --update => "no_claims":{"count":1
+code stock B => "in_stock":"3","active":"0"
+code claim B --customer a --key k`,
+	"dry runs of lists": inputBudget + `code import B <code|LATE-1> --ends 2020-01-01T00:00:00Z --dry-run => is in the past
+code issue NONE <customer|a> --dry-run => BUDGET_NOT_FOUND
+code issue B <customer|a|b> --pattern X --dry-run => pattern & !"created"
+code import B <code|LIST-1> --id list
+code import B <code|LIST-1|LIST-2> --id list --dry-run => IDEMPOTENCY_CONFLICT
+code batch cancel list
+code import B <code|LIST-1> --id list --dry-run => was cancelled
+code import B <code,used|OLD-1,0>
+code import B <code|OLD-1> --dry-run => exists already
+code import B <code|NEW-1> --dry-run => "created":1
+code check NEW-1` + inputRefused,
+	"a coupon that ends today": inputBudget + `code import B <post_title,discount_type,coupon_amount,date_expires|LAST-DAY,percent,10,TODAY> => "expired":1
+code check LAST-DAY` + inputRefused,
 	"a batch of records": inputBudget + `code import B <code,used|OLD-1,0|OLD-2,1> --id old => "used":1,"expired":0
 code batch get old => "redeemed":"1"
 code batch cancel old => "revoked":"2"

@@ -16,9 +16,5 @@ code create w --key plain => KIND_GIFT_CARD & !warning`)
 
 	printed := csvFile(t, "code,campaign code,status\nFALL-7K2M-0001,FALL,printed\nFALL-9QXD-0002,FALL,printed\n")
 	s.script(t, "batch", inputBudget+"code import B "+printed+
-		` => "done":"2" & warning: column "campaign code" & warning: status "printed"`+"\ncode check FALL-7K2M-0001"+inputValid)
-
-	mixed := csvFile(t, "code,status\nFALL-7K2M-0001,printed\nFALL-9QXD-0002,used\n")
-	s.script(t, "states", inputBudget+"code import B "+mixed+` => "created":2, & "warnings":["status \"printed\"`+
-		"\ncode check FALL-7K2M-0001"+inputValid+"\ncode check FALL-9QXD-0002"+inputRefused)
+		` --ignore-column status => "done":"2" & warning: column "campaign code"`+"\ncode check FALL-7K2M-0001"+inputValid)
 }

@@ -152,7 +152,11 @@ func (c *Context) compare(file *importer.File, report *importer.Report) error {
 		return res, err
 	}
 
-	return file.Compare(c.Ctx, list, report)
+	send := func(_ context.Context, req *cofferv1.ImportRecordsRequest) (*cofferv1.ImportRecordsResponse, error) {
+		return Call(c, s, s.ImportRecords, req)
+	}
+
+	return file.Compare(c.Ctx, list, send, report)
 }
 
 // ShowImport prints the report of an import. It fails if there are problems, or if balances wait for approval.
@@ -182,9 +186,9 @@ func (c *Context) printImport(r *importer.Report) {
 		t.Print()
 		c.Printf("\n")
 	}
-	names := []string{"rows", "new", "updated", "unchanged", "missing", "need approval", "problems", "used", "expired", "revoked", "paused", "total", "ended"}
+	names := []string{"rows", "new", "updated", "unchanged", "missing", "emptied", "need approval", "problems", "used", "expired", "revoked", "paused", "total", "ended"}
 	t := c.Table(names, names...)
-	t.Row(r.Rows, r.Created, r.Updated, r.Unchanged, BlankIfZero(r.Missing), BlankIfZero(r.Pending), BlankIfZero(r.ProblemCount),
+	t.Row(r.Rows, r.Created, r.Updated, r.Unchanged, BlankIfZero(r.Missing), BlankIfZero(r.Emptied), BlankIfZero(r.Pending), BlankIfZero(r.ProblemCount),
 		BlankIfZero(r.Used), BlankIfZero(r.Expired), BlankIfZero(r.Revoked), BlankIfZero(r.Paused), r.Totals.String(), r.Ended.String())
 	t.Print()
 	c.printComparison(r)
@@ -217,7 +221,7 @@ func (c *Context) printComparison(r *importer.Report) {
 		c.Notef("  and %d more (--json lists a thousand)\n", r.Missing-shown)
 	}
 	if len(r.MissingTotals) > 0 {
-		c.Notef("they hold %s; to empty one, import its earlier row with the balance 0\n", r.MissingTotals.String())
+		c.Notef("they hold %s\n", r.MissingTotals.String())
 	}
 }
 

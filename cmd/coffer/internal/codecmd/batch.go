@@ -24,7 +24,7 @@ type batchFlags struct {
 // stockFlag holds the flags of commands that add codes to a budget's stock, from which customers claim them.
 type stockFlag struct {
 	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
-	NoClaims          bool  `help:"Never hand these codes out to claims, for example because they are printed."`
+	NoClaims          bool  `help:"Never hand these codes out to claims, for example because they are printed." xor:"claims"`
 }
 
 func (f *batchFlags) batchTerms(stock stockFlag) *cofferv1.CodeTerms {

@@ -31,16 +31,20 @@ type codeImport struct {
 	File            string `arg:"" optional:"" help:"CSV or xlsx file, or - for standard input. It may be compressed with gzip or zip."`
 	uploadFlags     `embed:""`
 	stockFlag       `embed:""`
+	Claims          bool `help:"Let claims hand out these codes, because nobody has them yet." xor:"claims"`
 	cli.RecordFlags `embed:""`
+	Missing         string   `help:"With keep, an update may lack imported codes although it has a column of uses. They stay valid." enum:",keep" default:"" placeholder:"MEANING"`
 	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`
 	Translate       bool     `help:"Convert Shopify's and WooCommerce's percentages and amounts off an order, free shipping and minimums into payloads that carts can price."`
+	NoCombining     bool     `help:"Translate codes that have combined with other discounts, although a cart then takes only one of them."`
+	AllShipping     bool     `help:"Translate free shipping, although it then applies to every country and rate."`
 }
 
 func (codeImport) Help() string {
 	return `The file has a column "code". Further fields: customer, budget, kind, state, active, disabled,
 expired, used, redeemed, max_uses, per_customer, starts, ends and payload. Flags supply the
-terms that a row lacks. An unused unique code without a customer or a state goes into the
-budget's stock. A list of only codes and customers becomes a batch; other files do with --id.
+terms that a row lacks. Claims hand out a code only with --claims, or if its state is
+in_stock. A list of only codes and customers becomes a batch; other files do with --id.
 
 If any row is invalid or any code exists, nothing is imported. Repeating the command resumes an
 interrupted upload, and has no effect after a complete one.
@@ -61,6 +65,8 @@ func (l *codeImport) Run(c *cli.Context) error {
 	}
 	opt.Budget, opt.Batch, opt.Terms = l.Budget, l.ID, l.batchTerms(l.stockFlag)
 	opt.Payload, opt.Translate = l.PayloadColumn, l.Translate
+	opt.NoCombining, opt.AllShipping = l.NoCombining, l.AllShipping
+	opt.Claimable, opt.Missing = l.Claims, importer.Missing(l.Missing)
 	opt.GetBudget = func(name string) (*cofferv1.Budget, error) {
 		res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GetBudgetResponse, error) {
 			return s.GetBudget(ctx, name)
@@ -71,6 +77,7 @@ func (l *codeImport) Run(c *cli.Context) error {
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.ImportCodes, &cofferv1.ImportCodesRequest{
 			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: opt.Terms,
+			Claimable: l.Claims, DryRun: l.DryRun,
 		})
 		return res.GetBatch(), err
 	}
@@ -103,8 +110,9 @@ func (l *codeIssue) Run(c *cli.Context) error {
 	send := func(s *cli.Server, chunk uploadChunk) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.IssueCodes, &cofferv1.IssueCodesRequest{
 			Budget: l.Budget, BatchId: chunk.batch, Count: chunk.count, Offset: chunk.offset, Rows: chunk.rows, Terms: l.batchTerms(stockFlag{}), Pattern: l.Pattern,
+			DryRun: l.DryRun,
 		})
-		if chunk.offset == 0 {
+		if chunk.offset == 0 && !l.DryRun {
 			warnIfBatchUnpriced(c, s, res.GetBatch())
 		}
 		return res.GetBatch(), err
@@ -162,18 +170,26 @@ func (f *uploadFlags) upload(c *cli.Context, file *importer.File, kind coupon.Ba
 		return c.ShowImport(report)
 	}
 	id, existing, err := f.batchID(c, file, fmt.Sprintf("%d %q", kind, budget))
+	if err != nil {
+		return err
+	}
+
+	chunk := uploadChunk{batch: id, count: int64(file.Rows)}
+	if f.DryRun {
+		_, err = cli.OnServer(c, func(_ context.Context, s *cli.Server) (*cofferv1.CodeBatch, error) { return send(s, chunk) })
+	}
 	switch {
 	case err != nil:
 		return err
 	case f.DryRun && existing == nil && kind == coupon.Import:
-		return f.ImportRecords(c, file) // finds the codes that exist
+		file.RequireNew()
+		return f.ImportRecords(c, file)
 	case f.DryRun:
 		report.Unchanged = min(int(existing.GetUploaded()), report.Created)
 		report.Created -= report.Unchanged
 		return c.ShowImport(report)
 	}
 	c.NoteRows(report)
-	chunk := uploadChunk{batch: id, count: int64(file.Rows)}
 	return f.runBatch(c, func(s *cli.Server) (b *cofferv1.CodeBatch, err error) {
 		bar := c.CountBar(int(chunk.count), "upload")
 		defer bar.Finish() //nolint:errcheck // only clears the line

@@ -11,6 +11,7 @@ type walletImport struct {
 	cli.ListFlags   `embed:""`
 	cli.RecordFlags `embed:""`
 	cli.NumberFlags `embed:""`
+	Missing         string `help:"What it means that an update lacks an imported balance: spent, which empties it, or keep (default: the import stops)." enum:",spent,keep" default:"" placeholder:"MEANING"`
 }
 
 func (walletImport) Help() string {
@@ -22,6 +23,9 @@ only with --column price=NAME, or from a file that has all columns of coffer exp
 Nothing is imported if any row has a problem. Repeating the command resumes it, and changes
 nothing after a complete run. With --update, a changed row replaces its opening balance, and a
 wallet that has other funds gets the balance on top. Approval rules apply to each grant.
+
+--missing spent empties the missing gift cards if the file lists gift cards, and the missing
+store credit if it lists store credit. Use it only with a complete export.
 
 An update changes a wallet by the difference, so spending in Coffer still counts. It undoes
 a partial void, with a warning. If an approval rule covers defunding, or the credits are
@@ -45,5 +49,6 @@ func (w *walletImport) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	opt.Missing = importer.Missing(w.Missing)
 	return w.WithFile(c, w.File, opt, func(f *importer.File) error { return w.ImportRecords(c, f) })
 }

@@ -288,7 +288,7 @@ type CodeTerms struct {
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`
-	// Keeps the codes of a batch out of the stock, so that no claim hands them out.
+	// Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are claimable.
 	NoClaims bool `protobuf:"varint,11,opt,name=no_claims,json=noClaims,proto3" json:"no_claims,omitempty"`
 	// Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request that
 	// sets it stores no payload.
@@ -2457,8 +2457,13 @@ type ImportCodesRequest struct {
 	Count int64      `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
 	Terms *CodeTerms `protobuf:"bytes,4,opt,name=terms,proto3" json:"terms,omitempty"`
 	// The number of rows that earlier calls have sent.
-	Offset        int64      `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
-	Rows          []*CodeRow `protobuf:"bytes,6,rep,name=rows,proto3" json:"rows,omitempty"`
+	Offset int64 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Required, except in a dry run.
+	Rows []*CodeRow `protobuf:"bytes,6,rep,name=rows,proto3" json:"rows,omitempty"`
+	// Puts the codes without a customer into the stock, from which ClaimCode hands them out. Set it only if nobody has them yet.
+	Claimable bool `protobuf:"varint,7,opt,name=claimable,proto3" json:"claimable,omitempty"`
+	// Checks the batch without its rows, and writes nothing. Send count, and no rows.
+	DryRun        bool `protobuf:"varint,8,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2535,6 +2540,20 @@ func (x *ImportCodesRequest) GetRows() []*CodeRow {
 	return nil
 }
 
+func (x *ImportCodesRequest) GetClaimable() bool {
+	if x != nil {
+		return x.Claimable
+	}
+	return false
+}
+
+func (x *ImportCodesRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
 type ImportCodesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Batch         *CodeBatch             `protobuf:"bytes,1,opt,name=batch,proto3" json:"batch,omitempty"`
@@ -2596,10 +2615,13 @@ type IssueCodesRequest struct {
 	Count int64      `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
 	Terms *CodeTerms `protobuf:"bytes,4,opt,name=terms,proto3" json:"terms,omitempty"`
 	// The number of rows that earlier calls have sent.
-	Offset int64      `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
-	Rows   []*CodeRow `protobuf:"bytes,6,rep,name=rows,proto3" json:"rows,omitempty"`
+	Offset int64 `protobuf:"varint,5,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Required, except in a dry run.
+	Rows []*CodeRow `protobuf:"bytes,6,rep,name=rows,proto3" json:"rows,omitempty"`
 	// As in GenerateCodesRequest.
-	Pattern       string `protobuf:"bytes,7,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	Pattern string `protobuf:"bytes,7,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	// As in ImportCodesRequest.
+	DryRun        bool `protobuf:"varint,8,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2681,6 +2703,13 @@ func (x *IssueCodesRequest) GetPattern() string {
 		return x.Pattern
 	}
 	return ""
+}
+
+func (x *IssueCodesRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
 }
 
 type IssueCodesResponse struct {
@@ -3940,7 +3969,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\apattern\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\"_\n" +
 	"\x15GenerateCodesResponse\x12*\n" +
 	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x85\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xba\x02\n" +
 	"\x12ImportCodesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -3948,11 +3977,13 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\abatchId\x12\"\n" +
 	"\x05count\x18\x03 \x01(\x03B\f\xbaH\t\"\a\x18\x80\xc2\xd7/(\x00R\x05count\x12*\n" +
 	"\x05terms\x18\x04 \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\x12\x1f\n" +
-	"\x06offset\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x06offset\x123\n" +
-	"\x04rows\x18\x06 \x03(\v2\x12.coffer.v1.CodeRowB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x04rows\"]\n" +
+	"\x06offset\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x06offset\x121\n" +
+	"\x04rows\x18\x06 \x03(\v2\x12.coffer.v1.CodeRowB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x04rows\x12\x1c\n" +
+	"\tclaimable\x18\a \x01(\bR\tclaimable\x12\x17\n" +
+	"\adry_run\x18\b \x01(\bR\x06dryRun\"]\n" +
 	"\x13ImportCodesResponse\x12*\n" +
 	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xa8\x02\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xbf\x02\n" +
 	"\x11IssueCodesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -3960,9 +3991,10 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\abatchId\x12\"\n" +
 	"\x05count\x18\x03 \x01(\x03B\f\xbaH\t\"\a\x18\x80\xc2\xd7/(\x00R\x05count\x12*\n" +
 	"\x05terms\x18\x04 \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\x12\x1f\n" +
-	"\x06offset\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x06offset\x123\n" +
-	"\x04rows\x18\x06 \x03(\v2\x12.coffer.v1.CodeRowB\v\xbaH\b\x92\x01\x05\b\x01\x10\xe8\aR\x04rows\x12\"\n" +
-	"\apattern\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\"\\\n" +
+	"\x06offset\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x06offset\x121\n" +
+	"\x04rows\x18\x06 \x03(\v2\x12.coffer.v1.CodeRowB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x04rows\x12\"\n" +
+	"\apattern\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\x12\x17\n" +
+	"\adry_run\x18\b \x01(\bR\x06dryRun\"\\\n" +
 	"\x12IssueCodesResponse\x12*\n" +
 	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"<\n" +

@@ -141,7 +141,7 @@ type CodeRecord struct {
 	Budget string `protobuf:"bytes,2,opt,name=budget,proto3" json:"budget,omitempty"`
 	// Defaults to unique, and in a BalanceRecord to gift card.
 	Kind CodeKind `protobuf:"varint,3,opt,name=kind,proto3,enum=coffer.v1.CodeKind" json:"kind,omitempty"`
-	// Defaults to IN_STOCK for an unused unique code without a customer, and otherwise to ACTIVE.
+	// Defaults to ACTIVE. Claims hand out a code that is IN_STOCK; see ImportRecordsRequest.claimable.
 	State CodeState `protobuf:"varint,4,opt,name=state,proto3,enum=coffer.v1.CodeState" json:"state,omitempty"`
 	// The end may have passed.
 	Terms *CodeTerms `protobuf:"bytes,5,opt,name=terms,proto3" json:"terms,omitempty"`
@@ -638,7 +638,10 @@ type ImportRecordsRequest struct {
 	// Accepts usage of a code that does not exist. It then counts only in its limits.
 	SkipUnknownCodes bool `protobuf:"varint,6,opt,name=skip_unknown_codes,json=skipUnknownCodes,proto3" json:"skip_unknown_codes,omitempty"`
 	// If set, payloads are JSON objects of which the records state only these members. Others keep their stored values.
-	PayloadKeys   []string `protobuf:"bytes,7,rep,name=payload_keys,json=payloadKeys,proto3" json:"payload_keys,omitempty"`
+	PayloadKeys []string `protobuf:"bytes,7,rep,name=payload_keys,json=payloadKeys,proto3" json:"payload_keys,omitempty"`
+	// Puts the unused unique codes without a state or a customer into the stock, from which ClaimCode hands them out. Set it
+	// only if nobody has them yet. Without it, a code that is in the stock already stays there.
+	Claimable     bool `protobuf:"varint,8,opt,name=claimable,proto3" json:"claimable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -720,6 +723,13 @@ func (x *ImportRecordsRequest) GetPayloadKeys() []string {
 		return x.PayloadKeys
 	}
 	return nil
+}
+
+func (x *ImportRecordsRequest) GetClaimable() bool {
+	if x != nil {
+		return x.Claimable
+	}
+	return false
 }
 
 type ImportResult struct {
@@ -1003,7 +1013,9 @@ type ImportTarget struct {
 	// A new record has one of these as its likeness if its ID differs only in case or leading zeros.
 	Lookalikes []string `protobuf:"bytes,6,rep,name=lookalikes,proto3" json:"lookalikes,omitempty"`
 	// The same for an ID that a spreadsheet has cut to 15 digits.
-	Rounded       []string `protobuf:"bytes,7,rep,name=rounded,proto3" json:"rounded,omitempty"`
+	Rounded []string `protobuf:"bytes,7,rep,name=rounded,proto3" json:"rounded,omitempty"`
+	// True for the wallet of a gift card.
+	GiftCard      bool `protobuf:"varint,8,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1085,6 +1097,13 @@ func (x *ImportTarget) GetRounded() []string {
 		return x.Rounded
 	}
 	return nil
+}
+
+func (x *ImportTarget) GetGiftCard() bool {
+	if x != nil {
+		return x.GiftCard
+	}
+	return false
 }
 
 type ListImportTargetsResponse struct {
@@ -1197,7 +1216,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x04code\x18\x01 \x01(\v2\x15.coffer.v1.CodeRecordH\x00R\x04code\x124\n" +
 	"\abalance\x18\x02 \x01(\v2\x18.coffer.v1.BalanceRecordH\x00R\abalance\x12.\n" +
 	"\x05usage\x18\x03 \x01(\v2\x16.coffer.v1.UsageRecordH\x00R\x05usageB\b\n" +
-	"\x06record\"\xa8\x02\n" +
+	"\x06record\"\xc6\x02\n" +
 	"\x14ImportRecordsRequest\x12C\n" +
 	"\arecords\x18\x01 \x03(\v2\x17.coffer.v1.ImportRecordB\x10\xbaH\r\x92\x01\n" +
 	"\b\x01\x10\xfa\x01\"\x03\xd8\x01\x03R\arecords\x12\x16\n" +
@@ -1206,7 +1225,8 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x04R\x06reason\x12\x1c\n" +
 	"\x04keep\x18\x05 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10 R\x04keep\x12,\n" +
 	"\x12skip_unknown_codes\x18\x06 \x01(\bR\x10skipUnknownCodes\x12,\n" +
-	"\fpayload_keys\x18\a \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\vpayloadKeys\"\xcf\x03\n" +
+	"\fpayload_keys\x18\a \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\vpayloadKeys\x12\x1c\n" +
+	"\tclaimable\x18\b \x01(\bR\tclaimable\"\xcf\x03\n" +
 	"\fImportResult\x122\n" +
 	"\aoutcome\x18\x01 \x01(\x0e2\x18.coffer.v1.ImportOutcomeR\aoutcome\x12,\n" +
 	"\x05error\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x05error\x12\x16\n" +
@@ -1231,7 +1251,7 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\x06budget\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\bR\x06budget\x12%\n" +
 	"\tpage_size\x18\x03 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xce\x01\n" +
+	"page_token\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"\xeb\x01\n" +
 	"\fImportTarget\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x1d\n" +
@@ -1242,7 +1262,8 @@ const file_coffer_v1_import_proto_rawDesc = "" +
 	"\n" +
 	"lookalikes\x18\x06 \x03(\tR\n" +
 	"lookalikes\x12\x18\n" +
-	"\arounded\x18\a \x03(\tR\arounded\"v\n" +
+	"\arounded\x18\a \x03(\tR\arounded\x12\x1b\n" +
+	"\tgift_card\x18\b \x01(\bR\bgiftCard\"v\n" +
 	"\x19ListImportTargetsResponse\x121\n" +
 	"\atargets\x18\x01 \x03(\v2\x17.coffer.v1.ImportTargetR\atargets\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken*\xa1\x01\n" +

@@ -1,11 +1,12 @@
 # WooCommerce: coupons, under the names of their post fields and metadata or of the REST API.
 codes:
-  recognize: &coupons [[discount_type, coupon_amount], [discount_type, individual_use]]
+  recognize: &coupons [[discount_type, coupon_amount], [discount_type, individual_use], [post_title, date_expires], [usage_count, date_expires]]
   columns:
     code: &code [post_title, code, coupon_code]
     state: [post_status, status]
     customer: [customer_email, email_restrictions]
   unlimited: ["", "0"]
+  ends_at_day_start: true
   require: # store credit from an extension has a balance, and is no coupon
     discount_type: [
       percent, fixed_cart, fixed_product, percent_product, recurring_fee, recurring_percent, sign_up_fee, sign_up_fee_percent,

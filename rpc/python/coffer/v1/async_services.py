@@ -4011,7 +4011,9 @@ class CouponService(AsyncService):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         offset: int | None = None,
-        rows: List[messages.CodeRow],
+        rows: List[messages.CodeRow] | None = None,
+        claimable: bool | None = None,
+        dry_run: bool | None = None,
     ) -> messages.ImportCodesResponse:
         """ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows.
         A call with a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
@@ -4021,6 +4023,13 @@ class CouponService(AsyncService):
         count: The number of rows in the whole list. Defaults to the number in this call.
 
         offset: The number of rows that earlier calls have sent.
+
+        rows: Required, except in a dry run.
+
+        claimable: Puts the codes without a customer into the stock, from which ClaimCode hands them out. Set it
+        only if nobody has them yet.
+
+        dry_run: Checks the batch without its rows, and writes nothing. Send count, and no rows.
         """
         return await self._unary("CouponService/ImportCodes", messages.ImportCodesResponse, {
             "budget": budget,
@@ -4029,6 +4038,8 @@ class CouponService(AsyncService):
             "terms": terms,
             "offset": offset,
             "rows": rows,
+            "claimable": claimable,
+            "dry_run": dry_run,
         })
 
     async def issue_codes(
@@ -4039,8 +4050,9 @@ class CouponService(AsyncService):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         offset: int | None = None,
-        rows: List[messages.CodeRow],
+        rows: List[messages.CodeRow] | None = None,
         pattern: str | None = None,
+        dry_run: bool | None = None,
     ) -> messages.IssueCodesResponse:
         """IssueCodes uploads a list of customers, each of whom gets one random unique code. Long lists are sent as
         for ImportCodes.
@@ -4051,7 +4063,11 @@ class CouponService(AsyncService):
 
         offset: The number of rows that earlier calls have sent.
 
+        rows: Required, except in a dry run.
+
         pattern: As in GenerateCodesRequest.
+
+        dry_run: As in ImportCodesRequest.
         """
         return await self._unary("CouponService/IssueCodes", messages.IssueCodesResponse, {
             "budget": budget,
@@ -4061,6 +4077,7 @@ class CouponService(AsyncService):
             "offset": offset,
             "rows": rows,
             "pattern": pattern,
+            "dry_run": dry_run,
         })
 
     async def get_code_batch(
@@ -4405,6 +4422,7 @@ class ImportService(AsyncService):
         keep: List[str] | None = None,
         skip_unknown_codes: bool | None = None,
         payload_keys: List[str] | None = None,
+        claimable: bool | None = None,
     ) -> messages.ImportRecordsResponse:
         """ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states
         what the other system knows, so sending it again changes nothing, even after its code or wallet has been
@@ -4427,6 +4445,10 @@ class ImportService(AsyncService):
 
         payload_keys: If set, payloads are JSON objects of which the records state only these members. Others keep
         their stored values.
+
+        claimable: Puts the unused unique codes without a state or a customer into the stock, from which ClaimCode
+        hands them out. Set it only if nobody has them yet. Without it, a code that is in the stock already stays
+        there.
         """
         return await self._unary("ImportService/ImportRecords", messages.ImportRecordsResponse, {
             "records": records,
@@ -4436,6 +4458,7 @@ class ImportService(AsyncService):
             "keep": keep,
             "skip_unknown_codes": skip_unknown_codes,
             "payload_keys": payload_keys,
+            "claimable": claimable,
         })
 
     async def list_import_targets(

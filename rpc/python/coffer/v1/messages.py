@@ -4266,7 +4266,8 @@ class CodeTerms(TypedDict, total=False):
     #: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a
     #: limit.
     fold: bool
-    #: Keeps the codes of a batch out of the stock, so that no claim hands them out.
+    #: Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are
+    #: claimable.
     no_claims: bool
     #: Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request
     #: that sets it stores no payload.
@@ -4865,7 +4866,7 @@ class CodeRecord(TypedDict, total=False):
     budget: str
     #: Defaults to unique, and in a BalanceRecord to gift card.
     kind: CodeKind
-    #: Defaults to IN_STOCK for an unused unique code without a customer, and otherwise to ACTIVE.
+    #: Defaults to ACTIVE. Claims hand out a code that is IN_STOCK; see ImportRecordsRequest.claimable.
     state: CodeState
     #: The end may have passed.
     terms: CodeTerms
@@ -5006,6 +5007,8 @@ class ImportTarget(TypedDict):
     lookalikes: List[str]
     #: The same for an ID that a spreadsheet has cut to 15 digits.
     rounded: List[str]
+    #: True for the wallet of a gift card.
+    gift_card: bool
 
 
 class ListImportTargetsResponse(TypedDict):

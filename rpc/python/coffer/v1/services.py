@@ -4198,7 +4198,9 @@ class CouponService(Service):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         offset: int | None = None,
-        rows: List[messages.CodeRow],
+        rows: List[messages.CodeRow] | None = None,
+        claimable: bool | None = None,
+        dry_run: bool | None = None,
     ) -> messages.ImportCodesResponse:
         """ImportCodes uploads unique codes. Send a long list in several calls that differ only in offset and rows.
         A call with a bad or duplicate row is rejected whole, and no code is usable until all rows have arrived.
@@ -4208,6 +4210,13 @@ class CouponService(Service):
         count: The number of rows in the whole list. Defaults to the number in this call.
 
         offset: The number of rows that earlier calls have sent.
+
+        rows: Required, except in a dry run.
+
+        claimable: Puts the codes without a customer into the stock, from which ClaimCode hands them out. Set it
+        only if nobody has them yet.
+
+        dry_run: Checks the batch without its rows, and writes nothing. Send count, and no rows.
         """
         return self._unary("CouponService/ImportCodes", messages.ImportCodesResponse, {
             "budget": budget,
@@ -4216,6 +4225,8 @@ class CouponService(Service):
             "terms": terms,
             "offset": offset,
             "rows": rows,
+            "claimable": claimable,
+            "dry_run": dry_run,
         })
 
     def issue_codes(
@@ -4226,8 +4237,9 @@ class CouponService(Service):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         offset: int | None = None,
-        rows: List[messages.CodeRow],
+        rows: List[messages.CodeRow] | None = None,
         pattern: str | None = None,
+        dry_run: bool | None = None,
     ) -> messages.IssueCodesResponse:
         """IssueCodes uploads a list of customers, each of whom gets one random unique code. Long lists are sent as
         for ImportCodes.
@@ -4238,7 +4250,11 @@ class CouponService(Service):
 
         offset: The number of rows that earlier calls have sent.
 
+        rows: Required, except in a dry run.
+
         pattern: As in GenerateCodesRequest.
+
+        dry_run: As in ImportCodesRequest.
         """
         return self._unary("CouponService/IssueCodes", messages.IssueCodesResponse, {
             "budget": budget,
@@ -4248,6 +4264,7 @@ class CouponService(Service):
             "offset": offset,
             "rows": rows,
             "pattern": pattern,
+            "dry_run": dry_run,
         })
 
     def get_code_batch(
@@ -4592,6 +4609,7 @@ class ImportService(Service):
         keep: List[str] | None = None,
         skip_unknown_codes: bool | None = None,
         payload_keys: List[str] | None = None,
+        claimable: bool | None = None,
     ) -> messages.ImportRecordsResponse:
         """ImportRecords stores records in one transaction. Each succeeds or is rejected on its own. A record states
         what the other system knows, so sending it again changes nothing, even after its code or wallet has been
@@ -4614,6 +4632,10 @@ class ImportService(Service):
 
         payload_keys: If set, payloads are JSON objects of which the records state only these members. Others keep
         their stored values.
+
+        claimable: Puts the unused unique codes without a state or a customer into the stock, from which ClaimCode
+        hands them out. Set it only if nobody has them yet. Without it, a code that is in the stock already stays
+        there.
         """
         return self._unary("ImportService/ImportRecords", messages.ImportRecordsResponse, {
             "records": records,
@@ -4623,6 +4645,7 @@ class ImportService(Service):
             "keep": keep,
             "skip_unknown_codes": skip_unknown_codes,
             "payload_keys": payload_keys,
+            "claimable": claimable,
         })
 
     def list_import_targets(
