@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"runtime"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -227,11 +226,8 @@ func (k *connection) Read(p []byte) (int, error) {
 	if !k.authenticated.Load() {
 		k.throttle()
 	}
-
-	// One HTTP/2 connection can start calls faster than the node runs them. Each step of a commit would then wait for the
-	// processor behind thousands of carts, and no work would end by which the node could notice a flood.
 	if k.listener.callsWait() {
-		runtime.Gosched()
+		yieldToBacklog()
 	}
 	return k.TCPConn.Read(p)
 }
