@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/internal/pause"
-	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -30,8 +29,8 @@ type SignalSource interface {
 	// ReadHeads reads the heads of the sinks and of some partitions, in one transaction.
 	ReadHeads(ctx context.Context, partitions []uint64) (outbox.Heads, error)
 	// WatchEvents and WatchSinks set a watch on the signal of events, and on the head of the sinks.
-	WatchEvents(ctx context.Context) (kv.Watch, error)
-	WatchSinks(ctx context.Context) (kv.Watch, error)
+	WatchEvents(ctx context.Context) (outbox.Watch, error)
+	WatchSinks(ctx context.Context) (outbox.Watch, error)
 }
 
 // Signals wakes a node's event consumers. It looks at all of their partitions in one transaction: when a watch fires, at each
@@ -223,8 +222,8 @@ func (a *activity) addChange() {
 
 // A watcher holds at most one watch.
 type watcher struct {
-	set   func(context.Context) (kv.Watch, error)
-	watch kv.Watch
+	set   func(context.Context) (outbox.Watch, error)
+	watch outbox.Watch
 }
 
 // ensure sets the watch unless it is set. If that fails, the polls find the changes.

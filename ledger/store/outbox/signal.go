@@ -70,13 +70,16 @@ func awaitKey(read kv.Rows) (string, error) {
 	return string(rows[0].Key), nil
 }
 
+// Watch waits for a change of the heads.
+type Watch = kv.Watch
+
 // WatchEvents watches Heads.Signal.
-func (s *Outbox) WatchEvents(ctx context.Context) (kv.Watch, error) {
+func (s *Outbox) WatchEvents(ctx context.Context) (Watch, error) {
 	return s.db.KV.Watch(ctx, s.keys.SignalToAll())
 }
 
 // WatchSinks watches Heads.Sinks.
-func (s *Outbox) WatchSinks(ctx context.Context) (kv.Watch, error) {
+func (s *Outbox) WatchSinks(ctx context.Context) (Watch, error) {
 	return s.db.KV.Watch(ctx, s.keys.SinkChanges())
 }
 
