@@ -35,7 +35,7 @@ type Reconcile struct {
 	Paid        []string          `help:"State values of paid orders (paid,completed,shipped,delivered,partially_refunded)." default:"paid,completed,shipped,delivered,partially_refunded" placeholder:"VALUE"`
 	Refunded    []string          `help:"State values of fully refunded orders (refunded)." default:"refunded" placeholder:"VALUE"`
 	Cancelled   []string          `help:"State values of cancelled orders (cancelled,canceled,failed)." default:"cancelled,canceled,failed" placeholder:"VALUE"`
-	Open        []string          `help:"State values of orders to skip; unlisted values then become errors (default: skip all unlisted values)." placeholder:"VALUE"`
+	Open        []string          `help:"State values of orders to skip (default: new, open, pending, processing and the like)." placeholder:"VALUE"`
 	formatFlags `embed:""`
 
 	IncludesGiftCards bool `help:"The paid and refunded amounts include gift cards and store credit, as in the shopify layout."`
@@ -65,8 +65,8 @@ only with their gift cards get one warning, or cases if other orders agree only 
 
 The benefits need not list gift cards and store credit. Map a discount's amount with
 --column amount=HEADING, and its key with --column benefit=HEADING. A discount listed under
-another key counts as unpaid. Orders in unlisted states, or changed within --grace, are
-skipped. With --open or a layout, an unlisted state is an error.
+another key counts as unpaid. Orders that are open, or changed within --grace, are skipped.
+An unlisted state is an error.
 
 Examples:
   coffer reconcile

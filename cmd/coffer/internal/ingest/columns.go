@@ -283,14 +283,13 @@ func (r *bookingRows) readSide(row *table.Row, b booking) error {
 	if !r.table.Has("side") {
 		return nil
 	}
-	switch side := row.Get("side"); strings.ToUpper(side) {
-	case "C", "CR", "CRDT", "CREDIT":
-		b.Returned = false
-	case "D", "DR", "DBIT", "DEBIT":
-		b.Returned = true
-	default:
-		return row.Annotate("side", fmt.Errorf("side %.40q is unknown (allowed: CR, DR, credit, debit)", side))
+
+	isDebit, ok := table.Side(row.Get("side"))
+	if !ok {
+		return row.Annotate("side", fmt.Errorf("side %.40q is unknown (allowed: credit and debit, CR and DR, C and D, H and S, Bij and Af, + and -)", row.Get("side")))
 	}
+
+	b.Returned = isDebit
 	return nil
 }
 

@@ -54,7 +54,7 @@ type Layout struct {
 	Ignored, Review []string
 	// Booked lists further statuses of rows whose money has moved.
 	Booked []string
-	// IgnoredColumns lists the headings of columns that hold neither types nor statuses, whatever they look like.
+	// IgnoredColumns lists the headings of columns that say nothing about the rows' money, whatever they look like.
 	IgnoredColumns []string
 	// DecimalComma declares that amounts use a decimal comma, as in 1.355,90.
 	DecimalComma bool

@@ -27,8 +27,8 @@ type Orders struct {
 	Paid, Cancelled []string
 	// Refunded lists the states of orders that were paid and refunded in full.
 	Refunded []string
-	// Open lists the states of orders that are not compared. If Open is nil, unlisted states count as open; otherwise
-	// they are an error.
+	// Open lists the states of orders that are not compared. If Open is nil, the usual ones apply. An unlisted state
+	// is an error.
 	Open []string
 	// Currency applies if the file has no currency column.
 	Currency string
@@ -147,7 +147,6 @@ type orderRows struct {
 	visit   func(*cofferv1.OrderLine) error
 	sum     OrdersSum
 	unknown valueCounts         // number of orders in each unrecognized state
-	known   int                 // number of orders with a recognized state
 	seen    map[uint64]struct{} // hashes of the order IDs so far
 	current *cofferv1.OrderLine // the latest order, which further rows may still extend
 }
@@ -175,7 +174,7 @@ func (f *Orders) read(progress io.Writer, numbers *table.Numbers, visit func(*co
 	case err != nil:
 	case r.current == nil:
 		err = errors.New("it has no orders")
-	case len(r.unknown) > 0 && (r.known == 0 || f.Open != nil):
+	case len(r.unknown) > 0:
 		err = fmt.Errorf("it has orders in unknown states: %v; classify them with --paid, --refunded, --cancelled or --open", r.unknown)
 	default:
 		err = visit(r.current)
@@ -219,8 +218,6 @@ func (r *orderRows) add(row *table.Row) error {
 	r.seen[hash], r.current = struct{}{}, line
 	if r.sum.Orders++; r.states[table.Fold(state)] == orderUnknown {
 		r.unknown.add(state)
-	} else {
-		r.known++
 	}
 	if line.State == 0 {
 		r.sum.Open++

@@ -80,6 +80,7 @@ func TestOrdersRefuses(t *testing.T) {
 		"no order":          {"order_id,state\n,paid\n", Orders{}, "line 2, column 1: "},
 		"not sorted":        {"order_id,state\no,paid\np,paid\no,paid\n", Orders{}, `line 4, column 1: order "o" appears on non-adjacent lines; sort the file by order`},
 		"two states":        {"order_id,state\no,paid\no,cancelled\n", Orders{}, `order "o" has a different state`},
+		"an unknown state":  {"order_id,state\no,paid\np,fulfilled\n", Orders{}, `unknown states: "fulfilled" (1)`},
 		"empty":             {"", Orders{}, "it is empty"},
 		"only a header":     {"order_id,state\n", Orders{}, "it has no orders"},
 	} {

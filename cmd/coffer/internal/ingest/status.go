@@ -21,9 +21,9 @@ var (
 		`fehlgeschlagen|abgelehnt|abgebrochen|storniert|[eé]chou|[eé]chec|annul|fall[ií][dt]|rechaz|recus|falh|rifiut|mislukt|geweigerd|失败`)
 
 	// bookedStatus includes the later states of a payment, such as refunded, because its money did arrive.
-	bookedStatus = regexp.MustCompile(`^(|ok|true|yes|noerror|paid|succeeded|success(ful)?|completed?|captured|settled|cleared|booked|posted|` +
+	bookedStatus = regexp.MustCompile(`^$|^` + statusSubject + `(ok|true|yes|noerror|paid|succeeded|success(ful)?|completed?|captured|settled|cleared|booked|posted|` +
 		`available|processed|approved|(partially)?refunded|disputed|reversed|` +
-		`bezahlt|gebucht|erfolgreich|abgeschlossen|payé|réussi|pagado|pago|pagato|betaald|(交易|支付|退款)?成功)$`)
+		`bezahlt|gebucht|erfolgreich|abgeschlossen|payé|réussi|pagado|pago|pagato|betaald|(交易|支付|退款)?成功)` + statusSubject + `$`)
 
 	aboutReturn = regexp.MustCompile(`refund|chargeback|dispute|reversal|退款`)
 )

@@ -61,7 +61,8 @@ func (columns unreadColumns) add(row *table.Row, b booking) {
 		}
 
 		text := row.Cells[c.position]
-		isIDOrRemark := len(text) > maxTypeBytes || strings.ContainsFunc(text, unicode.IsDigit)
+		isFlag := text == "0" || text == "1"
+		isIDOrRemark := len(text) > maxTypeBytes || !isFlag && strings.ContainsFunc(text, unicode.IsDigit)
 		if isIDOrRemark && !c.holdsTypes {
 			continue
 		}
@@ -85,8 +86,9 @@ func (columns unreadColumns) add(row *table.Row, b booking) {
 // checkUnreadColumns returns an error for the first value whose rows may not be what they were booked as.
 func (r *bookingRows) checkUnreadColumns(columns unreadColumns) error {
 	for _, c := range columns {
-		for _, text := range slices.Sorted(maps.Keys(c.values)) {
-			if objection := r.objection(&c, text); objection != "" {
+		texts := slices.Sorted(maps.Keys(c.values))
+		for _, text := range texts {
+			if objection := r.objection(&c, text, texts); objection != "" {
 				value := c.values[text]
 				return fmt.Errorf("line %d: payment %.60q has %q in column %q, %s", value.line, value.payment, text, c.heading, objection)
 			}
@@ -95,8 +97,9 @@ func (r *bookingRows) checkUnreadColumns(columns unreadColumns) error {
 	return nil
 }
 
-// objection says why the rows with a value cannot be booked and what to do, or returns "".
-func (r *bookingRows) objection(c *unreadColumn, text string) string {
+// objection says why the rows with a value cannot be booked and what to do, or returns "". texts lists all of the
+// column's values.
+func (r *bookingRows) objection(c *unreadColumn, text string, texts []string) string {
 	heading, word, value := table.Fold(c.heading), table.Fold(text), c.values[text]
 	hasTypes := r.table.Has("type")
 	goesBySign := !hasTypes && !r.table.Has("side") && r.table.Has("amount")
@@ -114,12 +117,21 @@ func (r *bookingRows) objection(c *unreadColumn, text string) string {
 	}
 
 	isAboutRow := !otherSubject.MatchString(heading)
-	hasSales := table.Among("sale", slices.Collect(maps.Keys(c.values)))
+	hasSales := table.Among("sale", texts)
 	isUnsignedReturn := !value.hasDebit && !stateHeading.MatchString(heading) && namesReturn(heading, word, hasSales)
 
+	mayHoldSides := isAboutRow && !r.table.Has("side") && !cardHeading.MatchString(heading)
+	isUnsignedDebit := mayHoldSides && value.hasCredit && table.MeansDebit(c.heading, text, texts)
+
 	switch {
+	case namesTestMode(heading, word, texts):
+		return "so it seems to come from test mode, in which no money moves; remove such rows" + orIgnore
+	case !r.table.Has("currency") && namesOtherCurrency(c.heading, text, texts, r.Currency):
+		return fmt.Sprintf("but would be booked in %s; pass --column currency=%q", strings.ToUpper(r.Currency), c.heading) + orIgnore
 	case isAboutRow && namesUnpaid(heading, word):
 		return fmt.Sprintf("so its money may not have moved; pass --column status=%q", c.heading) + orIgnore
+	case isUnsignedDebit:
+		return fmt.Sprintf("but no minus sign, and would count as a payment; pass --column side=%q, or else %s", c.heading, mapTypes) + orIgnore
 	case hasTypes:
 	case goesBySign && isUnsignedReturn:
 		return "but no minus sign, and would count as a payment; " + mapTypes + orIgnore

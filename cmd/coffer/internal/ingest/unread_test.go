@@ -124,3 +124,76 @@ func TestUnmappedColumnStopsTheImport(t *testing.T) {
 		}
 	}
 }
+
+func TestUnmappedSidesStopTheImport(t *testing.T) {
+	t.Parallel()
+
+	for _, c := range []struct{ heading, credit, debit string }{
+		{"Soll/Haben", "H", "S"},
+		{"S/H", "Haben", "Soll"},
+		{"Details", "CREDIT", "DEBIT"},
+		{"CdtDbtInd", "CRDT", "DBIT"},
+		{"Indicator", "C", "D"},
+		{"Sens", "Crédit", "Débit"},
+		{"Af Bij", "Bij", "Af"},
+		{"Sign", "+", "-"},
+	} {
+		both := "10.00," + c.credit + ";4.00," + c.debit
+		for _, rows := range []string{both, "4.00," + c.debit, both + ";1.00,other"} {
+			if got := fate(t, statementWith(c.heading, rows), plain); !strings.Contains(got, `--column side="`+c.heading+`"`) {
+				t.Errorf("%s with %s: %s", c.heading, rows, got)
+			}
+		}
+
+		sided := Layout{Columns: maps.Clone(plain.Columns)}
+		sided.Columns["side"] = c.heading
+		sum, _, err := read(t, statementWith(c.heading, both), sided)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if came, back := sum.Came["EUR"], sum.WentBack["EUR"]; came != 1000 || back != 400 {
+			t.Errorf("%s: %d came and %d went back, want 1000 and 400", c.heading, came, back)
+		}
+	}
+}
+
+func TestUnmappedColumnIsJudgedByItsValues(t *testing.T) {
+	t.Parallel()
+	inDollars := Layout{Columns: map[string]string{"payment": "ref", "amount": "amount", "date": "day"}, Currency: "usd", IgnoredColumns: []string{"cur"}}
+	withStatus := Layout{Columns: maps.Clone(plain.Columns)}
+	withStatus.Columns["status"] = "Info"
+
+	for _, c := range []struct {
+		layout              Layout
+		heading, rows, want string
+	}{
+		{plain, "Info", "9.00,Umsatz gebucht;9.00,Umsatz vorgemerkt", `--column status="Info"`},
+		{plain, "Info", "9.00,Pending transaction", `--column status="Info"`},
+		{withStatus, "Info", "9.00,Umsatz gebucht", "booked"},
+		{withStatus, "Info", "9.00,Umsatz vorgemerkt", "unclear"},
+
+		{plain, "livemode", "9.00,false", "test mode"},
+		{plain, "livemode", "9.00,1;9.00,0", "test mode"},
+		{plain, "is_test", "9.00,TRUE", "test mode"},
+		{plain, "Mode", "9.00,test", "test mode"},
+		{plain, "Environment", "9.00,Live;9.00,Sandbox", "test mode"},
+		{plain, "livemode", "9.00,true", "booked"},
+		{plain, "Description", "9.00,test;9.00,Shoes", "booked"},
+
+		{inDollars, "Currency", "9.00,USD;9.00,MXN", `--column currency="Currency"`},
+		{inDollars, "Moneda", "9.00,mxn", `--column currency="Moneda"`},
+		{inDollars, "Currency", "9.00,USD;9.00,", "booked"},
+		{inDollars, "Item", "9.00,Pen;9.00,Ink", "booked"},
+		{plain, "Card currency", "9.00,MXN", "booked"},
+
+		{plain, "Soll/Haben", "9.00,H;-9.00,S", "booked"},
+		{plain, "Card funding", "9.00,credit;9.00,debit", "booked"},
+		{plain, "Size", "9.00,S;9.00,M", "booked"},
+		{plain, "Remark", "9.00,-", "booked"},
+	} {
+		got := fate(t, statementWith(c.heading, c.rows), c.layout)
+		if got != c.want && (c.want == "booked" || !strings.Contains(got, c.want)) {
+			t.Errorf("%s with %s: %s, want %s", c.heading, c.rows, got, c.want)
+		}
+	}
+}

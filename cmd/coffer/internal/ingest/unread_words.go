@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/coffer-ledger/coffer/rpc/files/table"
@@ -16,6 +17,11 @@ var (
 	stateHeading = regexp.MustCompile(`status|state|reason|policy`)
 	// paidHeading is that of a column of yes and no.
 	paidHeading = regexp.MustCompile(`^(is)?(paid|captured|settled|cleared|booked|completed|successful|bezahlt)\??$`)
+	// liveHeading and testHeading are those of columns of yes and no, too.
+	liveHeading = regexp.MustCompile(`^(is)?(live|production)(mode)?\??$`)
+	testHeading = regexp.MustCompile(`^(is)?(test|sandbox)(mode|payment|transaction)?\??$`)
+	// cardHeading is that of a column in which "debit" is a kind of card.
+	cardHeading = regexp.MustCompile(`card|funding|method|paymenttype`)
 
 	// rowTypeHeading leaves out "Card type" and "Payment type", whose values vary harmlessly.
 	rowTypeHeading = regexp.MustCompile(`^(` + rowWords + `)?(type|kind|typ|art|tipo|soort|类型)(code|name|description)?$|` +
@@ -32,6 +38,9 @@ const rowWords = `(balance)?transaction|trans|txn?|entry|record|row|line|booking
 const returnWords = `refund|chargeback|(rück)?erstattung|rücklastschrift|rückzahlung|e?storno|remboursement|reembolso|devolución|` +
 	`rimborso|terugbetaling|退款`
 
+// statusSubject may stand before or after a status, as in "Umsatz vorgemerkt" and "Pending transaction".
+const statusSubject = `(payment|transaction|transfer|umsatz|zahlung|buchung|paiement|opération|pago|pagamento|betaling)?`
+
 // Values.
 var (
 	paymentType = regexp.MustCompile(`sale|payment|charge|captur|purchase|collection|credit|card|directdebit|^(paid|settled|c|cr|crdt|in|incoming|haben)$|` +
@@ -44,9 +53,14 @@ var (
 	notAReturn = regexp.MustCompile(`(refund|chargeback|dispute).*(revers|fail|won$)|revers.*(refund|chargeback)|refundable|^no.*refund`)
 
 	returnedStatus = regexp.MustCompile(`^((fully)?refunded|reversed|chargedback|` + returnWords + `)$`)
-	unpaidStatus   = regexp.MustCompile(`^(payment)?(pending|processing|inprogress|authori[sz]ed|uncaptured|unsettled|unpaid|notpaid|onhold|awaiting.*|` +
+	unpaidStatus   = regexp.MustCompile(`^` + statusSubject + `(pending|processing|inprogress|authori[sz]ed|uncaptured|unsettled|unpaid|notpaid|onhold|awaiting.*|` +
 		`failed|failure|declined|denied|refused|rejected|cancell?ed|voided|expired|offen|ausstehend|vorgemerkt|fehlgeschlagen|abgelehnt|` +
-		`enattente|échoué|pendiente|pendente|rechazado|recusado|inattesa|待支付|支付失败)$`)
+		`enattente|échoué|pendiente|pendente|rechazado|recusado|inattesa|待支付|支付失败)` + statusSubject + `$`)
+
+	testMode = regexp.MustCompile(`^(test(ing)?|sandbox)(mode)?$`)
+	liveMode = regexp.MustCompile(`^(live|prod(uction)?)(mode)?$`)
+	yesValue = regexp.MustCompile(`^(yes|y|true|t|1|ja|wahr)$`)
+	noValue  = regexp.MustCompile(`^(no|n|false|f|0|nein|falsch)$`)
 
 	// otherMoney and onlyOtherMoney match separate lower-case words, because "coffee" is no fee.
 	otherMoney     = regexp.MustCompile(`(^| )(` + otherMoneyWords + `)( |$)`)
@@ -76,8 +90,32 @@ func namesReturn(heading, word string, hasSales bool) bool {
 }
 
 func namesUnpaid(heading, word string) bool {
-	isNo := word == "no" || word == "false" || word == "nein"
-	return unpaidStatus.MatchString(word) || isNo && paidHeading.MatchString(heading)
+	return unpaidStatus.MatchString(word) || noValue.MatchString(word) && paidHeading.MatchString(heading)
+}
+
+// namesTestMode reports whether a value marks its rows as tests. texts lists all of the column's values.
+func namesTestMode(heading, word string, texts []string) bool {
+	switch {
+	case liveHeading.MatchString(heading) && noValue.MatchString(word), testHeading.MatchString(heading) && yesValue.MatchString(word):
+		return true
+	case !testMode.MatchString(word):
+		return false
+	}
+
+	return holdsOnly(texts, func(text string) bool {
+		return testMode.MatchString(table.Fold(text)) || liveMode.MatchString(table.Fold(text))
+	})
+}
+
+// namesOtherCurrency reports whether a column of currencies names another one than the import's.
+func namesOtherCurrency(heading, text string, texts []string, currency string) bool {
+	isCurrency := func(text string) bool { return table.CurrencyIn(heading, text) != "" }
+	return isCurrency(text) && !strings.EqualFold(text, currency) && holdsOnly(texts, isCurrency)
+}
+
+// holdsOnly reports whether all filled cells fit.
+func holdsOnly(texts []string, fits func(string) bool) bool {
+	return !slices.ContainsFunc(texts, func(text string) bool { return !table.IsNull(text) && !fits(text) })
 }
 
 // typeFitsSigns reports whether a type is known to be a payment where its rows are positive, and a refund where they are negative.
