@@ -235,13 +235,23 @@ func (f *File) endHour() int {
 	return dayEnd
 }
 
+var utcHeading = regexp.MustCompile(`(?i)(gmt|utc)\)?$`)
+
+// zoneOf returns the zone of a field's times that have none of their own.
+func (r *row) zoneOf(field string) *time.Location {
+	if field == "ends_utc" || utcHeading.MatchString(r.heading(field)) {
+		return time.UTC
+	}
+	return r.opt.Zone
+}
+
 // time reads a time, or returns nil if there is none.
 func (r *row) time(field string, hour int) *timestamppb.Timestamp {
 	s := r.text(field)
 	if s == "" || never.MatchString(s) {
 		return nil
 	}
-	t, dateOnly, err := r.dates.Time(s, r.opt.Zone)
+	t, dateOnly, err := r.dates.Time(s, r.zoneOf(field))
 	if err != nil {
 		r.failf("%s: %w", r.heading(field), err)
 		return nil

@@ -67,6 +67,10 @@ func (f *File) chooseColumns() (err error) {
 	if len(names["price"]) == 0 {
 		delete(names, "price_currency")
 	}
+	if chosen.Columns["ends"] != nil && chosen.Columns["ends_utc"] == nil {
+		f.layout.Ignored = append(f.layout.Ignored, names["ends_utc"]...)
+		delete(names, "ends_utc")
+	}
 	f.table = table.Options{NoHeader: f.opt.NoHeader, IsData: f.isData}
 	for _, key := range slices.Sorted(maps.Keys(names)) {
 		c := table.Column{Key: key, Names: names[key], Optional: key != main && chosen.Columns[key] == nil}

@@ -99,6 +99,8 @@ type File struct {
 	seed    maphash.Seed
 	// firstBudget is the first value in the budget column.
 	firstBudget string
+	// listsStock is set if the state of some code says that nobody has it.
+	listsStock bool
 	// onlyNew is set if a code that exists is a problem.
 	onlyNew bool
 	// spent has the records that empty the missing wallets.
@@ -154,6 +156,11 @@ func (f *File) Plain() bool {
 	return f.opt.Kind != Usage && !slices.ContainsFunc(f.Mapping, func(h table.Heading) bool {
 		return h.Key != "" && h.Key != "code" && h.Key != "customer"
 	})
+}
+
+// AssumesSingleUse reports whether neither a file of codes nor the options say how often a new code can be used.
+func (f *File) AssumesSingleUse() bool {
+	return !f.has("max_uses") && !f.has("kind") && (f.opt.Terms == nil || f.opt.Terms.Uses == nil)
 }
 
 // RequireNew makes Check reject the codes that exist, as the upload of a new batch does.

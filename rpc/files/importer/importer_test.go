@@ -49,6 +49,8 @@ func outcomeOfFile(t *testing.T, opt Options, text string) string {
 
 func TestFiles(t *testing.T) {
 	codes, wallets, usage := Options{Kind: Codes}, Options{Kind: Wallets}, Options{Kind: Usage}
+	claimable := Options{Kind: Codes, Claimable: true}
+	unlimited := Options{Kind: Codes, Terms: &cofferv1.CodeTerms{Uses: new(int64(-1))}}
 	const (
 		shopify = "Name,Value,Value Type,Customer Selection,Times Used In Total,Applies Once Per Customer,Usage Limit Per Code,Status,End¶"
 		woo     = "post_title,post_status,discount_type,coupon_amount,usage_count,usage_limit,date_expires,_used_by¶"
@@ -88,6 +90,21 @@ func TestFiles(t *testing.T) {
 		{codes, "code,redeemed_at¶A1,2020-01-01", "used:1"},
 		{codes, "code,max_uses¶A1,", "problem: max_uses & --unlimited"},
 		{codes, "code,used¶A1,7", "problem: the code was used 7 times"},
+		{codes, "code,status,expires¶A1,active,2098-01-01", "code:A1 & !SHARED & !uses:"},
+		{codes, "code,per customer¶A1,1", "problem: & per customer & --unlimited"},
+		{codes, "code,per customer,customer¶A1,1,c¶A2,,", "code:A1 & code:A2 & !SHARED"},
+		{unlimited, "code,per customer¶A1,1", "KIND_SHARED & uses:-1,usesPerCustomer:1"},
+		{unlimited, "code,status¶A1,active", "uses:-1 & !SHARED"},
+		{claimable, "code,status¶A1,active¶A2,valid", "code:A1 & !STATE"},
+		{claimable, "code,status¶A1,sent", "STATE_ACTIVE"},
+		{claimable, "code,status¶A1,active¶A2,available", `problem: status "active" & issued`},
+		{codes, "code,usage_count,date_expires,date_expires_gmt¶A1,0,2097-03-01T00:00:00,2097-03-01T08:00:00", "endTime:2097-03-01T08:00:00Z"},
+		{
+			Options{Kind: Codes, Zone: time.FixedZone("", 7200)},
+			"code,usage_count,date_expires,date_expires_gmt¶A1,0,2097-03-01T00:00:00,2097-03-01T08:00:00¶A2,0,2097-04-02,",
+			"endTime:2097-03-01T08:00:00Z & endTime:2097-04-01T22:00:00Z",
+		},
+		{wallets, "wallet,balance¶a,-1", "problem: & remove the row"},
 		{codes, "code,budget¶A1,X¶A2,Y", `problem: budget "Y"`},
 		{codes, "code,expires¶A1,03/04/2030¶A2,13/04/2030", "endTime:2030-04-04T00:00:00Z"},
 		{codes, "code,expires¶A1,03/04/2030", "problem: expires & --date-order"},

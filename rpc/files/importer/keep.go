@@ -35,7 +35,7 @@ func (f *File) unstated() (fields []string) {
 		"max_uses":            t.Uses != nil,
 		"per_customer":        t.GetUsesPerCustomer() != 0,
 		"starts":              t.GetStartTime() != nil,
-		"ends":                t.GetEndTime() != nil,
+		"ends":                t.GetEndTime() != nil || f.has("ends_utc"),
 		"valid_for_ms":        t.GetValidFor().AsDuration() != 0,
 		"notice_ms":           t.GetNotice().AsDuration() != 0,
 		"claims_per_customer": t.GetClaimsPerCustomer() > 1, // the default is 1

@@ -122,19 +122,38 @@ func (r *row) parseCode() {
 		c.Used = max(c.Used, 1)
 	}
 	r.setMaximum(c)
+	r.offerToClaims(c)
 
 	translated := r.opt.Translate && r.translate(c)
 	r.noteUnpriced(c)
 	it := r.add(canonical, "code "+coupon.Mask(text), &cofferv1.ImportRecord{Record: &cofferv1.ImportRecord_Code{Code: c}})
 	it.translated = translated
 
-	mayBeShared := c.Terms.Uses == nil && c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED && c.Used > 1
-	if mayBeShared && isRedeemable(c.State) && !r.has("max_uses") {
-		it.problemIfNew = fmt.Sprintf("the code was used %d times, and has no maximum; add a column max_uses, or pass --uses or --unlimited", c.Used)
-	}
+	it.problemIfNew = r.doubtAboutSingleUse(c)
 	if it.problemIfNew != "" && !r.opt.Update {
 		r.failf("%s", it.problemIfNew)
 	}
+}
+
+// doubtAboutSingleUse says why a code without a maximum, which could be used once, seems to be meant for more. It returns ""
+// if nothing suggests that.
+func (r *row) doubtAboutSingleUse(c *cofferv1.CodeRecord) string {
+	const advice = "and has no maximum; add a column max_uses, or pass --uses or --unlimited"
+	isSingleUse := c.Terms.Uses == nil && c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED && !r.has("max_uses")
+
+	switch {
+	case !isSingleUse || !isRedeemable(c.State):
+		return ""
+	case c.Used > 1:
+		return fmt.Sprintf("the code was used %d times, %s", c.Used, advice)
+	case r.limitsCustomers(c) && c.Customer == "":
+		return "the code has a limit per customer, as shared codes do, " + advice
+	}
+	return ""
+}
+
+func (r *row) limitsCustomers(c *cofferv1.CodeRecord) bool {
+	return r.text("per_customer") != "" && c.Terms.GetUsesPerCustomer() > 0
 }
 
 // terms reads the terms other than the maximum of uses.
@@ -145,7 +164,7 @@ func (r *row) terms() *cofferv1.CodeTerms {
 	}
 	t := &cofferv1.CodeTerms{
 		StartTime:         cmp.Or(r.time("starts", dayStart), defaults.GetStartTime()),
-		EndTime:           cmp.Or(r.time("ends", r.endHour()), defaults.GetEndTime()),
+		EndTime:           cmp.Or(r.time("ends_utc", r.endHour()), r.time("ends", r.endHour()), defaults.GetEndTime()),
 		ValidFor:          duration("valid_for_ms", defaults.GetValidFor()),
 		Notice:            duration("notice_ms", defaults.GetNotice()),
 		ClaimsPerCustomer: r.count("claims_per_customer", defaults.GetClaimsPerCustomer()),
@@ -179,7 +198,8 @@ func (r *row) isUnlimited(s string) bool {
 	return slices.Contains(r.layout.Unlimited, strings.ToLower(s))
 }
 
-// setMaximum sets the maximum of uses. It makes a code without a kind or holder shared if its own maximum is not 1.
+// setMaximum sets the maximum of uses. It makes a code without a kind or holder shared if the maximum is not 1, and the
+// file states that maximum or a limit per customer.
 func (r *row) setMaximum(c *cofferv1.CodeRecord) {
 	cell, noKind := r.text("max_uses"), c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED
 	if r.opt.Terms != nil {
@@ -187,7 +207,9 @@ func (r *row) setMaximum(c *cofferv1.CodeRecord) {
 	}
 	switch {
 	case !r.has("max_uses"):
-		return
+		if c.Terms.Uses == nil || !r.limitsCustomers(c) {
+			return
+		}
 	case r.isUnlimited(cell):
 		c.Terms.Uses = new(int64(coupon.Unlimited))
 	case cell != "" && (cell != "0" || !noKind):
@@ -207,7 +229,7 @@ func (r *row) parseBalance() {
 	}
 	b.BalanceMinor = new(r.amount("balance", b.Currency))
 	if b.GetBalanceMinor() < 0 {
-		r.failf("%s %q is negative; a debt cannot be imported", r.heading("balance"), r.text("balance"))
+		r.failf("%s %q is negative; a debt cannot be imported, so remove the row and collect the debt separately, or settle it and export again", r.heading("balance"), r.text("balance"))
 	}
 	if r.hasNumber("reserved") && r.amount("reserved", b.Currency) != 0 {
 		r.failf("the wallet has open holds; export it again once they have ended")

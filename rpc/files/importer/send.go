@@ -66,6 +66,9 @@ func (f *File) send(ctx context.Context, send Send, dryRun bool) (*Report, error
 		}
 		g.Go(func() error {
 			res, err := send(ctx, req)
+			if err == nil && dryRun && f.mayEndDiscounts() {
+				err = f.protectDiscounts(ctx, send, items, res.GetResults(), report)
+			}
 
 			sentMu.Lock()
 			defer sentMu.Unlock()

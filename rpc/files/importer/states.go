@@ -21,11 +21,14 @@ const (
 	disabled cofferv1.CodeState = -1
 )
 
+// handedOutWords lists the states which say that a customer has the code.
+const handedOutWords = `issued assigned sent partiallyused partiallyredeemed`
+
 // stateWords maps folded words to states.
 var stateWords = wordsOf(map[cofferv1.CodeState]string{
 	inStock: `instock`,
 	unused:  `unassigned available unused new verfügbar disponible disponível 未使用`,
-	active: `active enabled valid open publish published scheduled issued assigned sent unredeemed partiallyused partiallyredeemed
+	active: `active enabled valid open publish published scheduled unredeemed ` + handedOutWords + `
 		aktiv gültig offen ativo ativa activo activa válido válida vigente actif valide attivo attiva valido actief geldig aktywny aktywna 有效 正常 有効`,
 	used: `used usedup redeemed fullyredeemed spent consumed depleted exhausted eingelöst verbraucht verwendet usado usada utilizado
 		utilizada resgatado canjeado canjeada utilisé utilisée usato usata utilizzato gebruikt wykorzystany 已使用 已核销 使用済み`,
@@ -99,6 +102,29 @@ func (r *row) namedState() cofferv1.CodeState {
 			"map a column in which yes means valid with --column active=NAME, or pass --ignore-column %[1]q if every row is valid", r.heading("state"), text)
 	}
 	return state
+}
+
+// offerToClaims lets a claimable import put a code into the stock if its state says only that it is valid.
+func (r *row) offerToClaims(c *cofferv1.CodeRecord) {
+	state := r.text("state")
+	r.listsStock = r.listsStock || state != "" && (c.State == inStock || c.State == unused)
+
+	isHandedOut := c.Customer != "" || c.Used > 0 || table.Among(state, strings.Fields(handedOutWords))
+	if c.State != active || isHandedOut || c.Kind == cofferv1.CodeKind_CODE_KIND_SHARED {
+		return
+	}
+
+	// A later update can put a code into the stock only if this term has kept it out.
+	if !r.opt.Claimable {
+		c.Terms.NoClaims = c.Terms.NoClaims || c.Kind == cofferv1.CodeKind_CODE_KIND_UNSPECIFIED
+		return
+	}
+
+	if r.listsStock {
+		r.failf("%s %.40q may mean that a customer has the code, because other rows call theirs unused or in stock; "+
+			"replace it with issued or with unused", r.heading("state"), state)
+	}
+	c.State = unused
 }
 
 // codeState returns the state that a row's code gets.

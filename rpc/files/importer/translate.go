@@ -24,7 +24,7 @@ var discountMembers = []string{"percent", "amount_minor", "free_shipping", "mini
 var (
 	// restrictionWords matches a heading, in separate lower-case words, whose column may narrow a discount.
 	restrictionWords = regexp.MustCompile(`product|categor|collection|brand|variant|\bskus?\b|minimum|maximum|\bmin\b|` +
-		`exclu|restrict|appl(y|ies)|eligib|prerequisite|countr|role|segment|method`)
+		`exclu|restrict|appl(y|ies)|eligib|prerequisite|countr|role|segment|method|\b(group|channel|spend|subtotal|only|first order|new customer)s?\b`)
 	// noRestriction matches the ways in which exports write a rule that is not set.
 	noRestriction = regexp.MustCompile(`(?i)^(no|false|none|0+([.,]0+)?|\[]|a:0:\{})$`)
 )

@@ -3,10 +3,9 @@ package importer
 import (
 	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/text/currency"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/files/table"
@@ -33,7 +32,13 @@ type unreadColumn struct {
 	zeros                       int
 	// discountTypes counts the cells such as "percent" and "fixed".
 	discountTypes int
+	// conditions counts the cells that set a rule, unlike "no" and "all", and spendings those such as "withdrawal".
+	conditions, spendings int
+	// values lists the first maxValues different cells.
+	values []string
 }
+
+const maxValues = 32
 
 var (
 	addressCell      = regexp.MustCompile(`[^\s@]@[^\s@]+\.\pL{2}`)
@@ -43,6 +48,10 @@ var (
 	discountTypeCell = regexp.MustCompile(`(?i)^(%|\p{Sc}|pct|fix[eo]?|fijo|fisso|fest|flat)$|p(er|or|our)cent|prozent|procent|^fixed|amount|absolut|betrag|montant`)
 	// lossCell matches folded states that end a row, without saying whether its balance is still owed.
 	lossCell = regexp.MustCompile(`^(stolen|lost|fraud(ulent)?|compromised|leaked|refunded|replaced|gestohlen|verloren|volée?|perdue?|robad[oa]|roubad[oa]|perdid[oa])$`)
+	// spendingCell matches the folded types of rows that take money from a wallet.
+	spendingCell = regexp.MustCompile(`^(debit(ed)?|withdrawal|deduct(ed|ion)?|spend|redeem|redemption|usage|abbuchung|belastung|einlösung)$`)
+	// everything matches the cell of a condition that excludes nothing.
+	everything = regexp.MustCompile(`(?i)^(\*|(all|any|every(one|thing)?)( (products?|items?|categories|customers?|countries|orders?))?)$`)
 	// bareNumber matches what is more often an ID than a compact date or a Unix time.
 	bareNumber = regexp.MustCompile(`^\d+$`)
 )
@@ -78,6 +87,9 @@ func canBeSpent(record *cofferv1.ImportRecord) bool {
 func (r *row) surveyCell(c *unreadColumn, record *cofferv1.ImportRecord) {
 	cell := r.in.Cells[c.index]
 	c.rows++
+	if len(c.values) < maxValues && !slices.Contains(c.values, cell) {
+		c.values = append(c.values, strings.Clone(cell))
+	}
 	if table.IsNull(cell) {
 		return
 	}
@@ -107,8 +119,17 @@ func (r *row) surveyCell(c *unreadColumn, record *cofferv1.ImportRecord) {
 	isAmount := amountCell.MatchString(cell)
 	tally(&c.numbers, &c.amounts, isAmount || numberCell.MatchString(cell), isAmount)
 
-	tally(&c.currencies, &c.otherCurrencies, isCurrency(cell), cell != r.currency())
+	if named := table.CurrencyIn(c.words, cell); named != "" {
+		own := r.currencyOf(record)
+		tally(&c.currencies, &c.otherCurrencies, true, own != "" && named != own)
+	}
 
+	if !noRestriction.MatchString(cell) && !everything.MatchString(cell) {
+		c.conditions++
+	}
+	if spendingCell.MatchString(table.Fold(cell)) {
+		c.spendings++
+	}
 	if zeroCell.MatchString(cell) {
 		c.zeros++
 	}
@@ -156,12 +177,14 @@ func (r *row) anyState(cell string) (isState, isEnding bool) {
 	return known, !isRedeemable(state)
 }
 
-func isCurrency(cell string) bool {
-	if cell != strings.ToUpper(cell) {
-		return false
+// currencyOf returns the currency in which a record is spent, or "" if that is unknown.
+func (r *row) currencyOf(record *cofferv1.ImportRecord) string {
+	if r.opt.Kind != Codes {
+		return r.currency()
 	}
-	_, err := currency.ParseISO(cell)
-	return err == nil
+
+	campaign, _ := r.campaign(record.GetCode().GetBudget()) // the check of the records reports a missing budget
+	return campaign.GetCurrency()
 }
 
 // goesIntoStock reports whether anybody could claim a code, which may be nil.

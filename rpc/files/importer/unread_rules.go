@@ -3,8 +3,11 @@ package importer
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/files/table"
 )
 
 // weight says what it would mean to drop a column.
@@ -69,8 +72,8 @@ func (f *File) judgeUnread(w weight) (texts []string) {
 // judge returns the weightiest finding on a column.
 func (f *File) judge(c *unreadColumn) (worst finding) {
 	rules := map[Kind][]func(*unreadColumn) finding{
-		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeDiscountTypes, f.judgeUses},
-		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgePrices, f.judgeFlags, f.judgeCurrencies, f.judgeAmounts},
+		Codes:   {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgeFlags, f.judgeHolders, f.judgeDiscounts, f.judgeDiscountTypes, f.judgeUses, f.judgeCampaignCurrency},
+		Wallets: {f.judgeStates, f.judgeSecrets, f.judgeDates, f.judgePrices, f.judgeFlags, f.judgeCurrencies, f.judgeDebits, f.judgeAmounts},
 		Usage:   {f.judgeStates},
 	}
 
@@ -85,7 +88,18 @@ func (f *File) judge(c *unreadColumn) (worst finding) {
 	if f.opt.Kind != Usage && otherSubject.MatchString(c.words) {
 		worst.weight = min(worst.weight, suspicious)
 	}
+
+	// A restriction is about something else by its nature, such as the country of the shipment.
+	if worst.weight < decisive && f.dropsRestriction(c) {
+		return finding{decisive, "restrictions of the codes", "give such codes a campaign of their own with these rules, " +
+			"or put it into the payload for your pricing engine with --payload-column NAME"}
+	}
 	return worst
+}
+
+// dropsRestriction reports whether codes would apply more widely without a column. A translation leaves such rows as they are.
+func (f *File) dropsRestriction(c *unreadColumn) bool {
+	return f.opt.Kind == Codes && !f.opt.Translate && c.conditions > 0 && restrictionWords.MatchString(c.words)
 }
 
 func weigh(isDecisive, isSuspicious bool) weight {
@@ -196,6 +210,19 @@ func (f *File) judgeCurrencies(c *unreadColumn) finding {
 		advice = "map the prices with --column price=HEADING, and this column with --column price_currency=NAME"
 	}
 	return finding{weigh(differ && !f.has("currency"), differ), "other currencies", advice}
+}
+
+// judgeCampaignCurrency stops if a code for 500 JPY would be spent from a campaign in USD.
+func (*File) judgeCampaignCurrency(c *unreadColumn) finding {
+	differ := c.currencies == c.filled && c.otherCurrencies > 0
+	return finding{weigh(differ, false), "other currencies than the campaign's", "import such codes into a campaign in their currency"}
+}
+
+// judgeDebits stops at a list of transactions, in which a debit of 5.00 would become 5.00 to spend.
+func (*File) judgeDebits(c *unreadColumn) finding {
+	isDebit := func(cell string) bool { return table.MeansDebit(c.words, cell, c.values) }
+	const advice = "export each balance as one row, with what is left after its debits"
+	return finding{weigh(c.spendings > 0 || slices.ContainsFunc(c.values, isDebit), false), "debits", advice}
 }
 
 func (*File) judgePrices(c *unreadColumn) finding {

@@ -75,3 +75,32 @@ func TestUnreadPriceNamesItsFlag(t *testing.T) {
 		checkOutcome(t, file, got, "warning: & --column price= & !--column balance= & !--column currency=")
 	}
 }
+
+func TestDebitsAndRestrictionsStopTheImport(t *testing.T) {
+	wallets, codes := Options{Kind: Wallets}, translating("USD")
+	codes.Translate = false
+
+	for _, c := range []struct {
+		opt        Options
+		file, want string
+	}{
+		{wallets, "customer,amount,type¶c1,5.00,credit¶c2,5.00,debit", `problem: column "type" & debits`},
+		{wallets, "customer,amount,type¶c1,5.00,bonus¶c2,5.00,Withdrawal", "problem: & debits"},
+		{wallets, "customer,amount,S/H¶c2,5.00,S", "problem: & debits"},
+		{wallets, "customer,amount,sign¶c1,5.00,+¶c2,5.00,-", "problem: & debits"},
+		{wallets, "customer,amount,type,size,memo¶c1,5.00,credit,S,-¶c2,5.00,credit,M,-", "wallet:c2"},
+
+		{codes, "code,Min spend,Products¶A,50,socks", `problem: column "Min spend" & column "Products"`},
+		{codes, "code,Category¶A,Shoes", "problem: & restrictions"},
+		{codes, "code,Customer group¶A,VIP", "problem: & restrictions"},
+		{codes, "code,Country¶A,¶B,DE", "problem: & restrictions"},
+		{codes, "code,Shipping country¶A,DE", "problem: & restrictions"},
+		{codes, "code,Product code¶A,SOCKS", `problem: column "Product code"`},
+		{codes, "code,First order only¶A,yes", "problem: & restrictions"},
+		{codes, "code,Min spend,Products,Country¶A,0.00,All products,ALL", "code:A"},
+		{codes, "code,Currency¶A,USD¶B,eur", "problem: & other currencies"},
+		{codes, "code,Currency¶A,USD", "code:A"},
+	} {
+		checkOutcome(t, c.file, outcome(t, c.opt, c.file), c.want)
+	}
+}

@@ -22,6 +22,9 @@ var codeWord = regexp.MustCompile(`codes?\b`)
 // isLabelColumn reports whether a heading, in separate lower-case words, is suspect only for the word "code". A column
 // such as "campaign code" says nothing about a code's worth, so the import leaves it out and warns.
 func (f *File) isLabelColumn(words string) bool {
+	if restrictionWords.MatchString(words) && !f.opt.Translate { // as "product code" does
+		return false
+	}
 	return f.opt.Kind == Codes && !f.opt.NoHeader && !valueWords.MatchString(codeWord.ReplaceAllString(words, ""))
 }
 
@@ -40,9 +43,6 @@ func (r *row) noteUnpriced(c *cofferv1.CodeRecord) {
 	advice := "to set their terms, " + payloadAdvice
 	if r.translator() != nil {
 		advice = "pass --translate to convert percentages and amounts off an order, and free shipping"
-		if r.opt.Update {
-			advice += "; without it, this update also ends an earlier translation"
-		}
 	}
 	r.unpriced = fmt.Sprintf("HoldCart refuses codes without a discount that it understands (first on line %d: %v); %s", r.in.Line, err, advice)
 }

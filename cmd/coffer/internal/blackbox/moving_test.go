@@ -56,6 +56,19 @@ code import B <code,used|NEW-1,0> => "unchanged":1
 code import B <code,payload|NEW-1,x> --update => "no_claims":{"count":1
 code stock B => "in_stock":"3","active":"0"
 code claim B --customer a --key k`,
+	"active codes for claims": inputBudget + `code import B <code,status|NEW-1,active> --claims => each new code can be used once
+code claim B --customer a --key k
+code import B <code,status|NEW-2,active>
+code claim B --customer b --key l => OUT_OF_STOCK
+code import B <code,status|NEW-2,active> --update => "unchanged":1 & !no_claims
+code import B <code,status|NEW-2,active> --update --claims => "updated":1
+code claim B --customer b --key m`,
+	"an update after a translation": inputBudget + `code import B <code,discount_type,coupon_amount|TEN,percent,10> --translate
+code import B <code,discount_type,coupon_amount|TEN,percent,10> --update => pass --translate & nothing was imported
+code import B <code,discount_type,coupon_amount|TEN,percent,10> --update --translate => "unchanged":1
+code import B <code,discount_type,coupon_amount,free_shipping|SHIP,percent,0,yes> --translate --all-shipping
+code import B <code,discount_type,coupon_amount,free_shipping|SHIP,percent,0,yes> --update => nothing was imported
+code import B <code,discount_type,coupon_amount|TEN,percent,10> --update --payload-column coupon_amount => "updated":1`,
 	"dry runs of lists": inputBudget + `code import B <code|LATE-1> --ends 2020-01-01T00:00:00Z --dry-run => is in the past
 code issue NONE <customer|a> --dry-run => BUDGET_NOT_FOUND
 code issue B <customer|a|b> --pattern X --dry-run => pattern & !"created"

@@ -85,6 +85,9 @@ func (l *codeImport) Run(c *cli.Context) error {
 		if file.Plain() && !l.Update {
 			return l.upload(c, file, coupon.Import, l.Budget, send)
 		}
+		if file.AssumesSingleUse() && !l.Update {
+			c.Notef("the file has no column max_uses, so each new code can be used once; --uses or --unlimited allows more\n")
+		}
 		return l.ImportRecords(c, file)
 	})
 }

@@ -17,6 +17,7 @@ codes:
     ends: &ends [
       ends, end, end time, end date, ends at, expires, expires at, expires on, expire time, expiry, expiry date,
       expiration, expiration date, date expires, valid until, valid to, to date]
+    ends_utc: [date_expires_gmt] # the same end in UTC, which takes precedence
     payload: [payload]
     payload_inherited: [payload_inherited]
     valid_for_ms: [valid_for_ms]

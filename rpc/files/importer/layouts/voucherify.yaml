@@ -9,7 +9,7 @@ codes:
   only:
     voucher_type: [DISCOUNT_VOUCHER]
   payload: [value, discount_type, discount_amount_limit, discount_effect, discount_unit_type, formula]
-  ignored: [is_referral_code, gift_balance, loyalty_balance, Redeemed Amount]
+  ignored: [is_referral_code, gift_balance, loyalty_balance, Redeemed Amount, category, category_id] # a category is only a label
 wallets:
   recognize: *vouchers
   columns:

@@ -18,7 +18,7 @@ codes:
     discount_type, coupon_amount, amount, free_shipping, individual_use, minimum_amount, maximum_amount,
     limit_usage_to_x_items, exclude_sale_items, product_ids, exclude_product_ids, excluded_product_ids,
     product_categories, exclude_product_categories, excluded_product_categories]
-  ignored: [used_by, "meta:_used_by", date_expires_gmt, comment_status, ping_status]
+  ignored: [used_by, "meta:_used_by", comment_status, ping_status]
 usage: # the same file says who has used each coupon
   recognize: *coupons
   columns:
