@@ -209,7 +209,9 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 		return check, reply, err
 	}
 	if check.Card != nil {
-		check.Held = check.Card.Reserved - own
+		// A card of 50.00 holds 30.00 for an order, and then loses 40.00. It owes 20.00, so only 10.00 can come back.
+		owed := max(0, -(before.Total.Available + own))
+		check.Held = max(0, check.Card.Reserved-own-owed)
 	}
 	isOnlyHeld := r != nil && r.Code == ledger.InsufficientBudget && check.Held > 0
 	if r != nil && !isOnlyHeld {
@@ -225,7 +227,7 @@ func (b *batch) checkCode(c ledger.Command, want ledger.CodeType, count UseCount
 			return check, reply, nil
 		}
 	}
-	check.Currency, check.Available = c.Currency, before.Total.Available+own
+	check.Currency, check.Available = c.Currency, max(0, before.Total.Available+own)
 	check.CampaignDiscount = before.Policy.Discount
 	code := check.Code
 	if !code.StateAt(b.now).Live() || code.Suspended() || before.State != ledger.BudgetOpen {

@@ -209,3 +209,19 @@ func TestHeldCardDoesNotLookSpent(t *testing.T) {
 		t.Errorf("the spent card is %v, want INSUFFICIENT_BUDGET for the code, and no amount, because a check has none", spent)
 	}
 }
+
+func TestCardInDebtShowsOnlyWhatCanComeBack(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.New(t))
+	w.offerCode(&cofferv1.CreateCodeRequest{Budget: w.issueCard("card", 1000, nil), Code: giftCardCode})
+	for _, key := range []string{"first", "second"} {
+		w.check(w.client.Grant(t.Context(), &cofferv1.GrantRequest{Wallet: "card", AmountMinor: 4750, Currency: "BRL", IdempotencyKey: key}))
+	}
+	w.hold(shoesAndSocks("o", "ann", giftCardCode), 0)
+
+	w.check(w.client.VoidGrant(t.Context(), &cofferv1.VoidGrantRequest{Wallet: "card", Grant: "first", IdempotencyKey: "void"}))
+	card := w.checkCode(giftCardCode, "bob")
+	if !card.GetValid() || card.GetBalanceMinor() != 0 || card.GetHeldMinor() != 5750 {
+		t.Errorf("the card is %v, want a balance of 0 and 5750 held", card)
+	}
+}

@@ -288,7 +288,7 @@ func emptyFor(name string) string {
 	case strings.HasPrefix(call, "List") && call != "ListParked", strings.HasPrefix(call, "Find"), call == "Lease", call == "GetApprovalPolicy":
 		return "{}"
 	case call == "PriceCart":
-		return `"due_minor":`
+		return `{"currency":"BRL","order_id":"o-1"}`
 	case call == "CheckCode", call == "CheckCodes":
 		return "CODE_REFUSED"
 	case call == "BookStatement":
