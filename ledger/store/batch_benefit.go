@@ -53,7 +53,8 @@ func (b *batch) checkSingleCommit(c *ledger.Command, row *rows.Row) *ledger.Reje
 	}
 
 	o := b.rows.Order(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
-	if o == nil || o.Unusable != nil {
+	hasHistory := o != nil && o.Unusable == nil
+	if !hasHistory {
 		return nil
 	}
 	return o.History.Folded(o.Benefits).CheckSingleCommit()
