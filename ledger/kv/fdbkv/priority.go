@@ -43,6 +43,10 @@ func (s *Store) admit(ctx, waitCtx context.Context) (*tx, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := t.open(); err != nil {
+		t.Cancel()
+		return nil, err
+	}
 	stop := context.AfterFunc(waitCtx, t.tr.Cancel)
 	_, err = t.ReadVersion()
 	if !stop() && err == nil {

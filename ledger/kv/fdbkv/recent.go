@@ -27,7 +27,7 @@ func (t *tx) readAt(v kv.Version, timeout time.Duration) error {
 		err = tr.Options().SetTimeout(timeout.Milliseconds())
 	}
 	if err != nil {
-		return wrap("begin", err)
+		return err
 	}
 	t.tr.SetReadVersion(int64(v))
 	t.ticket = &ticket{tr: tr, granted: tr.GetReadVersion()}

@@ -289,45 +289,11 @@ func (s *Store) begin(ctx context.Context) (*tx, error) {
 		return nil, s.responses.explain(err, began)
 	case s.slots <- struct{}{}:
 	}
-	t, err := s.newTx(ctx)
-	if err != nil {
-		<-s.slots
-		return nil, err
-	}
-	return t, nil
-}
 
-func (s *Store) newTx(ctx context.Context) (*tx, error) {
-	tr, err := s.nextDB().CreateTransaction()
-	if err != nil {
-		return nil, wrap("begin", err)
+	t := &tx{s: s, ctx: ctx, began: time.Now()}
+	if kv.PriorityOf(ctx) != kv.PriorityBatch { // reusing a read version would bypass the throttling of batch priority
+		t.recent, _ = kv.AcceptReadVersion(ctx)
 	}
-	// Until it has connected, the client library ignores cancellation and honors only timeouts.
-	timeout := s.timeout(ctx)
-	o := tr.Options()
-	err = errors.Join(
-		o.SetTimeout(timeout.Milliseconds()),
-		o.SetRetryLimit(0),
-		o.SetMaxRetryDelay(100),
-		o.SetSizeLimit(s.opt.SizeLimit),
-	)
-	batch := kv.PriorityOf(ctx) == kv.PriorityBatch
-	if batch {
-		err = errors.Join(err, o.SetPriorityBatch())
-	}
-	if err != nil {
-		return nil, fmt.Errorf("set transaction options: %w", err)
-	}
-	t := &tx{s: s, tr: tr, ctx: ctx, began: time.Now()}
-	if !batch { // reusing a read version would bypass the throttling of batch priority
-		if v, ok := kv.AcceptReadVersion(ctx); ok {
-			if err := t.readAt(v, timeout); err != nil {
-				return nil, err
-			}
-		}
-	}
-	// The binding does not support contexts. Canceling the transaction unblocks its reads.
-	t.stop = context.AfterFunc(ctx, tr.Cancel)
 	return t, nil
 }
 

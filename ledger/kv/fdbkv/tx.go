@@ -19,21 +19,60 @@ import (
 // at any time.
 type tx struct {
 	s     *Store
-	tr    fdb.Transaction
+	tr    fdb.Transaction // valid once open has succeeded
 	ctx   context.Context
 	began time.Time
-	stop  func() bool // stops ctx from cancelling tr
+	stop  func() bool // stops ctx from cancelling tr; nil until tr is valid
 	err   *kv.Error   // the first argument error, returned by Commit
 	wrote bool
 	ended bool
 	// nativeObjects counts the client library objects of this transaction that only the garbage collector frees.
 	nativeObjects int64
-	// ticket is nil unless the transaction reuses an earlier read version.
+	// recent is the earlier read version that the transaction reuses, or 0. With one, open sets ticket.
+	recent kv.Version
 	ticket *ticket
 }
 
 // snapshot reads without read conflicts.
 type snapshot struct{ t *tx }
+
+// open creates the client library's transaction, at the first operation. Each call into the library wakes its network thread,
+// and many transactions find all that they need in memory.
+func (t *tx) open() *kv.Error {
+	if t.stop != nil {
+		return nil
+	}
+
+	tr, err := t.s.nextDB().CreateTransaction()
+	if err == nil {
+		t.tr = tr
+		err = t.configure()
+	}
+	if err != nil {
+		failure, _ := errors.AsType[*kv.Error](wrap("begin", err)) // wrap returns no other type
+		return failure
+	}
+
+	// The binding does not support contexts. Canceling the transaction unblocks its reads.
+	t.stop = context.AfterFunc(t.ctx, tr.Cancel)
+	return nil
+}
+
+func (t *tx) configure() error {
+	// Until it has connected, the client library ignores cancellation and honors only timeouts.
+	timeout, o := t.s.timeout(t.ctx), t.tr.Options()
+	if err := errors.Join(o.SetTimeout(timeout.Milliseconds()), o.SetSizeLimit(t.s.opt.SizeLimit)); err != nil {
+		return err
+	}
+
+	if kv.PriorityOf(t.ctx) == kv.PriorityBatch {
+		return o.SetPriorityBatch()
+	}
+	if t.recent != 0 {
+		return t.readAt(t.recent, timeout)
+	}
+	return nil
+}
 
 // isSystemKey reports whether k is reserved for the system.
 func isSystemKey(k []byte) bool { return len(k) > 0 && k[0] == 0xFF }
@@ -69,6 +108,9 @@ func (t *tx) check(e *kv.Error) bool {
 	if e == nil && t.ended {
 		e = &kv.Error{Code: kv.CodeUsedTx, Op: "use"}
 	}
+	if e == nil {
+		e = t.open()
+	}
 	if e != nil && t.err == nil {
 		t.err = e
 	}
@@ -80,6 +122,9 @@ func (t *tx) check(e *kv.Error) bool {
 func (t *tx) checkRead(op string, e *kv.Error) error {
 	if t.ended {
 		return &kv.Error{Code: kv.CodeUsedTx, Op: op}
+	}
+	if e == nil {
+		e = t.open()
 	}
 	if e != nil {
 		return e
@@ -304,6 +349,9 @@ func (t *tx) Commit(ctx context.Context) (kv.Stamp, error) {
 	if ctx.Err() != nil { // fail before sending the commit
 		return kv.Stamp{}, kv.ContextError(ctx, "commit")
 	}
+	if isUnused := t.stop == nil; isUnused {
+		return kv.Stamp{}, nil
+	}
 	var stamp fdb.FutureKey
 	if t.wrote {
 		stamp = t.tr.GetVersionstamp()
@@ -355,11 +403,15 @@ func (t *tx) Cancel() {
 		return
 	}
 	t.ended = true
+	defer func() { <-t.s.slots }()
+	if isUnused := t.stop == nil; isUnused {
+		return
+	}
+
 	t.stop()
 	t.tr.Cancel()
 	t.ticket.cancel()
 	// The library's object lives until it is garbage collected, so free its contents now.
 	t.tr.Reset()
 	t.s.collect(t.nativeObjects + 4) // 4 more objects: the transaction and its read version, commit and stamp futures
-	<-t.s.slots
 }

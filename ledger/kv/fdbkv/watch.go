@@ -74,9 +74,9 @@ func (s *Store) setWatch(ctx context.Context, key []byte) (fdb.FutureNil, []byte
 	}
 	defer begun.Cancel()
 	t := begun.(*tx) //nolint:errcheck // Begin returns no other type
-	initial, err := t.tr.Snapshot().Get(fdb.Key(key)).Get()
+	initial, _, err := t.Snapshot().Get(key).Wait()
 	if err != nil {
-		return nil, nil, t.readError("watch", err)
+		return nil, nil, err
 	}
 	future := t.tr.Watch(fdb.Key(key))
 	if err := t.tr.Commit().Get(); err != nil {
