@@ -160,7 +160,7 @@ func TestSweepReadsWhatIsDue(t *testing.T) {
 	const days = 72 * time.Hour
 	measure := func(young int) int64 {
 		m := newMall(t, storetest.New(t), 2)
-		m.openWallets(0, 3+young)
+		m.openWallets(0, 100+young) // so that every partition of the outbox has a trim point, which a sweep reads
 		m.checkOut(0, 1)
 		m.archiveAfter(pastRetention)
 		m.sweep(storetest.Start.Add(-days))
