@@ -94,6 +94,7 @@ OperatorService Audit RebuildExpiry DrainNode GoLive TakeSnapshot SetRegion Drai
 PaymentService SetChannel DeleteChannel CloseStatement ResolveStatement
 QueueService Enqueue Lease Work ExtendLease Complete Fail ReturnLease ReplayDeadLetter DiscardDeadLetter
 ReportService Export
+ReservationService PriceCart
 SagaService StartSaga CompensateSaga RetrySaga StopSaga ResumeSaga SettleSagaStep
 SinkService CreateSink UpdateSink PauseSink ResumeSink RewindSink PingSink DeleteSink RetryParked SkipParked
 `
