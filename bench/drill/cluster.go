@@ -103,10 +103,9 @@ func (c *cluster) startNode(m machine) *exec.Cmd {
 		"COFFER_CLUSTER_DATA_DIR=" + file(m.name),
 		"COFFER_CLUSTER_ADVERTISE=auto",
 		"COFFER_RELAY_PRIVATE_WEBHOOKS=true",
+		"COFFER_INSECURE=true", // the callers have no tokens, and the network has no link to the host
 	}
-	if *plain {
-		cmd.Env = append(cmd.Env, "COFFER_INSECURE=true")
-	} else {
+	if !*plain {
 		cmd.Env = append(cmd.Env, c.cert.NodeEnv()...)
 		cmd.Env = append(cmd.Env, c.cert.PeerSetting())
 	}
