@@ -43,11 +43,15 @@ func showCampaigns(v *visit) (*page, error) {
 		return nil, err
 	}
 	rows := make([]budgetRow, len(res.GetBudgets()))
+	names := make([]string, len(rows))
 	for i, b := range res.GetBudgets() {
-		rows[i] = v.budgetRowOf(b)
+		rows[i], names[i] = v.budgetRowOf(b), b.GetBudget()
 	}
 
-	d := campaignList{newListPage(v, rows, res.GetNextPageToken()), readSales(v, "", 1)}
+	d := campaignList{listPage: newListPage(v, rows, res.GetNextPageToken())}
+	if len(names) > 0 {
+		d.Sales = readSales(v, &cofferv1.GetSalesRequest{Budgets: names}, 1)
+	}
 	return &page{Title: "Campaigns", Area: "Campaigns", Name: "budgets", Data: d, CLI: budgetListCLI(rows)}, nil
 }
 
@@ -134,7 +138,7 @@ func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
 		d.SalesPeriods = append(d.SalesPeriods, link{d.v.WithParam("days", strconv.Itoa(n)), count(n, "day", "days"), n == days})
 	}
 
-	d.Sales = readSales(d.v, b.GetBudget(), days)
+	d.Sales = readSales(d.v, &cofferv1.GetSalesRequest{Budget: b.GetBudget()}, days)
 	if d.Sales.Shown {
 		created := b.GetCreateTime().AsTime().In(d.v.zone).Format(time.DateOnly)
 		d.Sales.FirstDay = max(d.Sales.GetFirstDay(), created)

@@ -45,7 +45,7 @@ func showOverview(v *visit) (*page, error) {
 	g.Go(p.loadBudgets)
 	g.Go(p.loadCases)
 	g.Go(p.loadNodes)
-	p.Sales = readSales(v, "", salesDays)
+	p.Sales = readSales(v, &cofferv1.GetSalesRequest{OmitLifetime: true}, salesDays)
 	p.loadCredits()
 
 	err := g.Wait()

@@ -45,15 +45,15 @@ type campaignSales struct {
 	ofAll bool
 }
 
-// readSales reads the sales of a campaign, or of all if it is "", on the last days in the user's time zone.
+// readSales reads the sales that req selects, on the last days in the user's time zone.
 //
 // A failure makes the sales unavailable, and does not fail the page, which is also the way to freeze a campaign.
-func readSales(v *visit, campaign string, days int) campaignSales {
+func readSales(v *visit, req *cofferv1.GetSalesRequest, days int) campaignSales {
 	if !v.May(cofferv1connect.ReportServiceGetSalesProcedure) {
 		return campaignSales{}
 	}
 
-	req := &cofferv1.GetSalesRequest{Budget: campaign, TimeZone: v.Zone()}
+	req.TimeZone = v.Zone()
 	if days != salesDays {
 		today := v.now.In(v.zone).Format(time.DateOnly)
 		req.PeriodStart, req.PeriodEnd = addDays(today, 1-days), today
@@ -64,7 +64,7 @@ func readSales(v *visit, campaign string, days int) campaignSales {
 		v.log.Warn().Err(err).Msg("sales unavailable")
 		res = &cofferv1.GetSalesResponse{Unavailable: true}
 	}
-	return campaignSales{res, !res.GetUnavailable(), campaign == ""}
+	return campaignSales{res, !res.GetUnavailable(), req.GetBudget() == ""}
 }
 
 // Of returns those of the rows that count a campaign's orders, which is one for each currency.
@@ -75,7 +75,7 @@ func (campaignSales) Of(campaign string, rows []*cofferv1.SalesRow) []*cofferv1.
 // Currencies returns the sums of each currency, in alphabetical order.
 func (s campaignSales) Currencies() (all []*currencySales) {
 	var names []string
-	for _, r := range slices.Concat(s.GetLifetime(), s.GetTotals()) {
+	for _, r := range slices.Concat(s.GetLifetime(), s.GetDays()) {
 		names = append(names, r.GetCurrency())
 	}
 	slices.Sort(names)

@@ -5,6 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
@@ -66,6 +69,66 @@ func TestMarketingSeesSales(t *testing.T) {
 	b.open("").has(t, "No campaign has sold anything")
 	b.open("budget?id=SPRING").has(t, figure("Gross sales", "150.01"), "No sales are recorded in this period")
 	b.open("budget?id=SPRING&days=365").has(t, ": 100.00 BRL</title>")
+}
+
+func TestSalesOfSomeCampaigns(t *testing.T) {
+	t.Parallel()
+	o := newSalesOffice(t)
+
+	for request, want := range map[string]string{
+		`{}`:                               "[FRIENDS SPRING] and [FRIENDS SPRING]",
+		`{"budgets":["SPRING","FRIENDS"]}`: "[FRIENDS SPRING] and [FRIENDS SPRING]",
+		`{"budgets":["SPRING","UNKNOWN"]}`: "[SPRING] and [SPRING]",
+		`{"budgets":[""]}`:                 "[] and []",
+		`{"omit_lifetime":true}`:           "[FRIENDS SPRING] and []",
+	} {
+		res := salesOf(o, request)
+		if got := fmt.Sprint(campaignsIn(res.GetTotals()), " and ", campaignsIn(res.GetLifetime())); got != want {
+			t.Errorf("%s: the totals and the lifetime have %s, want %s", request, got, want)
+		}
+	}
+
+	o.refused(ledger.InvalidArgument, "finance", `ReportService/GetSales {"budgets":["SPRING"],"budget":"FRIENDS"}`)
+	o.refused(ledger.InvalidArgument, "finance", `ReportService/GetSales {"budgets":["SPRING"],"credits":true}`)
+}
+
+func salesOf(o *office, request string) *cofferv1.GetSalesResponse {
+	o.Helper()
+	res := &cofferv1.GetSalesResponse{}
+	o.must(nil, protojson.Unmarshal([]byte(o.do("marketing", "ReportService/GetSales "+request)), res))
+	return res
+}
+
+func campaignsIn(rows []*cofferv1.SalesRow) (names []string) {
+	for _, r := range rows {
+		names = append(names, r.GetBudget())
+	}
+	return names
+}
+
+func TestCostIsWhatTheCampaignHasSpentForAllFunders(t *testing.T) {
+	t.Parallel()
+	o := newSalesOffice(t)
+	const benefit = `"order_id":"joint","benefit_key":"a"`
+
+	// FRIENDS has spent 5.00 before.
+	for _, step := range []struct {
+		call string
+		cost int64
+	}{
+		{`ReservationService/Reserve {` + benefit + `,"budget":"FRIENDS","amount_minor":1001,"currency":"BRL","ttl":"900s","quote":{` +
+			`"lines":[{"line_id":"l","quantity":1,"amount_minor":1001}],"funders":[{"funder_id":"acme","weight":1},{"funder_id":"shop","weight":2}]}}`, 500},
+		{`ReservationService/Commit {` + benefit + `}`, 1501},
+		{`ReservationService/Reverse {` + benefit + `,"refund_id":"r-1","amount_minor":100}`, 1401},
+		{`BudgetService/CloseBudget {"budget":"FRIENDS","idempotency_key":"close"}`, 1401},
+		{`ReservationService/Reverse {` + benefit + `,"refund_id":"r-2","amount_minor":7}`, 1394},
+		{`ReservationService/Reinstate {` + benefit + `,"refund_id":"r-2"}`, 1401},
+	} {
+		o.do("operator", step.call)
+		if got := salesOf(o, `{"budget":"FRIENDS"}`).GetLifetime()[0].GetCostMinor(); got != step.cost {
+			t.Errorf("after %s, the cost is %d, want %d", step.call, got, step.cost)
+		}
+	}
 }
 
 func TestHiddenSalesAreNotZero(t *testing.T) {

@@ -16,24 +16,17 @@ import (
 const defaultSalesDays, maxSalesDays = 30, 366
 
 func (s *reportService) GetSales(ctx context.Context, m *cofferv1.GetSalesRequest) (*cofferv1.GetSalesResponse, error) {
-	campaign := ledger.ParseBudget(tenantOf(ctx), m.GetBudget())
-	days, r := salesDays(m, s.reports.Now())
-	if r == nil && m.GetBudget() != "" {
-		r = checkBudget(campaign)
-	}
-	if r == nil && m.GetBudget() != "" && m.GetCredits() {
-		r = ledger.Invalid("budget", ledger.Excerpt(m.GetBudget()), "a budget or credits", "cannot be combined with credits")
-	}
+	q, r := salesQuery(tenantOf(ctx), m, s.reports.Now())
 	if r != nil {
 		return nil, r
 	}
 
-	res := &cofferv1.GetSalesResponse{FirstDay: lastDate(days[0], 0), LastDay: lastDate(days[len(days)-1], 0)}
+	res := &cofferv1.GetSalesResponse{FirstDay: lastDate(q.Days[0], 0), LastDay: lastDate(q.Days[len(q.Days)-1], 0)}
 	if m.GetCredits() {
-		return s.withCredits(ctx, res, days)
+		return s.withCredits(ctx, res, q.Days)
 	}
 
-	sales, err := s.reports.CampaignSales(ctx, campaign, days)
+	sales, err := s.reports.CampaignSales(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +53,28 @@ func (s *reportService) withCredits(ctx context.Context, res *cofferv1.GetSalesR
 		})
 	}
 	return res, nil
+}
+
+func salesQuery(tenant string, m *cofferv1.GetSalesRequest, now time.Time) (q reports.SalesQuery, r *ledger.Rejection) {
+	q = reports.SalesQuery{Tenant: tenant, Campaign: ledger.ParseBudget(tenant, m.GetBudget()), OmitLifetime: m.GetOmitLifetime()}
+	for _, name := range m.GetBudgets() {
+		q.Among = append(q.Among, ledger.ParseBudget(tenant, name))
+	}
+
+	q.Days, r = salesDays(m, now)
+	ofOne := m.GetBudget() != ""
+	if r == nil && ofOne {
+		r = checkBudget(q.Campaign)
+	}
+
+	switch {
+	case r != nil:
+	case ofOne && m.GetCredits():
+		r = ledger.Invalid("budget", ledger.Excerpt(m.GetBudget()), "a budget or credits", "cannot be combined with credits")
+	case len(q.Among) > 0 && (ofOne || m.GetCredits()):
+		r = ledger.Invalid("budgets", ledger.Excerpt(m.GetBudgets()[0]), "budgets, a budget or credits", "cannot be combined with budget or credits")
+	}
+	return q, r
 }
 
 // salesDays returns the requested days. Today is a whole day too, whose few rows of sums do not depend on the traffic.

@@ -11,17 +11,36 @@ import (
 // Sold is what a campaign has sold and cost.
 type Sold = sums.Sold
 
-// CampaignSales returns what one campaign, or each of a tenant's, has sold on consecutive days. The result is nil if the
-// sums cannot answer. Unlike a report, it makes no cutoff final.
-func (s *Reports) CampaignSales(ctx context.Context, campaign ledger.BudgetID, days []report.Period) (*sums.Sales, error) {
-	if !campaign.IsZero() {
-		q := Query{Budget: campaign, Kinds: []ledger.BudgetKind{ledger.KindPromotion}}
-		if err := s.checkBudget(ctx, &q); err != nil {
-			return nil, err
-		}
+// SalesQuery selects the sales of campaigns.
+type SalesQuery struct {
+	Tenant string
+	// Campaign, if set, is the only campaign, and must exist.
+	Campaign ledger.BudgetID
+	// Among, if set, is the only campaigns. An unknown one has no rows.
+	Among []ledger.BudgetID
+	// Days must be consecutive.
+	Days []report.Period
+	// OmitLifetime saves reading the time before the days.
+	OmitLifetime bool
+}
+
+// CampaignSales returns what each selected campaign has sold. The result is nil if the sums cannot answer. Unlike a
+// report, it makes no cutoff final.
+func (s *Reports) CampaignSales(ctx context.Context, q SalesQuery) (*sums.Sales, error) {
+	scope := sums.Scope{Tenant: q.Tenant, Only: map[ledger.BudgetID]bool{}, Sales: true, OmitEarlier: q.OmitLifetime}
+	for _, id := range q.Among {
+		scope.Only[id] = true
 	}
 
-	totals, err := s.readDays(ctx, sums.Scope{Tenant: campaign.Tenant, Campaign: campaign, Campaigns: true, OnlySales: true}, days)
+	if !q.Campaign.IsZero() {
+		one := Query{Budget: q.Campaign, Kinds: []ledger.BudgetKind{ledger.KindPromotion}}
+		if err := s.checkBudget(ctx, &one); err != nil {
+			return nil, err
+		}
+		scope.Only[q.Campaign] = true
+	}
+
+	totals, err := s.readDays(ctx, scope, q.Days)
 	if totals == nil {
 		return nil, err
 	}

@@ -78,9 +78,11 @@ func (s *Reports) readSums(ctx context.Context, q *Query, months []report.Period
 		return nil, err
 	}
 
-	scope := sums.Scope{
-		Tenant: q.Tenant, Campaign: q.Budget, Funder: q.Funder,
-		Campaigns: q.matchesKind(ledger.KindPromotion), Wallets: q.matchesKind(ledger.KindWallet),
+	scope := sums.Scope{Tenant: q.Tenant, Funder: q.Funder}
+	if q.Budget.IsZero() {
+		scope.Campaigns, scope.Wallets = q.matchesKind(ledger.KindPromotion), q.matchesKind(ledger.KindWallet)
+	} else {
+		scope.Campaigns, scope.Only = true, map[ledger.BudgetID]bool{q.Budget: true}
 	}
 	return s.sums.Read(ctx, scope, months)
 }

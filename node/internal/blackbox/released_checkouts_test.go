@@ -119,7 +119,8 @@ func (w release) wantCheckoutSales() {
 	w.followLedger()
 
 	march, _ := report.ParsePeriod("2026-03", "", "", w.store.Now())
-	sales, err := w.store.Reports().UseIndex(w.store.Lists).CampaignSales(w.Context(), storetest.Budget("CHECKOUT"), []report.Period{march})
+	q := reports.SalesQuery{Tenant: "t1", Campaign: storetest.Budget("CHECKOUT"), Days: []report.Period{march}}
+	sales, err := w.store.Reports().UseIndex(w.store.Lists).CampaignSales(w.Context(), q)
 	w.must(nil, err)
 	if sales == nil {
 		w.Fatal("the sums give no sales")

@@ -4217,8 +4217,16 @@ components:
           description: If set, includes only this campaign.
           maxLength: 257
           type: string
+        budgets:
+          description: If set, includes only these campaigns, such as those of a page of ListBudgets. An unknown name has no rows. It excludes budget and credits.
+          items:
+            type: string
+          type: array
         credits:
           description: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the marketing role may not set it.
+          type: boolean
+        omit_lifetime:
+          description: If true, the response has no lifetime, so the call reads nothing from before the period.
           type: boolean
         period_end:
           maxLength: 10

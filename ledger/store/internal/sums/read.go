@@ -8,7 +8,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -112,7 +111,7 @@ func (s *Store) readVersion(ctx context.Context, totals *Totals) (v version, err
 }
 
 func (s *Store) readRows(ctx context.Context, totals *Totals, pruned int64) error {
-	tenant, ends := totals.scope.Tenant, totals.ends
+	scope, ends := &totals.scope, totals.ends
 
 	// A boundary can divide a quarter of an hour whose shorter spans are deleted only if nothing happened in it.
 	var parts []part
@@ -123,24 +122,21 @@ func (s *Store) readRows(ctx context.Context, totals *Totals, pruned int64) erro
 	}
 	mustBeEmpty := len(parts)
 
-	from := int64(0)
-	for _, end := range ends {
-		parts = append(parts, cover(0, from, end)...)
-		from = end
+	if !scope.OmitEarlier {
+		parts = append(parts, cover(0, 0, ends[0])...)
 	}
-	parts = append(parts, part{pairLevel, ends[0], from})
+	for i, end := range ends[1:] {
+		parts = append(parts, cover(0, ends[i], end)...)
+	}
+	if scope.Wallets {
+		parts = append(parts, part{pairLevel, ends[0], ends[len(ends)-1]})
+	}
 
-	ranges := make([]kv.Range, len(parts))
-	for i, p := range parts {
-		ranges[i] = s.rangeOf(tenant, p)
-	}
-	return s.db.ScanEach(ctx, ranges, func(i int, scan db.Scanner) error {
-		return scan(func(rows []kv.KeyValue) error {
-			if i < mustBeEmpty || totals.tooLarge() {
-				return errUnanswerable
-			}
-			return s.addRows(totals, parts[i], rows)
-		})
+	return s.scan(ctx, scope, parts, func(i int, rows []kv.KeyValue) error {
+		if i < mustBeEmpty || totals.tooLarge() {
+			return errUnanswerable
+		}
+		return s.addRows(totals, parts[i], rows)
 	})
 }
 

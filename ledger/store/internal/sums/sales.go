@@ -41,7 +41,7 @@ type Sold struct {
 // Sales holds the rows of each day, their totals, and the totals that include all earlier days.
 type Sales struct{ Days, Totals, Lifetime []Sold }
 
-// Sales returns the sales of campaigns, given that the periods of t are days.
+// Sales returns the sales of campaigns, given that the periods of t are days and that its scope has the sales.
 func (t *Totals) Sales() *Sales {
 	days, totals, lifetime := salesTable{}, salesTable{}, salesTable{}
 
@@ -57,14 +57,12 @@ func (t *Totals) Sales() *Sales {
 			totals.add("", &g, f)
 		}
 	}
-	return &Sales{Days: days.sorted(), Totals: totals.sorted(), Lifetime: lifetime.sorted()}
-}
 
-func (c *change) affectsSales() bool {
-	if c.class == campaigns {
-		return c.figures[spent] != 0 || c.figures[refunded] != 0
+	sales := &Sales{Days: days.sorted(), Totals: totals.sorted()}
+	if !t.scope.OmitEarlier {
+		sales.Lifetime = lifetime.sorted()
 	}
-	return c.class == campaignSales || c.class == sharedSales
+	return sales
 }
 
 // salesTable holds each row under the same row without its figures.
@@ -81,7 +79,7 @@ func (t salesTable) add(day string, g *group, f *figures) {
 	case sharedSales:
 		row.SharedOrders += f[additions]
 		row.SharedSales += f[spent]
-	case campaigns:
+	case campaignShares: // unlike the campaign's own rows, these exist only where it has spent or got back
 		row.Cost += f[spent] - f[refunded]
 	}
 	t[key] = row

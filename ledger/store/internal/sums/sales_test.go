@@ -10,7 +10,7 @@ import (
 )
 
 func TestScopeOfOneCampaign(t *testing.T) {
-	scope := Scope{Campaign: ledger.BudgetID{Funder: "acme", Key: "TEN"}, Campaigns: true}
+	scope := Scope{Only: map[ledger.BudgetID]bool{{Funder: "acme", Key: "TEN"}: true}, Sales: true}
 
 	for _, c := range []struct {
 		funder, key string
@@ -30,10 +30,18 @@ func TestScopeOfOneCampaign(t *testing.T) {
 func TestSalesKeepNothingOfAnIdleCampaign(t *testing.T) {
 	day := time.Date(2026, 4, 15, 0, 0, 0, 0, time.UTC)
 	days := []report.Period{{From: day, Cutoff: day.Add(24*time.Hour - time.Millisecond), Zone: time.UTC}}
-	totals := NewTotals(Scope{Campaigns: true, OnlySales: true}, days)
+	totals := NewTotals(Scope{Sales: true}, days)
 
 	for key, f := range map[string]figures{"IDLE": {funded: 100, reserved: 5}, "SPENT": {spent: 7}, "REFUNDED": {refunded: 3}} {
 		totals.add(&change{group: group{class: campaigns, key: key, currency: "USD"}, figures: f, at: day.UnixMilli()})
+	}
+	for _, share := range []change{
+		{group: group{key: "SPENT"}, figures: figures{spent: 5}},
+		{group: group{key: "SPENT", payer: "acme"}, figures: figures{spent: 2}},
+		{group: group{key: "REFUNDED"}, figures: figures{refunded: 3}},
+	} {
+		share.class, share.currency, share.at = campaignShares, "USD", day.UnixMilli()
+		totals.add(&share)
 	}
 
 	if len(totals.groups) != 2 {

@@ -11,35 +11,6 @@ import (
 // maxCells limits the figures that Totals read from rows keep in memory, to about 22 MB.
 const maxCells = 10 * report.MaxRows
 
-// Scope selects what a report covers.
-type Scope struct {
-	Tenant string
-	// Campaign, if set, is the only budget.
-	Campaign ledger.BudgetID
-	// Funder, if set, selects that funder's budgets, and its shares in all budgets.
-	Funder             string
-	Campaigns, Wallets bool
-	// OnlySales leaves out what [Totals.Sales] does not need, such as the campaigns that were only funded.
-	OnlySales bool
-}
-
-func (s *Scope) contains(g *group) bool {
-	funder := g.funder
-	if g.class == campaignShares || g.class == walletShares {
-		funder = g.payer
-	}
-
-	switch {
-	case s.Funder != "" && funder != s.Funder:
-		return false
-	case !s.Campaign.IsZero():
-		return g.funder == s.Campaign.Funder && g.key == s.Campaign.Key
-	case g.class == campaigns, g.class == campaignShares, g.class == campaignSales, g.class == sharedSales:
-		return s.Campaigns
-	}
-	return s.Wallets
-}
-
 // Totals holds the changes of each group in each period. The first period is all time before the report's months.
 type Totals struct {
 	scope  Scope
@@ -67,10 +38,6 @@ func (t *Totals) periodOf(at int64) int {
 }
 
 func (t *Totals) add(c *change) {
-	if t.scope.OnlySales && !c.affectsSales() {
-		return
-	}
-
 	period := t.periodOf(c.at)
 	if !t.scope.contains(&c.group) || c.since != 0 && t.periodOf(c.since) != period {
 		return
@@ -82,6 +49,9 @@ func (t *Totals) add(c *change) {
 	}
 
 	g := c.withoutBooks()
+	if t.scope.Sales { // a campaign's cost is the sum of all shares
+		g.payer = ""
+	}
 	if t.groups[g] == nil {
 		t.groups[g] = map[int]*figures{}
 	}

@@ -1044,7 +1044,12 @@ type GetSalesRequest struct {
 	TimeZone string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// If true, the response has credits instead of the rows of campaigns. It excludes budget, and the marketing role may not
 	// set it.
-	Credits       bool `protobuf:"varint,5,opt,name=credits,proto3" json:"credits,omitempty"`
+	Credits bool `protobuf:"varint,5,opt,name=credits,proto3" json:"credits,omitempty"`
+	// If set, includes only these campaigns, such as those of a page of ListBudgets. An unknown name has no rows. It excludes
+	// budget and credits.
+	Budgets []string `protobuf:"bytes,6,rep,name=budgets,proto3" json:"budgets,omitempty"`
+	// If true, the response has no lifetime, so the call reads nothing from before the period.
+	OmitLifetime  bool `protobuf:"varint,7,opt,name=omit_lifetime,json=omitLifetime,proto3" json:"omit_lifetime,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1110,6 +1115,20 @@ func (x *GetSalesRequest) GetTimeZone() string {
 func (x *GetSalesRequest) GetCredits() bool {
 	if x != nil {
 		return x.Credits
+	}
+	return false
+}
+
+func (x *GetSalesRequest) GetBudgets() []string {
+	if x != nil {
+		return x.Budgets
+	}
+	return nil
+}
+
+func (x *GetSalesRequest) GetOmitLifetime() bool {
+	if x != nil {
+		return x.OmitLifetime
 	}
 	return false
 }
@@ -1723,7 +1742,7 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x0fmissing_regions\x18\n" +
 	" \x03(\tR\x0emissingRegions\x12/\n" +
 	"\arevenue\x18\v \x03(\v2\x15.coffer.v1.RevenueRowR\arevenue\x122\n" +
-	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\xc7\x01\n" +
+	"\bunearned\x18\f \x03(\v2\x16.coffer.v1.UnearnedRowR\bunearned\"\x98\x02\n" +
 	"\x0fGetSalesRequest\x12 \n" +
 	"\x06budget\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12*\n" +
 	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02(\n" +
@@ -1732,7 +1751,10 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"period_end\x18\x03 \x01(\tB\a\xbaH\x04r\x02(\n" +
 	"R\tperiodEnd\x12$\n" +
 	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12\x18\n" +
-	"\acredits\x18\x05 \x01(\bR\acredits\"\xa4\x02\n" +
+	"\acredits\x18\x05 \x01(\bR\acredits\x12*\n" +
+	"\abudgets\x18\x06 \x03(\tB\x10\xbaH\r\x92\x01\n" +
+	"\x10\xe8\a\"\x05r\x03(\x81\x02R\abudgets\x12#\n" +
+	"\romit_lifetime\x18\a \x01(\bR\fomitLifetime\"\xa4\x02\n" +
 	"\x10GetSalesResponse\x12'\n" +
 	"\x04days\x18\x01 \x03(\v2\x13.coffer.v1.SalesRowR\x04days\x12+\n" +
 	"\x06totals\x18\x02 \x03(\v2\x13.coffer.v1.SalesRowR\x06totals\x12/\n" +

@@ -5026,6 +5026,8 @@ class ReportService(AsyncService):
         period_end: str | None = None,
         time_zone: str | None = None,
         credits: bool | None = None,
+        budgets: List[str] | None = None,
+        omit_lifetime: bool | None = None,
     ) -> messages.GetSalesResponse:
         """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
         figures are not final.
@@ -5039,6 +5041,11 @@ class ReportService(AsyncService):
 
         credits: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the
         marketing role may not set it.
+
+        budgets: If set, includes only these campaigns, such as those of a page of ListBudgets. An unknown name has
+        no rows. It excludes budget and credits.
+
+        omit_lifetime: If true, the response has no lifetime, so the call reads nothing from before the period.
         """
         return await self._unary("ReportService/GetSales", messages.GetSalesResponse, {
             "budget": budget,
@@ -5046,6 +5053,8 @@ class ReportService(AsyncService):
             "period_end": period_end,
             "time_zone": time_zone,
             "credits": credits,
+            "budgets": budgets,
+            "omit_lifetime": omit_lifetime,
         })
 
     def export(

@@ -5213,6 +5213,8 @@ class ReportService(Service):
         period_end: str | None = None,
         time_zone: str | None = None,
         credits: bool | None = None,
+        budgets: List[str] | None = None,
+        omit_lifetime: bool | None = None,
     ) -> messages.GetSalesResponse:
         """GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's
         figures are not final.
@@ -5226,6 +5228,11 @@ class ReportService(Service):
 
         credits: If true, the response has credits instead of the rows of campaigns. It excludes budget, and the
         marketing role may not set it.
+
+        budgets: If set, includes only these campaigns, such as those of a page of ListBudgets. An unknown name has
+        no rows. It excludes budget and credits.
+
+        omit_lifetime: If true, the response has no lifetime, so the call reads nothing from before the period.
         """
         return self._unary("ReportService/GetSales", messages.GetSalesResponse, {
             "budget": budget,
@@ -5233,6 +5240,8 @@ class ReportService(Service):
             "period_end": period_end,
             "time_zone": time_zone,
             "credits": credits,
+            "budgets": budgets,
+            "omit_lifetime": omit_lifetime,
         })
 
     def export(
