@@ -123,12 +123,8 @@ func (r *budgetRow) timeLeft(v *visit, window time.Duration) (time.Duration, err
 		return never, nil
 	}
 
-	var orders uint32
-	if span < 24*time.Hour {
-		orders = minOrders
-	}
-	res, err := v.spending(r.Budget, window, 1, orders)
-	if res == nil || len(res.GetOrderTimes()) < int(orders) {
+	res, err := v.spending(r.Budget, window, 1, 0)
+	if res == nil {
 		return never, err
 	}
 
@@ -136,6 +132,14 @@ func (r *budgetRow) timeLeft(v *visit, window time.Duration) (time.Duration, err
 	nanoseconds := float64(span) * float64(r.GetBalances().GetAvailableMinor()) / float64(growth)
 	if growth <= 0 || nanoseconds >= float64(maxPeriod) {
 		return never, nil
+	}
+
+	// The orders come last, because they cost most, and most campaigns are idle.
+	if span < 24*time.Hour {
+		res, err = v.spending(r.Budget, window, 1, minOrders)
+		if len(res.GetOrderTimes()) < minOrders {
+			return never, err
+		}
 	}
 	return time.Duration(nanoseconds), nil
 }
