@@ -135,11 +135,10 @@ func TestOnlyAFloodShortensTheBacklog(t *testing.T) {
 			}
 
 			time.Sleep(time.Minute)
-			close(lengths)
 
 			var got []int
-			for length := range lengths {
-				got = append(got, length)
+			for len(lengths) > 0 {
+				got = append(got, <-lengths)
 			}
 			if !slices.Equal(got, c.want) {
 				t.Errorf("%s: the backlog's lengths are %v, want %v", c.name, got, c.want)
