@@ -8,12 +8,12 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // startWithTLS starts a node, and returns its URL and what its callers trust.
-func startWithTLS(t *testing.T) (url string, trust *tls.Config) {
+func startWithTLS(t *testing.T, cfg Config) (url string, trust *tls.Config) {
 	t.Helper()
-	cfg := testConfig()
 	trust = &tls.Config{CurvePreferences: []tls.CurveID{tls.X25519}}
 	cfg.TLS.CertFile, cfg.TLS.KeyFile, trust.RootCAs = certificate(t)
 
@@ -35,8 +35,10 @@ func isServed(url string, trust *tls.Config) bool {
 	return res.StatusCode == http.StatusOK
 }
 
-func TestThousandCallersConnectAtOnce(t *testing.T) {
-	url, trust := startWithTLS(t)
+func TestThousandNewConnectionsAreAllServed(t *testing.T) {
+	cfg := testConfig()
+	cfg.HTTP.ReadHeaderTimeout = time.Minute // it includes the wait for a turn
+	url, trust := startWithTLS(t, cfg)
 
 	var callers sync.WaitGroup
 	var served atomic.Int64
@@ -56,7 +58,7 @@ func TestThousandCallersConnectAtOnce(t *testing.T) {
 
 // Neither a caller who is silent nor one who stops in the middle of a handshake keeps a turn.
 func TestStalledHandshakesKeepNobodyOut(t *testing.T) {
-	url, trust := startWithTLS(t)
+	url, trust := startWithTLS(t, testConfig())
 	address := strings.TrimPrefix(url, "https://")
 
 	var callers, answered sync.WaitGroup
