@@ -47,7 +47,7 @@ func TestStatementShowsExpiriesAndKeys(t *testing.T) {
 
 	days := s.cli(t, "wallet", "statement", "acme", "--by-day")
 	contains(t, days, "expired", "+70")
-	if cells := strings.Join(strings.Fields(days), " "); strings.Contains(cells, " -70") || strings.Contains(cells, "0 0 0 0 ") {
+	if cells := strings.Join(strings.Fields(days), " "); strings.Contains(cells, " -70") || strings.Contains(cells, " 0 0 0 0 ") {
 		t.Errorf("the statement has an expiry as funding, or an idle day:\n%s", days)
 	}
 }
