@@ -109,7 +109,7 @@ func TestQuoteKeepsEveryField(t *testing.T) {
 func TestCreateWallet(t *testing.T) {
 	w := newEnv(t)
 	res, err := w.client(t).CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{
-		Wallet: "acme", Currency: "CREDIT", Policy: &cofferv1.WalletPolicy{OverdraftMinor: 5, DebtCapMinor: 50, OverCommit: &cofferv1.OverCommit{Percent: 10}},
+		Wallet: "acme", Currency: "CREDIT", Policy: &cofferv1.WalletPolicy{OverdraftMinor: 5, DebtCapMinor: new(int64(50)), OverCommit: &cofferv1.OverCommit{Percent: 10}},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -114,7 +114,7 @@ func (w storyWallet) shows(want string) {
 
 func (w storyWallet) create(overdraft int64) {
 	w.Helper()
-	policy := &cofferv1.WalletPolicy{OverdraftMinor: overdraft, DebtCapMinor: 1000, MaxLifetime: durationpb.New(storyHold)}
+	policy := &cofferv1.WalletPolicy{OverdraftMinor: overdraft, DebtCapMinor: new(int64(1000)), MaxLifetime: durationpb.New(storyHold)}
 	w.accepted(w.client.CreateWallet(w.Context(), &cofferv1.CreateWalletRequest{Wallet: w.name, Currency: "BRL", Policy: policy}))
 }
 

@@ -274,7 +274,7 @@ func TestOrderRefundsReturnToTheGrantThatPaid(t *testing.T) {
 	t.Parallel()
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 1000})
+		w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(1000))})
 		w.give("promo", 30, time.Hour, 1)
 		w.give("bought", 100, 0, 2)
 		pay := func(order string, amount int64) *cofferv1.ReserveRequest {

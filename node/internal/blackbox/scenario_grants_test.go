@@ -91,7 +91,7 @@ func TestExpiredGrantWithoutAScanner(t *testing.T) {
 func TestGrantsThroughTheStoryOfAJob(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx := context.Background()
-		w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 100, RefundGrace: durationpb.New(24 * time.Hour)})
+		w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(100)), RefundGrace: durationpb.New(24 * time.Hour)})
 		w.give("topup", 50, 0, 0)
 		w.give("bought", 100, 720*time.Hour, 10)
 		if got := w.give("gift", 30, time.Hour, 5, "gpu"); got.GetBalanceMinor() != 180 || got.GetSpendableMinor() != 150 {

@@ -72,7 +72,7 @@ func TestJobIsPaidOnceWhenItsGrantExpires(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			onEngine(t, func(w *world) {
-				w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 400, RefundGrace: durationpb.New(tc.grace), LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
+				w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(400)), RefundGrace: durationpb.New(tc.grace), LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM})
 				w.give("bought", 500, 0, 0)
 				w.give("plan", 1000, time.Hour, 0)
 				w.playCredits(tc.steps...)
@@ -139,7 +139,7 @@ func TestDebtIsCollectedOnce(t *testing.T) {
 				req.Attributes = map[string]string{"kind": "gpu"}
 				return w.client.Charge(ctx, req)
 			}
-			w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: 30})
+			w.createWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(30))})
 			w.give("bought", 30, 0, 0)
 			if grantFirst {
 				w.give("gift", 100, time.Hour, 0, "gpu")

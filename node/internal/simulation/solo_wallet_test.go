@@ -19,7 +19,7 @@ func (s *solo) chargeRequest(wallet, kind string, price int64) *cofferv1.ChargeR
 // spendByKind follows credits through charges, refunds, a withdrawal and a debt, in a wallet where one grant pays only
 // for one kind of work.
 func spendByKind(s *solo) {
-	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: 1000})
+	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(1000))})
 	s.give(wallet, "general", &cofferv1.GrantRequest{AmountMinor: 100, PriceMinor: new(int64(67))})
 	s.give(wallet, "gpu", &cofferv1.GrantRequest{AmountMinor: 300, Kinds: []string{"gpu"}})
 	s.give(wallet, "promo", &cofferv1.GrantRequest{AmountMinor: 200, Priority: 1})
@@ -182,7 +182,7 @@ func refundOverdraft(s *solo) {
 
 // settleBeyondBalance settles a released hold, and then work that costs more than the wallet has.
 func settleBeyondBalance(s *solo) {
-	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: 1000, OverCommit: &cofferv1.OverCommit{Percent: 1000}, SettleIntoDebt: true})
+	wallet := s.ownWallet(&cofferv1.WalletPolicy{DebtCapMinor: new(int64(1000)), OverCommit: &cofferv1.OverCommit{Percent: 1000}, SettleIntoDebt: new(true)})
 	s.give(wallet, "own", &cofferv1.GrantRequest{AmountMinor: 100})
 
 	slow, large := s.another("slow"), s.another("large")

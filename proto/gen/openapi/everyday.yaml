@@ -31,7 +31,7 @@ components:
         kind:
           $ref: '#/components/schemas/BenefitKind'
         label:
-          description: 'A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.'
+          description: 'A text to show: a shared code, the end of any other code, or the campaign of a discount without a code. For an automatic campaign, that is its display name if it has one.'
           type: string
       type: object
     Balances:
@@ -765,10 +765,13 @@ components:
           items:
             type: string
           type: array
+        of_customer:
+          description: If true, the response is the wallet that use_wallet spends for that customer in this currency. If there is none, the call creates it under a random name.
+          type: boolean
         policy:
           $ref: '#/components/schemas/WalletPolicy'
         wallet:
-          description: The wallet's name.
+          description: The wallet's name, or with of_customer, a customer's id.
           maxLength: 257
           type: string
       required:
@@ -787,7 +790,7 @@ components:
     Discount:
       additionalProperties: true
       description: |-
-        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping, and free shipping can accompany each of the others.
+        Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free shipping, and free shipping can accompany each of the others.
 
         A tag has up to 64 bytes, and its case and Unicode form are ignored.
       properties:
@@ -808,7 +811,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         combines:
-          description: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+          description: If true, the discount applies on top of others. Otherwise it takes its lines, and a line gets at most one such discount. A line also gets at most one bundle or gift.
           type: boolean
         except:
           description: Excludes the lines that have any of these tags, including shipping.
@@ -820,6 +823,14 @@ components:
           type: boolean
         get:
           type: integer
+        get_only:
+          description: |-
+            Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
+
+            The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+          items:
+            type: string
+          type: array
         minimum_minor:
           description: The least that the selected goods must cost, after the shop's own discounts and before all others.
           example: "1250"
@@ -830,6 +841,9 @@ components:
           items:
             type: string
           type: array
+        per_unit:
+          description: If true, amount_minor is taken off each selected unit, up to the unit's price.
+          type: boolean
         percent:
           description: The percentage off the selected goods, with up to four decimals. In a bundle, it is the percentage off the units that would otherwise be free.
           type: number
@@ -838,6 +852,27 @@ components:
           items:
             type: string
           type: array
+        tiers:
+          description: Further steps, whose minimums and benefits must rise. The highest tier that the selected goods reach applies instead of percent or amount_minor. A bundle has no tiers.
+          items:
+            $ref: '#/components/schemas/DiscountTier'
+          type: array
+      type: object
+    DiscountTier:
+      additionalProperties: true
+      description: DiscountTier is a step of a discount. It has a percentage if the discount has one, and otherwise an amount.
+      properties:
+        amount_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        minimum_minor:
+          description: The least that the selected goods must cost.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        percent:
+          type: number
       type: object
     Eligibility:
       additionalProperties: true
@@ -1128,6 +1163,10 @@ components:
       type: object
     GetWalletRequest:
       properties:
+        currency:
+          description: Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+          maxLength: 12
+          type: string
         include_lifetime:
           description: If true, the response has the wallet's lifetime totals, which take further reads.
           type: boolean
@@ -1153,6 +1192,23 @@ components:
       properties:
         amount_minor:
           description: The credits to add.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        attributes:
+          additionalProperties:
+            type: string
+          description: 'The attributes by which the campaign''s limits are counted, such as customer: c-17. They require campaign.'
+          type: object
+        campaign:
+          description: |-
+            The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the response's order.
+
+            It excludes free, a price, start_time, order_id and custom units.
+          maxLength: 257
+          type: string
+        carry_up_to_minor:
+          description: The most unspent credits of the replaced grants that carry over. They take the terms of this grant, keep their price, and are spent first.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1194,6 +1250,9 @@ components:
             More than the order owes is rejected with REFUND_EXCEEDS_PAID. What VoidGrant takes back is owed again. The field cannot be combined with free or start_time.
           maxLength: 128
           type: string
+        overage:
+          description: If true, the grant bills the wallet's debt. At its start, it grants the debt less the held credits, up to amount_minor, and sells that share of its price. It requires a price, and has no terms but start_time.
+          type: boolean
         price_currency:
           description: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
           maxLength: 12
@@ -1209,6 +1268,14 @@ components:
         priority:
           description: Grants with lower values are spent first.
           type: integer
+        replaces:
+          description: |-
+            The grants of this wallet that a renewal ends, such as that of the last period. It excludes a future start_time.
+
+            A grant that is unknown, has ended, is void, belongs to a plan or never expires is skipped, with a warning.
+          items:
+            type: string
+          type: array
         start_time:
           description: When the credits join the balance. Defaults to now. If it is set, expires_in counts from it.
           example: "2026-05-31T12:00:00Z"
@@ -1227,13 +1294,30 @@ components:
     GrantResponse:
       additionalProperties: true
       properties:
+        carried_minor:
+          description: The credits that have carried over from the replaced grants.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        order_id:
+          description: For a grant that a campaign has paid, the order under which the campaign lists it, with the benefit key "credits".
+          type: string
+        overage_minor:
+          description: For an overage grant that has started, the credits to invoice, and their price.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        overage_price_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         replayed:
           description: True if the request had already taken effect.
           type: boolean
         wallet:
           $ref: '#/components/schemas/Wallet'
         warning:
-          description: Set if the request has a price and repeats one that had none. The price is then ignored.
+          description: Set if the request has a price and repeats one that had none, so that the price is ignored. Also set if a grant in replaces was skipped.
           type: string
       type: object
     HoldCartRequest:
@@ -1255,7 +1339,7 @@ components:
             The default is false while the store has format 9.
           type: boolean
         codes:
-          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order listed.
+          description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.
           items:
             type: string
           type: array
@@ -1340,6 +1424,11 @@ components:
           description: The discount and tax of each line.
           items:
             $ref: '#/components/schemas/CartLinePrice'
+          type: array
+        near_misses:
+          description: Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart lists them.
+          items:
+            $ref: '#/components/schemas/NearMiss'
           type: array
         order_id:
           type: string
@@ -1574,6 +1663,11 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        cost_micros:
+          description: What the provider charges you for the call, in millionths of your currency.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         input_tokens:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -1585,6 +1679,26 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+      type: object
+    NearMiss:
+      additionalProperties: true
+      description: NearMiss is an automatic discount that a cart would get with a little more. Its campaign is running, has the funds, and has no limits.
+      properties:
+        benefit_key:
+          type: string
+        label:
+          description: As in AppliedBenefit.
+          type: string
+        message:
+          description: An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
+          type: string
+        missing_minor:
+          description: What the selected goods lack. It is 0 if the cart only lacks a line for shipping, or for the gift.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        tier:
+          $ref: '#/components/schemas/DiscountTier'
       type: object
     OnUnavailable:
       description: OnUnavailable determines the response to Reserve when the store is unavailable and the reservation is known not to have been written.
@@ -2406,6 +2520,9 @@ components:
           items:
             type: string
           type: array
+        overage:
+          description: See GrantRequest.overage.
+          type: boolean
         price_currency:
           type: string
         price_minor:
@@ -2815,12 +2932,15 @@ components:
       additionalProperties: true
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants, holds and spending each cause at most one event. 0 disables the alert.
+          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
         debt_cap_minor:
-          description: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
+          description: |-
+            How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
+
+            If unset, a wallet in a currency owes at most its overdraft, and a wallet in a custom unit has no cap.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2831,6 +2951,13 @@ components:
           example: 900s
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
+        more_alerts_below_minor:
+          description: Up to three further thresholds like alert_below_minor.
+          items:
+            example: "1250"
+            pattern: ^-?[0-9]+$
+            type: string
+          type: array
         over_commit:
           $ref: '#/components/schemas/OverCommit'
         overdraft_minor:
@@ -2844,7 +2971,7 @@ components:
           pattern: ^-?[0-9]+(\.[0-9]+)?s$
           type: string
         settle_into_debt:
-          description: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+          description: Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
           type: boolean
       type: object
   securitySchemes:

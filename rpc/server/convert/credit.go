@@ -111,9 +111,9 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *c
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
 		Policy: &cofferv1.WalletPolicy{
-			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: b.Policy.Debt(), OverCommit: policy.GetOverCommit(),
+			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: new(b.Policy.Debt()), OverCommit: policy.GetOverCommit(),
 			LateSettle: policy.GetLateCommit(), MaxLifetime: policy.GetMaxLifetime(), RefundGrace: durationpb.New(b.Policy.RefundGrace),
-			AlertBelowMinor: b.Policy.AlertBelow, SettleIntoDebt: b.Policy.SettleIntoDebt,
+			AlertBelowMinor: b.Policy.AlertBelow, SettleIntoDebt: new(b.Policy.SettleIntoDebt),
 		},
 		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,

@@ -103,7 +103,7 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
 		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor), PerCount: uint32(l.PerCount),
 		Exceptions: ExceptionMessages(l.Exceptions), ExceptionsTruncated: l.MoreExceptions, AllRegions: l.AllRegions, Copied: l.Copied,
-		AlertOnSpend: l.AlertOnSpend,
+		AlertOnSpend: new(l.AlertOnSpend),
 	}
 	for _, percent := range l.AlertPercents {
 		m.AlertPercents = append(m.AlertPercents, uint32(percent))

@@ -57,7 +57,7 @@ func (d *drill) newWallet(script int) *drillWallet {
 func (w *drillWallet) key(name string) string { return w.id + "-" + name }
 
 func (w *drillWallet) create() drillCall {
-	policy := &cofferv1.WalletPolicy{OverdraftMinor: 100, DebtCapMinor: 100}
+	policy := &cofferv1.WalletPolicy{OverdraftMinor: 100, DebtCapMinor: new(int64(100))}
 	return drillRequest((*client.Client).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: w.id, Currency: "BRL", Policy: policy})
 }
 

@@ -158,7 +158,7 @@ func (d *runner) payInWrongCurrency(ctx context.Context) error {
 // sellCredits creates a wallet with grants, charges, refunds and a hold.
 func (d *runner) sellCredits(ctx context.Context) error {
 	const wallet, unit = "studio", "CREDIT"
-	if _, err := d.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: unit, Policy: &cofferv1.WalletPolicy{OverdraftMinor: 500, DebtCapMinor: 1000}}); err != nil {
+	if _, err := d.client.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: unit, Policy: &cofferv1.WalletPolicy{OverdraftMinor: 500, DebtCapMinor: new(int64(1000))}}); err != nil {
 		return err
 	}
 

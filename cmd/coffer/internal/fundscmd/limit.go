@@ -121,7 +121,7 @@ func (l *limitCreate) Run(c *cli.Context) error {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
 			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: new(*maxValue), Per: per, TimeZone: l.TimeZone,
 			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
-			AlertOnSpend: l.AlertOnSpend, AllRegions: l.AllRegions,
+			AlertOnSpend: new(l.AlertOnSpend), AllRegions: l.AllRegions,
 		})
 	})
 	if err != nil {

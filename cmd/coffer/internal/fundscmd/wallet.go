@@ -60,14 +60,14 @@ Example:
 
 func (w *walletCreate) Run(c *cli.Context) error {
 	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)])}
-	p.SettleIntoDebt = w.SettleIntoDebt
+	p.SettleIntoDebt, p.DebtCapMinor = new(w.SettleIntoDebt), new(int64)
 	over := &cofferv1.OverCommit{Percent: w.OverPercent}
 	for _, f := range []struct {
 		flag, text string
 		to         *int64
 	}{
 		{"--overdraft", w.Overdraft, &p.OverdraftMinor},
-		{"--debt-cap", w.DebtCap, &p.DebtCapMinor},
+		{"--debt-cap", w.DebtCap, p.DebtCapMinor},
 		{"--over-amount", w.OverAmount, &over.AmountMinor},
 		{"--alert-below", w.AlertBelow, &p.AlertBelowMinor},
 	} {

@@ -172,8 +172,7 @@ type HoldCartRequest struct {
 	// The goods and shipping.
 	Lines []*CartLine `protobuf:"bytes,3,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines
-	// applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order
-	// listed.
+	// applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.
 	Codes []string `protobuf:"bytes,4,rep,name=codes,proto3" json:"codes,omitempty"`
 	// The customer, who must have logged in. Leave it empty for a guest.
 	Customer string `protobuf:"bytes,5,opt,name=customer,proto3" json:"customer,omitempty"`
@@ -578,7 +577,8 @@ type AppliedBenefit struct {
 	AmountMinor int64 `protobuf:"varint,2,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	// Its position in the request's codes, from 0. Unset if it has no code.
 	CodeIndex *uint32 `protobuf:"varint,3,opt,name=code_index,json=codeIndex,proto3,oneof" json:"code_index,omitempty"`
-	// A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
+	// A text to show: a shared code, the end of any other code, or the campaign of a discount without a code. For an
+	// automatic campaign, that is its display name if it has one.
 	Label string `protobuf:"bytes,4,opt,name=label,proto3" json:"label,omitempty"`
 	// Its name within the order, such as coupon:SPRING.
 	BenefitKey string `protobuf:"bytes,5,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
@@ -660,6 +660,88 @@ func (x *AppliedBenefit) GetHeldElsewhereMinor() int64 {
 	return 0
 }
 
+// NearMiss is an automatic discount that a cart would get with a little more. Its campaign is running, has the funds, and
+// has no limits.
+type NearMiss struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in AppliedBenefit.
+	Label      string `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	BenefitKey string `protobuf:"bytes,2,opt,name=benefit_key,json=benefitKey,proto3" json:"benefit_key,omitempty"`
+	// What the selected goods lack. It is 0 if the cart only lacks a line for shipping, or for the gift.
+	MissingMinor int64 `protobuf:"varint,3,opt,name=missing_minor,json=missingMinor,proto3" json:"missing_minor,omitempty"`
+	// The step that the cart would reach. A discount's own terms are its first tier.
+	Tier *DiscountTier `protobuf:"bytes,4,opt,name=tier,proto3" json:"tier,omitempty"`
+	// An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
+	Message       string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NearMiss) Reset() {
+	*x = NearMiss{}
+	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NearMiss) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NearMiss) ProtoMessage() {}
+
+func (x *NearMiss) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NearMiss.ProtoReflect.Descriptor instead.
+func (*NearMiss) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *NearMiss) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *NearMiss) GetBenefitKey() string {
+	if x != nil {
+		return x.BenefitKey
+	}
+	return ""
+}
+
+func (x *NearMiss) GetMissingMinor() int64 {
+	if x != nil {
+		return x.MissingMinor
+	}
+	return 0
+}
+
+func (x *NearMiss) GetTier() *DiscountTier {
+	if x != nil {
+		return x.Tier
+	}
+	return nil
+}
+
+func (x *NearMiss) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
 // the cart would otherwise have got its discount.
 type RefusedBenefit struct {
@@ -678,7 +760,7 @@ type RefusedBenefit struct {
 
 func (x *RefusedBenefit) Reset() {
 	*x = RefusedBenefit{}
-	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	mi := &file_coffer_v1_cart_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -690,7 +772,7 @@ func (x *RefusedBenefit) String() string {
 func (*RefusedBenefit) ProtoMessage() {}
 
 func (x *RefusedBenefit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_cart_proto_msgTypes[5]
+	mi := &file_coffer_v1_cart_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -703,7 +785,7 @@ func (x *RefusedBenefit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedBenefit.ProtoReflect.Descriptor instead.
 func (*RefusedBenefit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_cart_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RefusedBenefit) GetReason() RefusalReason {
@@ -745,7 +827,7 @@ var File_coffer_v1_cart_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x1egoogle/protobuf/duration.proto\"\xda\x05\n" +
+	"\x14coffer/v1/cart.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x1egoogle/protobuf/duration.proto\"\xda\x05\n" +
 	"\x0fHoldCartRequest\x12#\n" +
 	"\border_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12%\n" +
 	"\bcurrency\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x01(\fR\bcurrency\x124\n" +
@@ -803,7 +885,14 @@ const file_coffer_v1_cart_proto_rawDesc = "" +
 	"\vbenefit_key\x18\x05 \x01(\tR\n" +
 	"benefitKey\x120\n" +
 	"\x14held_elsewhere_minor\x18\x06 \x01(\x03R\x12heldElsewhereMinorB\r\n" +
-	"\v_code_index\"\xca\x01\n" +
+	"\v_code_index\"\xad\x01\n" +
+	"\bNearMiss\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x1f\n" +
+	"\vbenefit_key\x18\x02 \x01(\tR\n" +
+	"benefitKey\x12#\n" +
+	"\rmissing_minor\x18\x03 \x01(\x03R\fmissingMinor\x12+\n" +
+	"\x04tier\x18\x04 \x01(\v2\x17.coffer.v1.DiscountTierR\x04tier\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\"\xca\x01\n" +
 	"\x0eRefusedBenefit\x120\n" +
 	"\x06reason\x18\x01 \x01(\x0e2\x18.coffer.v1.RefusalReasonR\x06reason\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\"\n" +
@@ -845,7 +934,7 @@ func file_coffer_v1_cart_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_cart_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_cart_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_coffer_v1_cart_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_coffer_v1_cart_proto_goTypes = []any{
 	(BenefitKind)(0),            // 0: coffer.v1.BenefitKind
 	(RefusalReason)(0),          // 1: coffer.v1.RefusalReason
@@ -854,22 +943,25 @@ var file_coffer_v1_cart_proto_goTypes = []any{
 	(*CartDiscount)(nil),        // 4: coffer.v1.CartDiscount
 	(*CartLinePrice)(nil),       // 5: coffer.v1.CartLinePrice
 	(*AppliedBenefit)(nil),      // 6: coffer.v1.AppliedBenefit
-	(*RefusedBenefit)(nil),      // 7: coffer.v1.RefusedBenefit
-	nil,                         // 8: coffer.v1.HoldCartRequest.AttributesEntry
-	(*durationpb.Duration)(nil), // 9: google.protobuf.Duration
+	(*NearMiss)(nil),            // 7: coffer.v1.NearMiss
+	(*RefusedBenefit)(nil),      // 8: coffer.v1.RefusedBenefit
+	nil,                         // 9: coffer.v1.HoldCartRequest.AttributesEntry
+	(*durationpb.Duration)(nil), // 10: google.protobuf.Duration
+	(*DiscountTier)(nil),        // 11: coffer.v1.DiscountTier
 }
 var file_coffer_v1_cart_proto_depIdxs = []int32{
-	3, // 0: coffer.v1.HoldCartRequest.lines:type_name -> coffer.v1.CartLine
-	4, // 1: coffer.v1.HoldCartRequest.discounts:type_name -> coffer.v1.CartDiscount
-	9, // 2: coffer.v1.HoldCartRequest.ttl:type_name -> google.protobuf.Duration
-	8, // 3: coffer.v1.HoldCartRequest.attributes:type_name -> coffer.v1.HoldCartRequest.AttributesEntry
-	0, // 4: coffer.v1.AppliedBenefit.kind:type_name -> coffer.v1.BenefitKind
-	1, // 5: coffer.v1.RefusedBenefit.reason:type_name -> coffer.v1.RefusalReason
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	3,  // 0: coffer.v1.HoldCartRequest.lines:type_name -> coffer.v1.CartLine
+	4,  // 1: coffer.v1.HoldCartRequest.discounts:type_name -> coffer.v1.CartDiscount
+	10, // 2: coffer.v1.HoldCartRequest.ttl:type_name -> google.protobuf.Duration
+	9,  // 3: coffer.v1.HoldCartRequest.attributes:type_name -> coffer.v1.HoldCartRequest.AttributesEntry
+	0,  // 4: coffer.v1.AppliedBenefit.kind:type_name -> coffer.v1.BenefitKind
+	11, // 5: coffer.v1.NearMiss.tier:type_name -> coffer.v1.DiscountTier
+	1,  // 6: coffer.v1.RefusedBenefit.reason:type_name -> coffer.v1.RefusalReason
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_cart_proto_init() }
@@ -877,17 +969,18 @@ func file_coffer_v1_cart_proto_init() {
 	if File_coffer_v1_cart_proto != nil {
 		return
 	}
+	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_cart_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_cart_proto_msgTypes[4].OneofWrappers = []any{}
-	file_coffer_v1_cart_proto_msgTypes[5].OneofWrappers = []any{}
+	file_coffer_v1_cart_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_cart_proto_rawDesc), len(file_coffer_v1_cart_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   7,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -110,6 +110,8 @@ const (
 	StatementRowKind_STATEMENT_ROW_KIND_WITHDRAWAL StatementRowKind = 13
 	// A balance was imported from another system, or was replaced by a later import.
 	StatementRowKind_STATEMENT_ROW_KIND_IMPORT StatementRowKind = 14
+	// An overage grant has billed debt. Its amount is the credits to invoice.
+	StatementRowKind_STATEMENT_ROW_KIND_OVERAGE StatementRowKind = 15
 )
 
 // Enum value maps for StatementRowKind.
@@ -130,6 +132,7 @@ var (
 		12: "STATEMENT_ROW_KIND_VOID_UNDONE",
 		13: "STATEMENT_ROW_KIND_WITHDRAWAL",
 		14: "STATEMENT_ROW_KIND_IMPORT",
+		15: "STATEMENT_ROW_KIND_OVERAGE",
 	}
 	StatementRowKind_value = map[string]int32{
 		"STATEMENT_ROW_KIND_UNSPECIFIED": 0,
@@ -147,6 +150,7 @@ var (
 		"STATEMENT_ROW_KIND_VOID_UNDONE": 12,
 		"STATEMENT_ROW_KIND_WITHDRAWAL":  13,
 		"STATEMENT_ROW_KIND_IMPORT":      14,
+		"STATEMENT_ROW_KIND_OVERAGE":     15,
 	}
 )
 
@@ -264,8 +268,10 @@ type WalletPolicy struct {
 	// How far below zero charges, holds and settlements may take the balance.
 	OverdraftMinor int64 `protobuf:"varint,1,opt,name=overdraft_minor,json=overdraftMinor,proto3" json:"overdraft_minor,omitempty"`
 	// How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
-	DebtCapMinor int64 `protobuf:"varint,2,opt,name=debt_cap_minor,json=debtCapMinor,proto3" json:"debt_cap_minor,omitempty"`
-	// How far a settlement may exceed its hold.
+	//
+	// If unset, a wallet in a currency owes at most its overdraft, and a wallet in a custom unit has no cap.
+	DebtCapMinor *int64 `protobuf:"varint,2,opt,name=debt_cap_minor,json=debtCapMinor,proto3,oneof" json:"debt_cap_minor,omitempty"`
+	// How far a settlement may exceed its hold. If unset, it may do so by any amount.
 	OverCommit *OverCommit `protobuf:"bytes,3,opt,name=over_commit,json=overCommit,proto3" json:"over_commit,omitempty"`
 	// How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already been
 	// done. RECLAIM also accepts a settlement after the hold was released.
@@ -275,14 +281,16 @@ type WalletPolicy struct {
 	// How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
 	// spendable for 30 days, and other credits expire immediately.
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
-	// Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two grants,
-	// holds and spending each cause at most one event. 0 disables the alert.
+	// Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That
+	// happens at most once between two grants. 0 disables the alert.
 	AlertBelowMinor int64 `protobuf:"varint,7,opt,name=alert_below_minor,json=alertBelowMinor,proto3" json:"alert_below_minor,omitempty"`
-	// If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
-	// overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
-	SettleIntoDebt bool `protobuf:"varint,8,opt,name=settle_into_debt,json=settleIntoDebt,proto3" json:"settle_into_debt,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
+	// overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
+	SettleIntoDebt *bool `protobuf:"varint,8,opt,name=settle_into_debt,json=settleIntoDebt,proto3,oneof" json:"settle_into_debt,omitempty"`
+	// Up to three further thresholds like alert_below_minor.
+	MoreAlertsBelowMinor []int64 `protobuf:"varint,9,rep,packed,name=more_alerts_below_minor,json=moreAlertsBelowMinor,proto3" json:"more_alerts_below_minor,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *WalletPolicy) Reset() {
@@ -323,8 +331,8 @@ func (x *WalletPolicy) GetOverdraftMinor() int64 {
 }
 
 func (x *WalletPolicy) GetDebtCapMinor() int64 {
-	if x != nil {
-		return x.DebtCapMinor
+	if x != nil && x.DebtCapMinor != nil {
+		return *x.DebtCapMinor
 	}
 	return 0
 }
@@ -365,10 +373,62 @@ func (x *WalletPolicy) GetAlertBelowMinor() int64 {
 }
 
 func (x *WalletPolicy) GetSettleIntoDebt() bool {
-	if x != nil {
-		return x.SettleIntoDebt
+	if x != nil && x.SettleIntoDebt != nil {
+		return *x.SettleIntoDebt
 	}
 	return false
+}
+
+func (x *WalletPolicy) GetMoreAlertsBelowMinor() []int64 {
+	if x != nil {
+		return x.MoreAlertsBelowMinor
+	}
+	return nil
+}
+
+// WalletAlerts holds the value of WalletPolicy.more_alerts_below_minor.
+type WalletAlerts struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BelowMinor    []int64                `protobuf:"varint,1,rep,packed,name=below_minor,json=belowMinor,proto3" json:"below_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletAlerts) Reset() {
+	*x = WalletAlerts{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletAlerts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletAlerts) ProtoMessage() {}
+
+func (x *WalletAlerts) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletAlerts.ProtoReflect.Descriptor instead.
+func (*WalletAlerts) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *WalletAlerts) GetBelowMinor() []int64 {
+	if x != nil {
+		return x.BelowMinor
+	}
+	return nil
 }
 
 type Wallet struct {
@@ -422,7 +482,7 @@ type Wallet struct {
 
 func (x *Wallet) Reset() {
 	*x = Wallet{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[1]
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +494,7 @@ func (x *Wallet) String() string {
 func (*Wallet) ProtoMessage() {}
 
 func (x *Wallet) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[1]
+	mi := &file_coffer_v1_credit_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +507,7 @@ func (x *Wallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wallet.ProtoReflect.Descriptor instead.
 func (*Wallet) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *Wallet) GetWallet() string {
@@ -635,7 +695,7 @@ type WalletPack struct {
 
 func (x *WalletPack) Reset() {
 	*x = WalletPack{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +707,7 @@ func (x *WalletPack) String() string {
 func (*WalletPack) ProtoMessage() {}
 
 func (x *WalletPack) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[2]
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +720,7 @@ func (x *WalletPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletPack.ProtoReflect.Descriptor instead.
 func (*WalletPack) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{2}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *WalletPack) GetGrant() string {
@@ -736,7 +796,7 @@ type WalletPlan struct {
 
 func (x *WalletPlan) Reset() {
 	*x = WalletPlan{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +808,7 @@ func (x *WalletPlan) String() string {
 func (*WalletPlan) ProtoMessage() {}
 
 func (x *WalletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +821,7 @@ func (x *WalletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletPlan.ProtoReflect.Descriptor instead.
 func (*WalletPlan) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WalletPlan) GetPlan() string {
@@ -884,13 +944,15 @@ type ScheduledGrant struct {
 	// The price of a grant. The currency is empty if there is none.
 	PriceMinor    int64  `protobuf:"varint,8,opt,name=price_minor,json=priceMinor,proto3" json:"price_minor,omitempty"`
 	PriceCurrency string `protobuf:"bytes,9,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// See GrantRequest.overage.
+	Overage       bool `protobuf:"varint,10,opt,name=overage,proto3" json:"overage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ScheduledGrant) Reset() {
 	*x = ScheduledGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +964,7 @@ func (x *ScheduledGrant) String() string {
 func (*ScheduledGrant) ProtoMessage() {}
 
 func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +977,7 @@ func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledGrant.ProtoReflect.Descriptor instead.
 func (*ScheduledGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *ScheduledGrant) GetGrant() string {
@@ -981,6 +1043,13 @@ func (x *ScheduledGrant) GetPriceCurrency() string {
 	return ""
 }
 
+func (x *ScheduledGrant) GetOverage() bool {
+	if x != nil {
+		return x.Overage
+	}
+	return false
+}
+
 type WalletGrant struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The idempotency key of the request that created the grant.
@@ -1001,7 +1070,7 @@ type WalletGrant struct {
 
 func (x *WalletGrant) Reset() {
 	*x = WalletGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +1082,7 @@ func (x *WalletGrant) String() string {
 func (*WalletGrant) ProtoMessage() {}
 
 func (x *WalletGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +1095,7 @@ func (x *WalletGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletGrant.ProtoReflect.Descriptor instead.
 func (*WalletGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WalletGrant) GetGrant() string {
@@ -1080,7 +1149,7 @@ func (x *WalletGrant) GetFree() bool {
 
 type CreateWalletRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The wallet's name.
+	// The wallet's name, or with of_customer, a customer's id.
 	Wallet string `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals,
 	// from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
@@ -1088,14 +1157,17 @@ type CreateWalletRequest struct {
 	// The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
 	Policy *WalletPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The names of the limits that apply to spending from this wallet.
-	Limits        []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
+	Limits []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
+	// If true, the response is the wallet that use_wallet spends for that customer in this currency. If there is none, the
+	// call creates it under a random name.
+	OfCustomer    bool `protobuf:"varint,5,opt,name=of_customer,json=ofCustomer,proto3" json:"of_customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateWalletRequest) Reset() {
 	*x = CreateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1179,7 @@ func (x *CreateWalletRequest) String() string {
 func (*CreateWalletRequest) ProtoMessage() {}
 
 func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1192,7 @@ func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletRequest.ProtoReflect.Descriptor instead.
 func (*CreateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateWalletRequest) GetWallet() string {
@@ -1151,6 +1223,13 @@ func (x *CreateWalletRequest) GetLimits() []string {
 	return nil
 }
 
+func (x *CreateWalletRequest) GetOfCustomer() bool {
+	if x != nil {
+		return x.OfCustomer
+	}
+	return false
+}
+
 type CreateWalletResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1162,7 +1241,7 @@ type CreateWalletResponse struct {
 
 func (x *CreateWalletResponse) Reset() {
 	*x = CreateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1253,7 @@ func (x *CreateWalletResponse) String() string {
 func (*CreateWalletResponse) ProtoMessage() {}
 
 func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1266,7 @@ func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletResponse.ProtoReflect.Descriptor instead.
 func (*CreateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CreateWalletResponse) GetWallet() *Wallet {
@@ -1241,13 +1320,29 @@ type GrantRequest struct {
 	PriceMinor *int64 `protobuf:"varint,13,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	// The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
 	PriceCurrency string `protobuf:"bytes,14,opt,name=price_currency,json=priceCurrency,proto3" json:"price_currency,omitempty"`
+	// The grants of this wallet that a renewal ends, such as that of the last period. It excludes a future start_time.
+	//
+	// A grant that is unknown, has ended, is void, belongs to a plan or never expires is skipped, with a warning.
+	Replaces []string `protobuf:"bytes,15,rep,name=replaces,proto3" json:"replaces,omitempty"`
+	// The most unspent credits of the replaced grants that carry over. They take the terms of this grant, keep their price,
+	// and are spent first.
+	CarryUpToMinor int64 `protobuf:"varint,16,opt,name=carry_up_to_minor,json=carryUpToMinor,proto3" json:"carry_up_to_minor,omitempty"`
+	// If true, the grant bills the wallet's debt. At its start, it grants the debt less the held credits, up to
+	// amount_minor, and sells that share of its price. It requires a price, and has no terms but start_time.
+	Overage bool `protobuf:"varint,17,opt,name=overage,proto3" json:"overage,omitempty"`
+	// The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the response's order.
+	//
+	// It excludes free, a price, start_time, order_id and custom units.
+	Campaign string `protobuf:"bytes,18,opt,name=campaign,proto3" json:"campaign,omitempty"`
+	// The attributes by which the campaign's limits are counted, such as customer: c-17. They require campaign.
+	Attributes    map[string]string `protobuf:"bytes,19,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1259,7 +1354,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1272,7 +1367,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GrantRequest) GetWallet() string {
@@ -1373,20 +1468,63 @@ func (x *GrantRequest) GetPriceCurrency() string {
 	return ""
 }
 
+func (x *GrantRequest) GetReplaces() []string {
+	if x != nil {
+		return x.Replaces
+	}
+	return nil
+}
+
+func (x *GrantRequest) GetCarryUpToMinor() int64 {
+	if x != nil {
+		return x.CarryUpToMinor
+	}
+	return 0
+}
+
+func (x *GrantRequest) GetOverage() bool {
+	if x != nil {
+		return x.Overage
+	}
+	return false
+}
+
+func (x *GrantRequest) GetCampaign() string {
+	if x != nil {
+		return x.Campaign
+	}
+	return ""
+}
+
+func (x *GrantRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
 type GrantResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	// True if the request had already taken effect.
 	Replayed bool `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
-	// Set if the request has a price and repeats one that had none. The price is then ignored.
-	Warning       string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
+	// Set if the request has a price and repeats one that had none, so that the price is ignored. Also set if a grant in
+	// replaces was skipped.
+	Warning string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
+	// The credits that have carried over from the replaced grants.
+	CarriedMinor int64 `protobuf:"varint,4,opt,name=carried_minor,json=carriedMinor,proto3" json:"carried_minor,omitempty"`
+	// For an overage grant that has started, the credits to invoice, and their price.
+	OverageMinor      int64 `protobuf:"varint,5,opt,name=overage_minor,json=overageMinor,proto3" json:"overage_minor,omitempty"`
+	OveragePriceMinor int64 `protobuf:"varint,6,opt,name=overage_price_minor,json=overagePriceMinor,proto3" json:"overage_price_minor,omitempty"`
+	// For a grant that a campaign has paid, the order under which the campaign lists it, with the benefit key "credits".
+	OrderId       string `protobuf:"bytes,7,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1398,7 +1536,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1411,7 +1549,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GrantResponse) GetWallet() *Wallet {
@@ -1435,6 +1573,34 @@ func (x *GrantResponse) GetWarning() string {
 	return ""
 }
 
+func (x *GrantResponse) GetCarriedMinor() int64 {
+	if x != nil {
+		return x.CarriedMinor
+	}
+	return 0
+}
+
+func (x *GrantResponse) GetOverageMinor() int64 {
+	if x != nil {
+		return x.OverageMinor
+	}
+	return 0
+}
+
+func (x *GrantResponse) GetOveragePriceMinor() int64 {
+	if x != nil {
+		return x.OveragePriceMinor
+	}
+	return 0
+}
+
+func (x *GrantResponse) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
 type VoidGrantRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1452,14 +1618,20 @@ type VoidGrantRequest struct {
 	IntoDebt bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
 	// Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
 	// into_debt.
-	UpTo          bool `protobuf:"varint,7,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	UpTo bool `protobuf:"varint,7,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// If true, the void reaches what into_debt does and takes back that price, but the customer owes nothing for the
+	// credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
+	Forgive bool `protobuf:"varint,8,opt,name=forgive,proto3" json:"forgive,omitempty"`
+	// How much of the grant shall be gone in all, from 1 to its amount. The call takes this total less what earlier voids
+	// have taken, which may be nothing. It excludes amount_minor, and acts as into_debt unless forgive is set.
+	TotalMinor    *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VoidGrantRequest) Reset() {
 	*x = VoidGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1643,7 @@ func (x *VoidGrantRequest) String() string {
 func (*VoidGrantRequest) ProtoMessage() {}
 
 func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1656,7 @@ func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantRequest.ProtoReflect.Descriptor instead.
 func (*VoidGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *VoidGrantRequest) GetWallet() string {
@@ -1536,6 +1708,20 @@ func (x *VoidGrantRequest) GetUpTo() bool {
 	return false
 }
 
+func (x *VoidGrantRequest) GetForgive() bool {
+	if x != nil {
+		return x.Forgive
+	}
+	return false
+}
+
+func (x *VoidGrantRequest) GetTotalMinor() int64 {
+	if x != nil && x.TotalMinor != nil {
+		return *x.TotalMinor
+	}
+	return 0
+}
+
 type VoidGrantResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1544,14 +1730,16 @@ type VoidGrantResponse struct {
 	RemovedMinor int64 `protobuf:"varint,3,opt,name=removed_minor,json=removedMinor,proto3" json:"removed_minor,omitempty"`
 	// The credits that had expired or were forfeited, and no longer count as breakage. They are not part of
 	// removed_minor.
-	ExpiredMinor  int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	ExpiredMinor int64 `protobuf:"varint,4,opt,name=expired_minor,json=expiredMinor,proto3" json:"expired_minor,omitempty"`
+	// The spent or held credits that the customer does not owe, because of forgive. They are not part of removed_minor.
+	ForgivenMinor int64 `protobuf:"varint,5,opt,name=forgiven_minor,json=forgivenMinor,proto3" json:"forgiven_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VoidGrantResponse) Reset() {
 	*x = VoidGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1563,7 +1751,7 @@ func (x *VoidGrantResponse) String() string {
 func (*VoidGrantResponse) ProtoMessage() {}
 
 func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1576,7 +1764,7 @@ func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantResponse.ProtoReflect.Descriptor instead.
 func (*VoidGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *VoidGrantResponse) GetWallet() *Wallet {
@@ -1607,6 +1795,13 @@ func (x *VoidGrantResponse) GetExpiredMinor() int64 {
 	return 0
 }
 
+func (x *VoidGrantResponse) GetForgivenMinor() int64 {
+	if x != nil {
+		return x.ForgivenMinor
+	}
+	return 0
+}
+
 type UndoVoidRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1625,7 +1820,7 @@ type UndoVoidRequest struct {
 
 func (x *UndoVoidRequest) Reset() {
 	*x = UndoVoidRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1637,7 +1832,7 @@ func (x *UndoVoidRequest) String() string {
 func (*UndoVoidRequest) ProtoMessage() {}
 
 func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1650,7 +1845,7 @@ func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidRequest.ProtoReflect.Descriptor instead.
 func (*UndoVoidRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UndoVoidRequest) GetWallet() string {
@@ -1702,7 +1897,7 @@ type UndoVoidResponse struct {
 
 func (x *UndoVoidResponse) Reset() {
 	*x = UndoVoidResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1714,7 +1909,7 @@ func (x *UndoVoidResponse) String() string {
 func (*UndoVoidResponse) ProtoMessage() {}
 
 func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1727,7 +1922,7 @@ func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidResponse.ProtoReflect.Descriptor instead.
 func (*UndoVoidResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UndoVoidResponse) GetWallet() *Wallet {
@@ -1774,7 +1969,7 @@ type UpdateGrantRequest struct {
 
 func (x *UpdateGrantRequest) Reset() {
 	*x = UpdateGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +1981,7 @@ func (x *UpdateGrantRequest) String() string {
 func (*UpdateGrantRequest) ProtoMessage() {}
 
 func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +1994,7 @@ func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UpdateGrantRequest) GetWallet() string {
@@ -1847,7 +2042,7 @@ type UpdateGrantResponse struct {
 
 func (x *UpdateGrantResponse) Reset() {
 	*x = UpdateGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +2054,7 @@ func (x *UpdateGrantResponse) String() string {
 func (*UpdateGrantResponse) ProtoMessage() {}
 
 func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +2067,7 @@ func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
 func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateGrantResponse) GetWallet() *Wallet {
@@ -1935,7 +2130,7 @@ type SetPlanRequest struct {
 
 func (x *SetPlanRequest) Reset() {
 	*x = SetPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1947,7 +2142,7 @@ func (x *SetPlanRequest) String() string {
 func (*SetPlanRequest) ProtoMessage() {}
 
 func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1960,7 +2155,7 @@ func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
 func (*SetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SetPlanRequest) GetWallet() string {
@@ -2101,7 +2296,7 @@ type SetPlanResponse struct {
 
 func (x *SetPlanResponse) Reset() {
 	*x = SetPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2308,7 @@ func (x *SetPlanResponse) String() string {
 func (*SetPlanResponse) ProtoMessage() {}
 
 func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2321,7 @@ func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
 func (*SetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetPlanResponse) GetWallet() *Wallet {
@@ -2162,7 +2357,7 @@ type EndPlanRequest struct {
 
 func (x *EndPlanRequest) Reset() {
 	*x = EndPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2369,7 @@ func (x *EndPlanRequest) String() string {
 func (*EndPlanRequest) ProtoMessage() {}
 
 func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2382,7 @@ func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
 func (*EndPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EndPlanRequest) GetWallet() string {
@@ -2221,7 +2416,7 @@ type EndPlanResponse struct {
 
 func (x *EndPlanResponse) Reset() {
 	*x = EndPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2428,7 @@ func (x *EndPlanResponse) String() string {
 func (*EndPlanResponse) ProtoMessage() {}
 
 func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2441,7 @@ func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
 func (*EndPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EndPlanResponse) GetWallet() *Wallet {
@@ -2280,13 +2475,17 @@ type UpdateWalletRequest struct {
 	Limits          *BudgetLimits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
 	AlertBelowMinor *int64        `protobuf:"varint,10,opt,name=alert_below_minor,json=alertBelowMinor,proto3,oneof" json:"alert_below_minor,omitempty"`
 	SettleIntoDebt  *bool         `protobuf:"varint,11,opt,name=settle_into_debt,json=settleIntoDebt,proto3,oneof" json:"settle_into_debt,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// If true, the wallet has the default debt cap again. It excludes debt_cap_minor.
+	ClearDebtCap bool `protobuf:"varint,12,opt,name=clear_debt_cap,json=clearDebtCap,proto3" json:"clear_debt_cap,omitempty"`
+	// Replaces the further thresholds. An empty list removes them.
+	MoreAlerts    *WalletAlerts `protobuf:"bytes,13,opt,name=more_alerts,json=moreAlerts,proto3" json:"more_alerts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *UpdateWalletRequest) Reset() {
 	*x = UpdateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2298,7 +2497,7 @@ func (x *UpdateWalletRequest) String() string {
 func (*UpdateWalletRequest) ProtoMessage() {}
 
 func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2311,7 +2510,7 @@ func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *UpdateWalletRequest) GetWallet() string {
@@ -2391,6 +2590,20 @@ func (x *UpdateWalletRequest) GetSettleIntoDebt() bool {
 	return false
 }
 
+func (x *UpdateWalletRequest) GetClearDebtCap() bool {
+	if x != nil {
+		return x.ClearDebtCap
+	}
+	return false
+}
+
+func (x *UpdateWalletRequest) GetMoreAlerts() *WalletAlerts {
+	if x != nil {
+		return x.MoreAlerts
+	}
+	return nil
+}
+
 type UpdateWalletResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -2401,7 +2614,7 @@ type UpdateWalletResponse struct {
 
 func (x *UpdateWalletResponse) Reset() {
 	*x = UpdateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2626,7 @@ func (x *UpdateWalletResponse) String() string {
 func (*UpdateWalletResponse) ProtoMessage() {}
 
 func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2639,7 @@ func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UpdateWalletResponse) GetWallet() *Wallet {
@@ -2457,7 +2670,7 @@ type MergeWalletsRequest struct {
 
 func (x *MergeWalletsRequest) Reset() {
 	*x = MergeWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2682,7 @@ func (x *MergeWalletsRequest) String() string {
 func (*MergeWalletsRequest) ProtoMessage() {}
 
 func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2695,7 @@ func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsRequest.ProtoReflect.Descriptor instead.
 func (*MergeWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MergeWalletsRequest) GetWallet() string {
@@ -2518,7 +2731,7 @@ type MergeWalletsResponse struct {
 
 func (x *MergeWalletsResponse) Reset() {
 	*x = MergeWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2743,7 @@ func (x *MergeWalletsResponse) String() string {
 func (*MergeWalletsResponse) ProtoMessage() {}
 
 func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2756,7 @@ func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsResponse.ProtoReflect.Descriptor instead.
 func (*MergeWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MergeWalletsResponse) GetWallet() *Wallet {
@@ -2585,7 +2798,7 @@ type TransferCreditsRequest struct {
 
 func (x *TransferCreditsRequest) Reset() {
 	*x = TransferCreditsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2597,7 +2810,7 @@ func (x *TransferCreditsRequest) String() string {
 func (*TransferCreditsRequest) ProtoMessage() {}
 
 func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2610,7 +2823,7 @@ func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
 func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TransferCreditsRequest) GetWallet() string {
@@ -2666,7 +2879,7 @@ type TransferCreditsResponse struct {
 
 func (x *TransferCreditsResponse) Reset() {
 	*x = TransferCreditsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2678,7 +2891,7 @@ func (x *TransferCreditsResponse) String() string {
 func (*TransferCreditsResponse) ProtoMessage() {}
 
 func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2691,7 +2904,7 @@ func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
 func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TransferCreditsResponse) GetWallet() *Wallet {
@@ -2732,7 +2945,7 @@ type RedeemCodeRequest struct {
 
 func (x *RedeemCodeRequest) Reset() {
 	*x = RedeemCodeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2744,7 +2957,7 @@ func (x *RedeemCodeRequest) String() string {
 func (*RedeemCodeRequest) ProtoMessage() {}
 
 func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2757,7 +2970,7 @@ func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
 func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RedeemCodeRequest) GetWallet() string {
@@ -2844,7 +3057,7 @@ type RedeemCodeResponse struct {
 
 func (x *RedeemCodeResponse) Reset() {
 	*x = RedeemCodeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +3069,7 @@ func (x *RedeemCodeResponse) String() string {
 func (*RedeemCodeResponse) ProtoMessage() {}
 
 func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +3082,7 @@ func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
 func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RedeemCodeResponse) GetWallet() *Wallet {
@@ -2930,7 +3143,7 @@ type SellGiftCardRequest struct {
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3155,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3168,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -3059,7 +3272,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3071,7 +3284,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3084,7 +3297,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -3137,7 +3350,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3362,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3375,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -3203,7 +3416,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3215,7 +3428,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3228,7 +3441,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -3261,7 +3474,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3273,7 +3486,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3286,7 +3499,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -3330,7 +3543,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3342,7 +3555,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3355,7 +3568,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -3394,14 +3607,16 @@ type GetWalletRequest struct {
 	IncludeLifetime bool `protobuf:"varint,2,opt,name=include_lifetime,json=includeLifetime,proto3" json:"include_lifetime,omitempty"`
 	// If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for that customer. Another
 	// person's gift card of that name is then not found.
-	OfCustomer    bool `protobuf:"varint,3,opt,name=of_customer,json=ofCustomer,proto3" json:"of_customer,omitempty"`
+	OfCustomer bool `protobuf:"varint,3,opt,name=of_customer,json=ofCustomer,proto3" json:"of_customer,omitempty"`
+	// Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3628,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3641,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -3450,6 +3665,13 @@ func (x *GetWalletRequest) GetOfCustomer() bool {
 	return false
 }
 
+func (x *GetWalletRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
 type GetWalletResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -3461,7 +3683,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3473,7 +3695,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3486,7 +3708,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -3528,7 +3750,7 @@ type WalletLifetime struct {
 
 func (x *WalletLifetime) Reset() {
 	*x = WalletLifetime{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3540,7 +3762,7 @@ func (x *WalletLifetime) String() string {
 func (*WalletLifetime) ProtoMessage() {}
 
 func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3553,7 +3775,7 @@ func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
 func (*WalletLifetime) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *WalletLifetime) GetGrantedMinor() int64 {
@@ -3623,7 +3845,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3635,7 +3857,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3648,7 +3870,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -3675,7 +3897,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3687,7 +3909,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3700,7 +3922,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -3750,13 +3972,16 @@ type StatementRequest struct {
 	// If true, each day has expired_minor. The call then reads all entries of its days. It requires by_day, and
 	// excludes total_by.
 	IncludeExpired bool `protobuf:"varint,12,opt,name=include_expired,json=includeExpired,proto3" json:"include_expired,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// If set, the totals count only the jobs and orders that have this value of one attribute, such as member: ann. It
+	// requires total_by.
+	Where         map[string]string `protobuf:"bytes,13,rep,name=where,proto3" json:"where,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3768,7 +3993,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3781,7 +4006,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -3868,6 +4093,13 @@ func (x *StatementRequest) GetIncludeExpired() bool {
 	return false
 }
 
+func (x *StatementRequest) GetWhere() map[string]string {
+	if x != nil {
+		return x.Where
+	}
+	return nil
+}
+
 type StatementResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Wallet     string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -3895,7 +4127,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3907,7 +4139,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3920,7 +4152,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -4029,7 +4261,7 @@ type StatementDay struct {
 
 func (x *StatementDay) Reset() {
 	*x = StatementDay{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4041,7 +4273,7 @@ func (x *StatementDay) String() string {
 func (*StatementDay) ProtoMessage() {}
 
 func (x *StatementDay) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4054,7 +4286,7 @@ func (x *StatementDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
 func (*StatementDay) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StatementDay) GetDate() string {
@@ -4118,7 +4350,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4130,7 +4362,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4143,7 +4375,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -4213,7 +4445,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4225,7 +4457,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4238,7 +4470,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -4370,7 +4602,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4382,7 +4614,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4395,7 +4627,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -4471,7 +4703,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4483,7 +4715,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4496,7 +4728,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -4526,7 +4758,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4538,7 +4770,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4551,7 +4783,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -4606,7 +4838,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4618,7 +4850,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4631,7 +4863,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -4655,7 +4887,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4667,7 +4899,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4680,7 +4912,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -4722,7 +4954,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4966,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4979,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -4782,7 +5014,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +5026,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +5039,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -4876,7 +5108,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4888,7 +5120,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4901,7 +5133,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -4937,7 +5169,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4949,7 +5181,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4962,7 +5194,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -5031,7 +5263,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5043,7 +5275,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5056,7 +5288,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -5083,7 +5315,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5095,7 +5327,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5108,7 +5340,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -5156,7 +5388,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5400,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5413,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -5217,7 +5449,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5229,7 +5461,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5242,7 +5474,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Job) GetJobId() string {
@@ -5345,7 +5577,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5357,7 +5589,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5370,7 +5602,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -5392,7 +5624,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5636,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5649,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -5438,18 +5670,24 @@ var File_coffer_v1_credit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/credit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xe8\x03\n" +
+	"\x16coffer/v1/credit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xdb\x04\n" +
 	"\fWalletPolicy\x120\n" +
-	"\x0foverdraft_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eoverdraftMinor\x12-\n" +
-	"\x0edebt_cap_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fdebtCapMinor\x126\n" +
+	"\x0foverdraft_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0eoverdraftMinor\x122\n" +
+	"\x0edebt_cap_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\fdebtCapMinor\x88\x01\x01\x126\n" +
 	"\vover_commit\x18\x03 \x01(\v2\x15.coffer.v1.OverCommitR\n" +
 	"overCommit\x12@\n" +
 	"\vlate_settle\x18\x04 \x01(\x0e2\x15.coffer.v1.LateCommitB\b\xbaH\x05\x82\x01\x02\x10\x01R\n" +
 	"lateSettle\x12O\n" +
 	"\fmax_lifetime\x18\x05 \x01(\v2\x19.google.protobuf.DurationB\x11\xbaH\x0e\xaa\x01\v\"\x05\b\x80\xb0\xbd\x102\x02\b\x01R\vmaxLifetime\x12M\n" +
 	"\frefund_grace\x18\x06 \x01(\v2\x19.google.protobuf.DurationB\x0f\xbaH\f\xaa\x01\t\"\x05\b\x80\xb0\xbd\x102\x00R\vrefundGrace\x123\n" +
-	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12(\n" +
-	"\x10settle_into_debt\x18\b \x01(\bR\x0esettleIntoDebt\"\xd5\a\n" +
+	"\x11alert_below_minor\x18\a \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0falertBelowMinor\x12-\n" +
+	"\x10settle_into_debt\x18\b \x01(\bH\x01R\x0esettleIntoDebt\x88\x01\x01\x12?\n" +
+	"\x17more_alerts_below_minor\x18\t \x03(\x03B\b\xbaH\x05\x92\x01\x02\x10\x03R\x14moreAlertsBelowMinorB\x11\n" +
+	"\x0f_debt_cap_minorB\x13\n" +
+	"\x11_settle_into_debt\"9\n" +
+	"\fWalletAlerts\x12)\n" +
+	"\vbelow_minor\x18\x01 \x03(\x03B\b\xbaH\x05\x92\x01\x02\x10\x03R\n" +
+	"belowMinor\"\xd5\a\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -5514,7 +5752,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x15short_period_end_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\x12shortPeriodEndTime\x12\x1f\n" +
 	"\vprice_minor\x18\x0e \x01(\x03R\n" +
 	"priceMinor\x12%\n" +
-	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrency\"\xcf\x02\n" +
+	"\x0eprice_currency\x18\x0f \x01(\tR\rpriceCurrency\"\xe9\x02\n" +
 	"\x0eScheduledGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
 	"\famount_minor\x18\x02 \x01(\x03R\vamountMinor\x12\x1a\n" +
@@ -5527,7 +5765,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x04free\x18\a \x01(\bR\x04free\x12\x1f\n" +
 	"\vprice_minor\x18\b \x01(\x03R\n" +
 	"priceMinor\x12%\n" +
-	"\x0eprice_currency\x18\t \x01(\tR\rpriceCurrency\"\xe2\x01\n" +
+	"\x0eprice_currency\x18\t \x01(\tR\rpriceCurrency\x12\x18\n" +
+	"\aoverage\x18\n" +
+	" \x01(\bR\aoverage\"\xe2\x01\n" +
 	"\vWalletGrant\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x1d\n" +
 	"\n" +
@@ -5537,16 +5777,18 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"expireTime\x12\x14\n" +
 	"\x05kinds\x18\x05 \x03(\tR\x05kinds\x12\x1b\n" +
 	"\tentry_seq\x18\x06 \x01(\x04R\bentrySeq\x12\x12\n" +
-	"\x04free\x18\a \x01(\bR\x04free\"\xb3\x01\n" +
+	"\x04free\x18\a \x01(\bR\x04free\"\xd4\x01\n" +
 	"\x13CreateWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12%\n" +
 	"\bcurrency\x18\x02 \x01(\tB\t\xbaH\x06r\x04\x10\x03(\fR\bcurrency\x12/\n" +
 	"\x06policy\x18\x03 \x01(\v2\x17.coffer.v1.WalletPolicyR\x06policy\x12 \n" +
-	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\"]\n" +
+	"\x06limits\x18\x04 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x06limits\x12\x1f\n" +
+	"\vof_customer\x18\x05 \x01(\bR\n" +
+	"ofCustomer\"]\n" +
 	"\x14CreateWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8d\x05\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xc2\a\n" +
 	"\fGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12*\n" +
@@ -5568,12 +5810,26 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\border_id\x18\f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12-\n" +
 	"\vprice_minor\x18\r \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\n" +
 	"priceMinor\x88\x01\x01\x12.\n" +
-	"\x0eprice_currency\x18\x0e \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrencyB\x0e\n" +
-	"\f_price_minor\"p\n" +
+	"\x0eprice_currency\x18\x0e \x01(\tB\a\xbaH\x04r\x02(\fR\rpriceCurrency\x12-\n" +
+	"\breplaces\x18\x0f \x03(\tB\x11\xbaH\x0e\x92\x01\v\x10\x10\"\ar\x05\x10\x01(\x80\x01R\breplaces\x122\n" +
+	"\x11carry_up_to_minor\x18\x10 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0ecarryUpToMinor\x12\x18\n" +
+	"\aoverage\x18\x11 \x01(\bR\aoverage\x12$\n" +
+	"\bcampaign\x18\x12 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\bcampaign\x12Q\n" +
+	"\n" +
+	"attributes\x18\x13 \x03(\v2'.coffer.v1.GrantRequest.AttributesEntryB\b\xbaH\x05\x9a\x01\x02\x10\bR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x0e\n" +
+	"\f_price_minor\"\x85\x02\n" +
 	"\rGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\xa0\x02\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\x12#\n" +
+	"\rcarried_minor\x18\x04 \x01(\x03R\fcarriedMinor\x12#\n" +
+	"\roverage_minor\x18\x05 \x01(\x03R\foverageMinor\x12.\n" +
+	"\x13overage_price_minor\x18\x06 \x01(\x03R\x11overagePriceMinor\x12\x19\n" +
+	"\border_id\x18\a \x01(\tR\aorderId\"\xf9\x02\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5585,13 +5841,18 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"keep_spent\x18\x04 \x01(\bR\tkeepSpent\x12/\n" +
 	"\famount_minor\x18\x05 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x1b\n" +
 	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\x12\x13\n" +
-	"\x05up_to\x18\a \x01(\bR\x04upToB\x0f\n" +
-	"\r_amount_minor\"\xa4\x01\n" +
+	"\x05up_to\x18\a \x01(\bR\x04upTo\x12\x18\n" +
+	"\aforgive\x18\b \x01(\bR\aforgive\x12-\n" +
+	"\vtotal_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\n" +
+	"totalMinor\x88\x01\x01B\x0f\n" +
+	"\r_amount_minorB\x0e\n" +
+	"\f_total_minor\"\xcb\x01\n" +
 	"\x11VoidGrantResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
 	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
-	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\"\xe3\x01\n" +
+	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\x12%\n" +
+	"\x0eforgiven_minor\x18\x05 \x01(\x03R\rforgivenMinor\"\xe3\x01\n" +
 	"\x0fUndoVoidRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5661,7 +5922,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x04plan\x18\x03 \x01(\tB\t\xbaH\x06r\x04\x10\x01(@R\x04plan\"X\n" +
 	"\x0fEndPlanResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xdf\x05\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xbf\x06\n" +
 	"\x13UpdateWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5678,7 +5939,10 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06limits\x18\t \x01(\v2\x17.coffer.v1.BudgetLimitsR\x06limits\x128\n" +
 	"\x11alert_below_minor\x18\n" +
 	" \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x02R\x0falertBelowMinor\x88\x01\x01\x12-\n" +
-	"\x10settle_into_debt\x18\v \x01(\bH\x03R\x0esettleIntoDebt\x88\x01\x01B\x12\n" +
+	"\x10settle_into_debt\x18\v \x01(\bH\x03R\x0esettleIntoDebt\x88\x01\x01\x12$\n" +
+	"\x0eclear_debt_cap\x18\f \x01(\bR\fclearDebtCap\x128\n" +
+	"\vmore_alerts\x18\r \x01(\v2\x17.coffer.v1.WalletAlertsR\n" +
+	"moreAlertsB\x12\n" +
 	"\x10_overdraft_minorB\x11\n" +
 	"\x0f_debt_cap_minorB\x14\n" +
 	"\x12_alert_below_minorB\x13\n" +
@@ -5785,13 +6049,14 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12\x12\n" +
 	"\x04code\x18\x03 \x01(\tR\x04code\x12\x17\n" +
-	"\acode_id\x18\x04 \x01(\tR\x06codeId\"\x82\x01\n" +
+	"\acode_id\x18\x04 \x01(\tR\x06codeId\"\xa7\x01\n" +
 	"\x10GetWalletRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x12)\n" +
 	"\x10include_lifetime\x18\x02 \x01(\bR\x0fincludeLifetime\x12\x1f\n" +
 	"\vof_customer\x18\x03 \x01(\bR\n" +
-	"ofCustomer\"u\n" +
+	"ofCustomer\x12#\n" +
+	"\bcurrency\x18\x04 \x01(\tB\a\xbaH\x04r\x02(\fR\bcurrency\"u\n" +
 	"\x11GetWalletResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x125\n" +
 	"\blifetime\x18\x02 \x01(\v2\x19.coffer.v1.WalletLifetimeR\blifetime\"\xb9\x02\n" +
@@ -5812,7 +6077,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
 	"\x13ListWalletsResponse\x12+\n" +
 	"\awallets\x18\x01 \x03(\v2\x11.coffer.v1.WalletR\awallets\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x83\x04\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x85\x05\n" +
 	"\x10StatementRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x127\n" +
@@ -5829,7 +6094,12 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\ttime_zone\x18\n" +
 	" \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12,\n" +
 	"\x0finclude_archive\x18\v \x01(\bH\x00R\x0eincludeArchive\x88\x01\x01\x12'\n" +
-	"\x0finclude_expired\x18\f \x01(\bR\x0eincludeExpiredB\x12\n" +
+	"\x0finclude_expired\x18\f \x01(\bR\x0eincludeExpired\x12F\n" +
+	"\x05where\x18\r \x03(\v2&.coffer.v1.StatementRequest.WhereEntryB\b\xbaH\x05\x9a\x01\x02\x10\x01R\x05where\x1a8\n" +
+	"\n" +
+	"WhereEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x12\n" +
 	"\x10_include_archive\"\x9f\x04\n" +
 	"\x11StatementResponse\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
@@ -5990,7 +6260,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x0fPLAN_PERIOD_DAY\x10\x01\x12\x14\n" +
 	"\x10PLAN_PERIOD_WEEK\x10\x02\x12\x15\n" +
 	"\x11PLAN_PERIOD_MONTH\x10\x03\x12\x14\n" +
-	"\x10PLAN_PERIOD_YEAR\x10\x04*\xf2\x03\n" +
+	"\x10PLAN_PERIOD_YEAR\x10\x04*\x92\x04\n" +
 	"\x10StatementRowKind\x12\"\n" +
 	"\x1eSTATEMENT_ROW_KIND_UNSPECIFIED\x10\x00\x12\x1c\n" +
 	"\x18STATEMENT_ROW_KIND_GRANT\x10\x01\x12\x1d\n" +
@@ -6007,7 +6277,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x17STATEMENT_ROW_KIND_VOID\x10\v\x12\"\n" +
 	"\x1eSTATEMENT_ROW_KIND_VOID_UNDONE\x10\f\x12!\n" +
 	"\x1dSTATEMENT_ROW_KIND_WITHDRAWAL\x10\r\x12\x1d\n" +
-	"\x19STATEMENT_ROW_KIND_IMPORT\x10\x0e*\x89\x02\n" +
+	"\x19STATEMENT_ROW_KIND_IMPORT\x10\x0e\x12\x1e\n" +
+	"\x1aSTATEMENT_ROW_KIND_OVERAGE\x10\x0f*\x89\x02\n" +
 	"\bJobState\x12\x19\n" +
 	"\x15JOB_STATE_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eJOB_STATE_NONE\x10\x01\x12\x12\n" +
@@ -6061,232 +6332,238 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
 	(JobState)(0),                        // 2: coffer.v1.JobState
 	(*WalletPolicy)(nil),                 // 3: coffer.v1.WalletPolicy
-	(*Wallet)(nil),                       // 4: coffer.v1.Wallet
-	(*WalletPack)(nil),                   // 5: coffer.v1.WalletPack
-	(*WalletPlan)(nil),                   // 6: coffer.v1.WalletPlan
-	(*ScheduledGrant)(nil),               // 7: coffer.v1.ScheduledGrant
-	(*WalletGrant)(nil),                  // 8: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 9: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 10: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 11: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 12: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 13: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 14: coffer.v1.VoidGrantResponse
-	(*UndoVoidRequest)(nil),              // 15: coffer.v1.UndoVoidRequest
-	(*UndoVoidResponse)(nil),             // 16: coffer.v1.UndoVoidResponse
-	(*UpdateGrantRequest)(nil),           // 17: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 18: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 19: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 20: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 21: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 22: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 23: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 24: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 25: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 26: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 27: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 28: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 29: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 30: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 31: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 32: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 33: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 34: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 35: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 36: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 37: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 38: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 39: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 40: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 41: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 42: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 43: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 44: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 45: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 46: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 47: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 48: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 49: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 50: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 51: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 52: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 53: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 54: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 55: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 56: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 57: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 58: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 59: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 60: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 61: coffer.v1.GetJobResponse
-	nil,                                  // 62: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 63: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 64: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 65: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 66: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 67: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 68: google.protobuf.Duration
-	(BudgetState)(0),                     // 69: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 70: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 71: coffer.v1.BudgetLimits
-	(*ModelUsage)(nil),                   // 72: coffer.v1.ModelUsage
-	(EntryType)(0),                       // 73: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 74: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 75: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 76: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 77: coffer.v1.TimelineEvent
+	(*WalletAlerts)(nil),                 // 4: coffer.v1.WalletAlerts
+	(*Wallet)(nil),                       // 5: coffer.v1.Wallet
+	(*WalletPack)(nil),                   // 6: coffer.v1.WalletPack
+	(*WalletPlan)(nil),                   // 7: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 8: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 9: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 10: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 11: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 12: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 13: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 14: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 15: coffer.v1.VoidGrantResponse
+	(*UndoVoidRequest)(nil),              // 16: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 17: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 18: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 19: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 20: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 21: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 22: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 23: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 24: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 25: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 26: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 27: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 28: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 29: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 30: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 31: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 32: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 33: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 34: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 35: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 36: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 37: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 38: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 39: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 40: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 41: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 42: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 43: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 44: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 45: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 46: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 47: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 48: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 49: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 50: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 51: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 52: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 53: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 54: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 55: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 56: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 57: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 58: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 59: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 60: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 61: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 62: coffer.v1.GetJobResponse
+	nil,                                  // 63: coffer.v1.GrantRequest.AttributesEntry
+	nil,                                  // 64: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 65: coffer.v1.StatementRequest.WhereEntry
+	nil,                                  // 66: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 67: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 68: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 69: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 70: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 71: google.protobuf.Duration
+	(BudgetState)(0),                     // 72: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 73: google.protobuf.Timestamp
+	(*BudgetLimits)(nil),                 // 74: coffer.v1.BudgetLimits
+	(*ModelUsage)(nil),                   // 75: coffer.v1.ModelUsage
+	(EntryType)(0),                       // 76: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 77: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 78: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 79: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 80: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	66,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	67,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	68,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	68,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	69,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	69,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	70,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	71,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	71,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	72,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	70,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	8,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	6,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	7,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	70,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
-	5,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
-	70,  // 12: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
+	73,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	9,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	7,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	8,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	73,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	6,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
+	73,  // 12: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
 	0,   // 13: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	70,  // 14: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	70,  // 15: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	70,  // 16: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	70,  // 17: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
-	70,  // 18: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	70,  // 19: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	70,  // 20: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	73,  // 14: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	73,  // 15: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	73,  // 16: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	73,  // 17: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	73,  // 18: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	73,  // 19: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	73,  // 20: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
 	3,   // 21: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	4,   // 22: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	68,  // 23: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	70,  // 24: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	70,  // 25: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	68,  // 26: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 27: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 28: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 29: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
-	70,  // 30: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 31: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,   // 32: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	70,  // 33: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	70,  // 34: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	4,   // 35: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 36: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	66,  // 37: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	67,  // 38: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	68,  // 39: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	68,  // 40: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	71,  // 41: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	4,   // 42: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 43: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 44: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	62,  // 45: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	70,  // 46: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	68,  // 47: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	68,  // 48: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 49: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	70,  // 50: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	68,  // 51: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	68,  // 52: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	4,   // 53: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	70,  // 54: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	4,   // 55: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 56: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	4,   // 57: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	39,  // 58: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	4,   // 59: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	70,  // 60: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	70,  // 61: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	70,  // 62: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	70,  // 63: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	46,  // 64: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	45,  // 65: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	44,  // 66: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	72,  // 67: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
-	70,  // 68: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	73,  // 69: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	74,  // 70: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	63,  // 71: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 72: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	72,  // 73: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
-	64,  // 74: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	72,  // 75: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
-	75,  // 76: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 77: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 78: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	68,  // 79: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	65,  // 80: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	75,  // 81: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	72,  // 82: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
-	75,  // 83: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 84: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 85: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	70,  // 86: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	70,  // 87: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	76,  // 88: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	59,  // 89: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	77,  // 90: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	9,   // 91: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	11,  // 92: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	13,  // 93: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	15,  // 94: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	17,  // 95: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	19,  // 96: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	21,  // 97: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	23,  // 98: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	25,  // 99: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	27,  // 100: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	29,  // 101: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	31,  // 102: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	33,  // 103: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	35,  // 104: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	37,  // 105: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	40,  // 106: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	42,  // 107: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	47,  // 108: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	49,  // 109: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	51,  // 110: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	53,  // 111: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	55,  // 112: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	57,  // 113: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	60,  // 114: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	10,  // 115: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	12,  // 116: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	14,  // 117: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	16,  // 118: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	18,  // 119: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	20,  // 120: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	22,  // 121: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	24,  // 122: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	26,  // 123: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	28,  // 124: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	30,  // 125: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	32,  // 126: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	34,  // 127: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	36,  // 128: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	38,  // 129: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	41,  // 130: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	43,  // 131: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	48,  // 132: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	50,  // 133: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	52,  // 134: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	54,  // 135: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	56,  // 136: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	58,  // 137: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	61,  // 138: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	115, // [115:139] is the sub-list for method output_type
-	91,  // [91:115] is the sub-list for method input_type
-	91,  // [91:91] is the sub-list for extension type_name
-	91,  // [91:91] is the sub-list for extension extendee
-	0,   // [0:91] is the sub-list for field type_name
+	5,   // 22: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	71,  // 23: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	73,  // 24: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	73,  // 25: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 26: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	63,  // 27: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
+	5,   // 28: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 29: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 30: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	73,  // 31: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 32: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 33: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	73,  // 34: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	73,  // 35: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	5,   // 36: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 37: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	69,  // 38: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	70,  // 39: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	71,  // 40: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	71,  // 41: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	74,  // 42: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	4,   // 43: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
+	5,   // 44: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 45: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 46: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	64,  // 47: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	73,  // 48: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 49: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	71,  // 50: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	5,   // 51: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	73,  // 52: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	71,  // 53: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	71,  // 54: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	5,   // 55: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	73,  // 56: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 57: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 58: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 59: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	40,  // 60: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	5,   // 61: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	73,  // 62: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	73,  // 63: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	65,  // 64: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
+	73,  // 65: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	73,  // 66: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	47,  // 67: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	46,  // 68: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	45,  // 69: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	75,  // 70: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
+	73,  // 71: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	76,  // 72: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	77,  // 73: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	66,  // 74: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 75: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	75,  // 76: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
+	67,  // 77: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	75,  // 78: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
+	78,  // 79: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	78,  // 80: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	78,  // 81: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	71,  // 82: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	68,  // 83: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	78,  // 84: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	75,  // 85: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
+	78,  // 86: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	78,  // 87: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 88: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	73,  // 89: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	73,  // 90: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	79,  // 91: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	60,  // 92: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	80,  // 93: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	10,  // 94: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	12,  // 95: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	14,  // 96: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	16,  // 97: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	18,  // 98: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	20,  // 99: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	22,  // 100: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	24,  // 101: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	26,  // 102: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	28,  // 103: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	30,  // 104: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	32,  // 105: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	34,  // 106: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	36,  // 107: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	38,  // 108: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	41,  // 109: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	43,  // 110: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	48,  // 111: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	50,  // 112: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	52,  // 113: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	54,  // 114: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	56,  // 115: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	58,  // 116: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	61,  // 117: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	11,  // 118: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	13,  // 119: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	15,  // 120: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	17,  // 121: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	19,  // 122: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	21,  // 123: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	23,  // 124: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	25,  // 125: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	27,  // 126: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	29,  // 127: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	31,  // 128: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	33,  // 129: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	35,  // 130: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	37,  // 131: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	39,  // 132: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	42,  // 133: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	44,  // 134: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	49,  // 135: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	51,  // 136: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	53,  // 137: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	55,  // 138: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	57,  // 139: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	59,  // 140: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	62,  // 141: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	118, // [118:142] is the sub-list for method output_type
+	94,  // [94:118] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	94,  // [94:94] is the sub-list for extension extendee
+	0,   // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -6296,22 +6573,23 @@ func file_coffer_v1_credit_proto_init() {
 	}
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_credit_proto_msgTypes[8].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[10].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[12].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[16].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[20].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[28].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[39].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[44].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[52].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[0].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[9].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[11].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[13].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[17].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[21].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[29].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[40].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[45].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[53].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   63,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

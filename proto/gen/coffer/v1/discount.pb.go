@@ -22,8 +22,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping,
-// and free shipping can accompany each of the others.
+// Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
+// shipping, and free shipping can accompany each of the others.
 //
 // A tag has up to 64 bytes, and its case and Unicode form are ignored.
 type Discount struct {
@@ -48,11 +48,22 @@ type Discount struct {
 	Except []string `protobuf:"bytes,9,rep,name=except,proto3" json:"except,omitempty"`
 	// The tags that the cart itself must have, such as first-order.
 	Requires []string `protobuf:"bytes,10,rep,name=requires,proto3" json:"requires,omitempty"`
-	// If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+	// If true, the discount applies on top of others. Otherwise it takes its lines, and a line gets at most one such
+	// discount. A line also gets at most one bundle or gift.
 	Combines bool `protobuf:"varint,11,opt,name=combines,proto3" json:"combines,omitempty"`
 	// If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such
 	// campaigns that have not ended.
-	Automatic     bool `protobuf:"varint,12,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	Automatic bool `protobuf:"varint,12,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	// Further steps, whose minimums and benefits must rise. The highest tier that the selected goods reach applies instead
+	// of percent or amount_minor. A bundle has no tiers.
+	Tiers []*DiscountTier `protobuf:"bytes,13,rep,name=tiers,proto3" json:"tiers,omitempty"`
+	// Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other
+	// selected goods, or once if buy is 0. The shopper must put the gift into the cart.
+	//
+	// The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+	GetOnly_ []string `protobuf:"bytes,14,rep,name=get_only,json=getOnly,proto3" json:"get_only,omitempty"`
+	// If true, amount_minor is taken off each selected unit, up to the unit's price.
+	PerUnit       bool `protobuf:"varint,15,opt,name=per_unit,json=perUnit,proto3" json:"per_unit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -171,11 +182,94 @@ func (x *Discount) GetAutomatic() bool {
 	return false
 }
 
+func (x *Discount) GetTiers() []*DiscountTier {
+	if x != nil {
+		return x.Tiers
+	}
+	return nil
+}
+
+func (x *Discount) GetGetOnly_() []string {
+	if x != nil {
+		return x.GetOnly_
+	}
+	return nil
+}
+
+func (x *Discount) GetPerUnit() bool {
+	if x != nil {
+		return x.PerUnit
+	}
+	return false
+}
+
+// DiscountTier is a step of a discount. It has a percentage if the discount has one, and otherwise an amount.
+type DiscountTier struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The least that the selected goods must cost.
+	MinimumMinor  int64   `protobuf:"varint,1,opt,name=minimum_minor,json=minimumMinor,proto3" json:"minimum_minor,omitempty"`
+	Percent       float64 `protobuf:"fixed64,2,opt,name=percent,proto3" json:"percent,omitempty"`
+	AmountMinor   int64   `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscountTier) Reset() {
+	*x = DiscountTier{}
+	mi := &file_coffer_v1_discount_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscountTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscountTier) ProtoMessage() {}
+
+func (x *DiscountTier) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_discount_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscountTier.ProtoReflect.Descriptor instead.
+func (*DiscountTier) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_discount_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *DiscountTier) GetMinimumMinor() int64 {
+	if x != nil {
+		return x.MinimumMinor
+	}
+	return 0
+}
+
+func (x *DiscountTier) GetPercent() float64 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
+func (x *DiscountTier) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
 var File_coffer_v1_discount_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_discount_proto_rawDesc = "" +
 	"\n" +
-	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\xa1\x03\n" +
+	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\x9a\x04\n" +
 	"\bDiscount\x12\x18\n" +
 	"\apercent\x18\x01 \x01(\x01R\apercent\x12*\n" +
 	"\famount_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12#\n" +
@@ -189,7 +283,14 @@ const file_coffer_v1_discount_proto_rawDesc = "" +
 	"\brequires\x18\n" +
 	" \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\brequires\x12\x1a\n" +
 	"\bcombines\x18\v \x01(\bR\bcombines\x12\x1c\n" +
-	"\tautomatic\x18\f \x01(\bR\tautomaticB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\tautomatic\x18\f \x01(\bR\tautomatic\x127\n" +
+	"\x05tiers\x18\r \x03(\v2\x17.coffer.v1.DiscountTierB\b\xbaH\x05\x92\x01\x02\x10\bR\x05tiers\x12#\n" +
+	"\bget_only\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\agetOnly\x12\x19\n" +
+	"\bper_unit\x18\x0f \x01(\bR\aperUnit\"\x82\x01\n" +
+	"\fDiscountTier\x12,\n" +
+	"\rminimum_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fminimumMinor\x12\x18\n" +
+	"\apercent\x18\x02 \x01(\x01R\apercent\x12*\n" +
+	"\famount_minor\x18\x03 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinorB>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_discount_proto_rawDescOnce sync.Once
@@ -203,16 +304,18 @@ func file_coffer_v1_discount_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_discount_proto_rawDescData
 }
 
-var file_coffer_v1_discount_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_coffer_v1_discount_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_coffer_v1_discount_proto_goTypes = []any{
-	(*Discount)(nil), // 0: coffer.v1.Discount
+	(*Discount)(nil),     // 0: coffer.v1.Discount
+	(*DiscountTier)(nil), // 1: coffer.v1.DiscountTier
 }
 var file_coffer_v1_discount_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	1, // 0: coffer.v1.Discount.tiers:type_name -> coffer.v1.DiscountTier
+	1, // [1:1] is the sub-list for method output_type
+	1, // [1:1] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_discount_proto_init() }
@@ -226,7 +329,7 @@ func file_coffer_v1_discount_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_discount_proto_rawDesc), len(file_coffer_v1_discount_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   1,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

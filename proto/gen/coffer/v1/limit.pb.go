@@ -138,8 +138,8 @@ type Limit struct {
 	// True for such a copy. CreateLimit ignores it.
 	Copied bool `protobuf:"varint,20,opt,name=copied,proto3" json:"copied,omitempty"`
 	// If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still count
-	// toward the percentage. Set it if holds are much larger than costs.
-	AlertOnSpend  bool `protobuf:"varint,21,opt,name=alert_on_spend,json=alertOnSpend,proto3" json:"alert_on_spend,omitempty"`
+	// toward the percentage. Defaults to true.
+	AlertOnSpend  *bool `protobuf:"varint,21,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -315,8 +315,8 @@ func (x *Limit) GetCopied() bool {
 }
 
 func (x *Limit) GetAlertOnSpend() bool {
-	if x != nil {
-		return x.AlertOnSpend
+	if x != nil && x.AlertOnSpend != nil {
+		return *x.AlertOnSpend
 	}
 	return false
 }
@@ -1185,7 +1185,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x95\x06\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xad\x06\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -1213,9 +1213,10 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\x0ealert_percents\x18\x12 \x03(\rR\ralertPercents\x12\x1f\n" +
 	"\vall_regions\x18\x13 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
-	"\x06copied\x18\x14 \x01(\bR\x06copied\x12$\n" +
-	"\x0ealert_on_spend\x18\x15 \x01(\bR\falertOnSpendB\x06\n" +
-	"\x04_max\"\xf0\x01\n" +
+	"\x06copied\x18\x14 \x01(\bR\x06copied\x12)\n" +
+	"\x0ealert_on_spend\x18\x15 \x01(\bH\x01R\falertOnSpend\x88\x01\x01B\x06\n" +
+	"\x04_maxB\x11\n" +
+	"\x0f_alert_on_spend\"\xf0\x01\n" +
 	"\x0eLimitException\x12I\n" +
 	"\n" +
 	"attributes\x18\x01 \x03(\v2).coffer.v1.LimitException.AttributesEntryR\n" +

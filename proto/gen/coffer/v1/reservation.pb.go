@@ -360,7 +360,9 @@ type HoldCartResponse struct {
 	// show nor log it.
 	Hold *HoldOrderRequest `protobuf:"bytes,12,opt,name=hold,proto3" json:"hold,omitempty"`
 	// Set if the order belongs to this other region. Send the call there.
-	Region        string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
+	Region string `protobuf:"bytes,13,opt,name=region,proto3" json:"region,omitempty"`
+	// Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart lists them.
+	NearMisses    []*NearMiss `protobuf:"bytes,14,rep,name=near_misses,json=nearMisses,proto3" json:"near_misses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -484,6 +486,13 @@ func (x *HoldCartResponse) GetRegion() string {
 		return x.Region
 	}
 	return ""
+}
+
+func (x *HoldCartResponse) GetNearMisses() []*NearMiss {
+	if x != nil {
+		return x.NearMisses
+	}
+	return nil
 }
 
 type HoldOrderRequest struct {
@@ -6843,7 +6852,7 @@ var File_coffer_v1_reservation_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
-	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x87\x04\n" +
+	"\x1bcoffer/v1/reservation.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/budget.proto\x1a\x14coffer/v1/cart.proto\x1a\x16coffer/v1/credit.proto\x1a\x15coffer/v1/event.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xbd\x04\n" +
 	"\x10HoldCartResponse\x12\x19\n" +
 	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x1b\n" +
@@ -6860,7 +6869,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\vexpire_time\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"expireTime\x12/\n" +
 	"\x04hold\x18\f \x01(\v2\x1b.coffer.v1.HoldOrderRequestR\x04hold\x12\x16\n" +
-	"\x06region\x18\r \x01(\tR\x06region\"\xc1\x05\n" +
+	"\x06region\x18\r \x01(\tR\x06region\x124\n" +
+	"\vnear_misses\x18\x0e \x03(\v2\x13.coffer.v1.NearMissR\n" +
+	"nearMisses\"\xc1\x05\n" +
 	"\x10HoldOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12\x1a\n" +
@@ -7625,44 +7636,45 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*RefusedBenefit)(nil),              // 84: coffer.v1.RefusedBenefit
 	(*CartLinePrice)(nil),               // 85: coffer.v1.CartLinePrice
 	(*timestamppb.Timestamp)(nil),       // 86: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),         // 87: google.protobuf.Duration
-	(CodeType)(0),                       // 88: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 89: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 90: coffer.v1.ReservationState
-	(Rounding)(0),                       // 91: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 92: coffer.v1.Outcome
-	(Operation)(0),                      // 93: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 94: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 95: coffer.v1.Reservation
-	(*Job)(nil),                         // 96: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 97: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 98: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 99: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 100: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 101: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 102: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 103: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 104: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 105: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 106: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 107: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 108: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 109: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 110: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 111: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 112: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 113: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 114: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 115: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 116: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 117: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 118: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 119: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 120: coffer.v1.Budget
-	(*Event)(nil),                       // 121: coffer.v1.Event
-	(*Wallet)(nil),                      // 122: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 123: coffer.v1.LimitUsage
-	(*HoldCartRequest)(nil),             // 124: coffer.v1.HoldCartRequest
+	(*NearMiss)(nil),                    // 87: coffer.v1.NearMiss
+	(*durationpb.Duration)(nil),         // 88: google.protobuf.Duration
+	(CodeType)(0),                       // 89: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 90: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 91: coffer.v1.ReservationState
+	(Rounding)(0),                       // 92: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 93: coffer.v1.Outcome
+	(Operation)(0),                      // 94: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 95: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 96: coffer.v1.Reservation
+	(*Job)(nil),                         // 97: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 98: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 99: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 100: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 101: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 102: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 103: coffer.v1.ReleaseHoldRequest
+	(*FundBudgetRequest)(nil),           // 104: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 105: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 106: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 107: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 108: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 109: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 110: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 111: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 112: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 113: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 114: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 115: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 116: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 117: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 118: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 119: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 120: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 121: coffer.v1.Budget
+	(*Event)(nil),                       // 122: coffer.v1.Event
+	(*Wallet)(nil),                      // 123: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 124: coffer.v1.LimitUsage
+	(*HoldCartRequest)(nil),             // 125: coffer.v1.HoldCartRequest
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	83,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
@@ -7670,197 +7682,198 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	85,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
 	86,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
 	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
-	8,   // 5: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	87,  // 6: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	76,  // 7: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
-	7,   // 8: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
-	38,  // 9: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	88,  // 10: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
-	35,  // 11: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	77,  // 12: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	86,  // 13: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
-	35,  // 14: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
-	35,  // 15: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
-	51,  // 16: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	78,  // 17: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	35,  // 18: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	89,  // 19: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
-	35,  // 20: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
-	0,   // 21: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
-	20,  // 22: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
-	19,  // 23: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
-	51,  // 24: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
-	35,  // 25: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
-	1,   // 26: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
-	18,  // 27: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
-	34,  // 28: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
-	23,  // 29: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
-	24,  // 30: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
-	7,   // 31: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	79,  // 32: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
-	27,  // 33: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
-	86,  // 34: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
-	2,   // 35: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
-	30,  // 36: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
-	86,  // 37: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
-	86,  // 38: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
-	33,  // 39: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	86,  // 40: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
-	36,  // 41: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
-	18,  // 42: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
-	2,   // 43: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	86,  // 44: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
-	90,  // 45: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	86,  // 46: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	87,  // 47: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
-	38,  // 48: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	80,  // 49: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	88,  // 50: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
-	91,  // 51: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
-	39,  // 52: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
-	40,  // 53: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	92,  // 54: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
-	38,  // 55: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	92,  // 56: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	87,  // 57: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	92,  // 58: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 59: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 60: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	51,  // 61: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	92,  // 62: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	92,  // 63: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	93,  // 64: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
-	3,   // 65: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	92,  // 66: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 67: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	95,  // 68: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	90,  // 69: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	87,  // 70: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	87,  // 71: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	81,  // 72: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	95,  // 73: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	96,  // 74: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	95,  // 75: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	96,  // 76: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
-	37,  // 77: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
-	42,  // 78: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
-	44,  // 79: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
-	46,  // 80: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
-	48,  // 81: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
-	50,  // 82: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
-	53,  // 83: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
-	55,  // 84: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
-	6,   // 85: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
-	10,  // 86: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
-	12,  // 87: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
-	14,  // 88: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
-	16,  // 89: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	97,  // 90: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	98,  // 91: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	99,  // 92: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	100, // 93: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	101, // 94: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	102, // 95: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
-	63,  // 96: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	92,  // 97: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	56,  // 98: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	66,  // 99: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	35,  // 100: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	35,  // 101: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	94,  // 102: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	65,  // 103: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	63,  // 104: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	82,  // 105: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	66,  // 106: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 107: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	70,  // 108: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	63,  // 109: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	103, // 110: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	104, // 111: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	105, // 112: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	106, // 113: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	107, // 114: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	108, // 115: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	109, // 116: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	110, // 117: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	111, // 118: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	112, // 119: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	113, // 120: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	114, // 121: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	115, // 122: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	116, // 123: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	117, // 124: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	118, // 125: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	119, // 126: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	65,  // 127: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	120, // 128: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	120, // 129: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	75,  // 130: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	121, // 131: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	74,  // 132: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	122, // 133: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	122, // 134: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	123, // 135: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	123, // 136: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	38,  // 137: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	69,  // 138: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	124, // 139: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
-	124, // 140: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 141: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 142: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 143: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 144: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 145: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 146: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 147: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 148: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	31,  // 149: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	37,  // 150: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	42,  // 151: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	44,  // 152: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	46,  // 153: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	48,  // 154: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	50,  // 155: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	50,  // 156: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	53,  // 157: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 158: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 159: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 160: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 161: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	72,  // 162: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 163: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	68,  // 164: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 165: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	5,   // 166: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 167: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 168: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 169: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 170: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 171: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 172: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 173: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 174: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 175: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 176: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 177: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 178: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 179: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 180: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 181: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	52,  // 182: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	54,  // 183: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 184: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 185: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 186: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 187: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	73,  // 188: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	67,  // 189: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	71,  // 190: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	165, // [165:191] is the sub-list for method output_type
-	139, // [139:165] is the sub-list for method input_type
-	139, // [139:139] is the sub-list for extension type_name
-	139, // [139:139] is the sub-list for extension extendee
-	0,   // [0:139] is the sub-list for field type_name
+	87,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
+	8,   // 6: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
+	88,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	76,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	7,   // 9: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
+	38,  // 10: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
+	89,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	35,  // 12: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
+	77,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	86,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
+	35,  // 15: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
+	35,  // 16: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
+	51,  // 17: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
+	78,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	35,  // 19: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
+	90,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	35,  // 21: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
+	0,   // 22: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
+	20,  // 23: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
+	19,  // 24: coffer.v1.OrderRefund.returned:type_name -> coffer.v1.OrderReturn
+	51,  // 25: coffer.v1.OrderReturn.lines:type_name -> coffer.v1.RefundLine
+	35,  // 26: coffer.v1.GetOrderResponse.order:type_name -> coffer.v1.Order
+	1,   // 27: coffer.v1.GetOrderResponse.status:type_name -> coffer.v1.OrderStatus
+	18,  // 28: coffer.v1.GetOrderResponse.refunds:type_name -> coffer.v1.OrderRefund
+	34,  // 29: coffer.v1.GetOrderResponse.payments:type_name -> coffer.v1.OrderPayment
+	23,  // 30: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
+	24,  // 31: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
+	7,   // 32: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
+	79,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	27,  // 34: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
+	86,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	2,   // 36: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
+	30,  // 37: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
+	86,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
+	86,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
+	33,  // 40: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
+	86,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	36,  // 42: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
+	18,  // 43: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
+	2,   // 44: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
+	86,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
+	91,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	86,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	88,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	38,  // 49: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
+	80,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	89,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
+	92,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	39,  // 53: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
+	40,  // 54: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
+	93,  // 55: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	38,  // 56: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
+	93,  // 57: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	88,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	93,  // 59: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	93,  // 60: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	93,  // 61: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	51,  // 62: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
+	93,  // 63: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	93,  // 64: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 65: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	3,   // 66: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
+	93,  // 67: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	95,  // 68: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	96,  // 69: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	91,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	88,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	88,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	81,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	96,  // 74: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	97,  // 75: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	96,  // 76: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	97,  // 77: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	37,  // 78: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
+	42,  // 79: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
+	44,  // 80: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
+	46,  // 81: coffer.v1.Command.release:type_name -> coffer.v1.ReleaseRequest
+	48,  // 82: coffer.v1.Command.reclaim:type_name -> coffer.v1.ReclaimRequest
+	50,  // 83: coffer.v1.Command.reverse:type_name -> coffer.v1.ReverseRequest
+	53,  // 84: coffer.v1.Command.reinstate:type_name -> coffer.v1.ReinstateRequest
+	55,  // 85: coffer.v1.Command.resolve:type_name -> coffer.v1.ResolveRequest
+	6,   // 86: coffer.v1.Command.hold_order:type_name -> coffer.v1.HoldOrderRequest
+	10,  // 87: coffer.v1.Command.commit_order:type_name -> coffer.v1.CommitOrderRequest
+	12,  // 88: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
+	14,  // 89: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
+	16,  // 90: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
+	98,  // 91: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	99,  // 92: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	100, // 93: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	101, // 94: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	102, // 95: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	103, // 96: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	63,  // 97: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
+	93,  // 98: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	56,  // 99: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	66,  // 100: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	35,  // 101: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	35,  // 102: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	95,  // 103: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	65,  // 104: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	63,  // 105: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	82,  // 106: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	66,  // 107: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 108: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	70,  // 109: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	63,  // 110: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	104, // 111: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	105, // 112: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	106, // 113: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	107, // 114: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	108, // 115: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	109, // 116: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	110, // 117: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	111, // 118: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	112, // 119: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	113, // 120: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	114, // 121: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	115, // 122: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	116, // 123: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	117, // 124: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	118, // 125: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	119, // 126: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	120, // 127: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	65,  // 128: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	121, // 129: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	121, // 130: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	75,  // 131: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	122, // 132: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	74,  // 133: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	123, // 134: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	123, // 135: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	124, // 136: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	124, // 137: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	38,  // 138: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	69,  // 139: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	125, // 140: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
+	125, // 141: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 142: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 143: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 144: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 145: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 146: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 147: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 148: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 149: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	31,  // 150: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	37,  // 151: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	42,  // 152: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	44,  // 153: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	46,  // 154: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	48,  // 155: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	50,  // 156: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	50,  // 157: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
+	53,  // 158: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 159: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 160: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 161: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 162: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	72,  // 163: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 164: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	68,  // 165: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 166: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	5,   // 167: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 168: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 169: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 170: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 171: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 172: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 173: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 174: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 175: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 176: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 177: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 178: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 179: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 180: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 181: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 182: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	52,  // 183: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
+	54,  // 184: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 185: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 186: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 187: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 188: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	73,  // 189: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	67,  // 190: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	71,  // 191: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	166, // [166:192] is the sub-list for method output_type
+	140, // [140:166] is the sub-list for method input_type
+	140, // [140:140] is the sub-list for extension type_name
+	140, // [140:140] is the sub-list for extension extendee
+	0,   // [0:140] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }

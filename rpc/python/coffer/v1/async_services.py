@@ -530,6 +530,7 @@ class CreditService(AsyncService):
         currency: str,
         policy: messages.WalletPolicy | None = None,
         limits: List[str] | None = None,
+        of_customer: bool | None = None,
     ) -> messages.CreateWalletResponse:
         """CreateWallet creates an empty wallet for one customer's usage credits or store credit. Add credits with
         Grant.
@@ -537,7 +538,7 @@ class CreditService(AsyncService):
         Repeating the call with the same values changes nothing. The same name with other values is an
         IDEMPOTENCY_CONFLICT.
 
-        wallet: The wallet's name.
+        wallet: The wallet's name, or with of_customer, a customer's id.
 
         currency: An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number
         of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
@@ -546,12 +547,16 @@ class CreditService(AsyncService):
         hold.
 
         limits: The names of the limits that apply to spending from this wallet.
+
+        of_customer: If true, the response is the wallet that use_wallet spends for that customer in this currency.
+        If there is none, the call creates it under a random name.
         """
         return await self._unary("CreditService/CreateWallet", messages.CreateWalletResponse, {
             "wallet": wallet,
             "currency": currency,
             "policy": policy,
             "limits": limits,
+            "of_customer": of_customer,
         })
 
     async def grant(
@@ -571,6 +576,11 @@ class CreditService(AsyncService):
         order_id: str | None = None,
         price_minor: int | None = None,
         price_currency: str | None = None,
+        replaces: List[str] | None = None,
+        carry_up_to_minor: int | None = None,
+        overage: bool | None = None,
+        campaign: str | None = None,
+        attributes: Dict[str, str] | None = None,
     ) -> messages.GrantResponse:
         """Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as
         idempotency_key. State the price too, because Coffer computes your revenue from it.
@@ -617,6 +627,25 @@ class CreditService(AsyncService):
 
         price_currency: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to
         currency.
+
+        replaces: The grants of this wallet that a renewal ends, such as that of the last period. It excludes a
+        future start_time.
+
+        A grant that is unknown, has ended, is void, belongs to a plan or never expires is skipped, with a warning.
+
+        carry_up_to_minor: The most unspent credits of the replaced grants that carry over. They take the terms of
+        this grant, keep their price, and are spent first.
+
+        overage: If true, the grant bills the wallet's debt. At its start, it grants the debt less the held credits,
+        up to amount_minor, and sells that share of its price. It requires a price, and has no terms but start_time.
+
+        campaign: The campaign that pays for the credits, as for cashback or a referral. To take them back, refund
+        the response's order.
+
+        It excludes free, a price, start_time, order_id and custom units.
+
+        attributes: The attributes by which the campaign's limits are counted, such as customer: c-17. They require
+        campaign.
         """
         return await self._unary("CreditService/Grant", messages.GrantResponse, {
             "wallet": wallet,
@@ -633,6 +662,11 @@ class CreditService(AsyncService):
             "order_id": order_id,
             "price_minor": price_minor,
             "price_currency": price_currency,
+            "replaces": replaces,
+            "carry_up_to_minor": carry_up_to_minor,
+            "overage": overage,
+            "campaign": campaign,
+            "attributes": attributes,
         })
 
     async def void_grant(
@@ -645,6 +679,8 @@ class CreditService(AsyncService):
         amount_minor: int | None = None,
         into_debt: bool | None = None,
         up_to: bool | None = None,
+        forgive: bool | None = None,
+        total_minor: int | None = None,
     ) -> messages.VoidGrantResponse:
         """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
         What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
@@ -670,6 +706,13 @@ class CreditService(AsyncService):
 
         up_to: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It
         requires into_debt.
+
+        forgive: If true, the void reaches what into_debt does and takes back that price, but the customer owes
+        nothing for the credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
+
+        total_minor: How much of the grant shall be gone in all, from 1 to its amount. The call takes this total
+        less what earlier voids have taken, which may be nothing. It excludes amount_minor, and acts as into_debt
+        unless forgive is set.
         """
         return await self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
             "wallet": wallet,
@@ -679,6 +722,8 @@ class CreditService(AsyncService):
             "amount_minor": amount_minor,
             "into_debt": into_debt,
             "up_to": up_to,
+            "forgive": forgive,
+            "total_minor": total_minor,
         })
 
     async def undo_void(
@@ -860,6 +905,8 @@ class CreditService(AsyncService):
         limits: messages.BudgetLimits | None = None,
         alert_below_minor: int | None = None,
         settle_into_debt: bool | None = None,
+        clear_debt_cap: bool | None = None,
+        more_alerts: messages.WalletAlerts | None = None,
     ) -> messages.UpdateWalletResponse:
         """UpdateWallet changes a wallet's policy or limits. Lowering the overdraft or debt cap does not affect
         existing debt.
@@ -869,6 +916,10 @@ class CreditService(AsyncService):
         over_commit: Replaced as a whole.
 
         limits: Replaces the whole list of limits.
+
+        clear_debt_cap: If true, the wallet has the default debt cap again. It excludes debt_cap_minor.
+
+        more_alerts: Replaces the further thresholds. An empty list removes them.
         """
         return await self._unary("CreditService/UpdateWallet", messages.UpdateWalletResponse, {
             "wallet": wallet,
@@ -882,6 +933,8 @@ class CreditService(AsyncService):
             "limits": limits,
             "alert_below_minor": alert_below_minor,
             "settle_into_debt": settle_into_debt,
+            "clear_debt_cap": clear_debt_cap,
+            "more_alerts": more_alerts,
         })
 
     async def merge_wallets(
@@ -1103,6 +1156,7 @@ class CreditService(AsyncService):
         wallet: str,
         include_lifetime: bool | None = None,
         of_customer: bool | None = None,
+        currency: str | None = None,
     ) -> messages.GetWalletResponse:
         """GetWallet returns the balance of a wallet or gift card, with its held credits, debt and grants.
 
@@ -1112,11 +1166,14 @@ class CreditService(AsyncService):
 
         of_customer: If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for
         that customer. Another person's gift card of that name is then not found.
+
+        currency: Selects among a customer's wallets. Defaults to that of the customer's first wallet.
         """
         return await self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
             "wallet": wallet,
             "include_lifetime": include_lifetime,
             "of_customer": of_customer,
+            "currency": currency,
         })
 
     async def list_wallets(
@@ -1148,6 +1205,7 @@ class CreditService(AsyncService):
         time_zone: str | None = None,
         include_archive: bool | None = None,
         include_expired: bool | None = None,
+        where: Dict[str, str] | None = None,
     ) -> messages.StatementResponse:
         """Statement returns a page of a wallet's account statement up to a cutoff: its rows in either order, or its
         totals by day or by attribute.
@@ -1184,6 +1242,9 @@ class CreditService(AsyncService):
 
         include_expired: If true, each day has expired_minor. The call then reads all entries of its days. It
         requires by_day, and excludes total_by.
+
+        where: If set, the totals count only the jobs and orders that have this value of one attribute, such as
+        member: ann. It requires total_by.
         """
         return await self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -1198,6 +1259,7 @@ class CreditService(AsyncService):
             "time_zone": time_zone,
             "include_archive": include_archive,
             "include_expired": include_expired,
+            "where": where,
         })
 
     async def charge(
@@ -1749,8 +1811,8 @@ class ReservationService(AsyncService):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -1842,8 +1904,8 @@ class ReservationService(AsyncService):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 

@@ -91,7 +91,7 @@ class Limit(TypedDict, total=False):
     #: True for such a copy. CreateLimit ignores it.
     copied: bool
     #: If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still
-    #: count toward the percentage. Set it if holds are much larger than costs.
+    #: count toward the percentage. Defaults to true.
     alert_on_spend: bool
 
 
@@ -248,7 +248,16 @@ class BudgetAlerts(TypedDict, total=False):
     dry_within: Duration
 
 
-#: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free
+class DiscountTier(TypedDict, total=False):
+    """DiscountTier is a step of a discount. It has a percentage if the discount has one, and otherwise an amount.
+    """
+    #: The least that the selected goods must cost.
+    minimum_minor: int
+    percent: float
+    amount_minor: int
+
+
+#: Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
 #: shipping, and free shipping can accompany each of the others.
 #:
 #: A tag has up to 64 bytes, and its case and Unicode form are ignored.
@@ -274,11 +283,23 @@ Discount = TypedDict("Discount", {
     "except": "List[str]",
     #: The tags that the cart itself must have, such as first-order.
     "requires": "List[str]",
-    #: If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+    #: If true, the discount applies on top of others. Otherwise it takes its lines, and a line gets at most one
+    #: such discount. A line also gets at most one bundle or gift.
     "combines": "bool",
     #: If true, the discount needs no code, and applies to every cart that it fits. A tenant can have 25 such
     #: campaigns that have not ended.
     "automatic": "bool",
+    #: Further steps, whose minimums and benefits must rise. The highest tier that the selected goods reach applies
+    #: instead of percent or amount_minor. A bundle has no tiers.
+    "tiers": "List[DiscountTier]",
+    #: Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of
+    #: the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
+    #:
+    #: The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds
+    #: less.
+    "get_only": "List[str]",
+    #: If true, amount_minor is taken off each selected unit, up to the unit's price.
+    "per_unit": "bool",
 }, total=False)
 
 
@@ -720,8 +741,10 @@ class WalletPolicy(TypedDict, total=False):
     #: How far below zero charges, holds and settlements may take the balance.
     overdraft_minor: int
     #: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
+    #:
+    #: If unset, a wallet in a currency owes at most its overdraft, and a wallet in a custom unit has no cap.
     debt_cap_minor: int
-    #: How far a settlement may exceed its hold.
+    #: How far a settlement may exceed its hold. If unset, it may do so by any amount.
     over_commit: OverCommit
     #: How a settlement is handled after the hold has expired. Defaults to RECLAIM, because the work has already
     #: been done. RECLAIM also accepts a settlement after the hold was released.
@@ -731,12 +754,14 @@ class WalletPolicy(TypedDict, total=False):
     #: How long credits refunded to an expired grant remain spendable. If unset or 0, money that an order returns is
     #: spendable for 30 days, and other credits expire immediately.
     refund_grace: Duration
-    #: Emits budget.threshold_reached when the balance falls below this amount, or is below a new one. Between two
-    #: grants, holds and spending each cause at most one event. 0 disables the alert.
+    #: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount.
+    #: That happens at most once between two grants. 0 disables the alert.
     alert_below_minor: int
-    #: If true, a settlement above its hold may take the balance down to debt_cap_minor, while new work stays within
-    #: overdraft_minor. A late settlement may then exceed its hold too. over_commit limits both.
+    #: Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
+    #: overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
     settle_into_debt: bool
+    #: Up to three further thresholds like alert_below_minor.
+    more_alerts_below_minor: List[int]
 
 
 class WalletGrant(TypedDict):
@@ -804,6 +829,8 @@ class ScheduledGrant(TypedDict):
     #: The price of a grant. The currency is empty if there is none.
     price_minor: int
     price_currency: str
+    #: See GrantRequest.overage.
+    overage: bool
 
 
 class WalletPack(TypedDict):
@@ -876,8 +903,17 @@ class GrantResponse(TypedDict):
     wallet: NotRequired[Wallet]
     #: True if the request had already taken effect.
     replayed: bool
-    #: Set if the request has a price and repeats one that had none. The price is then ignored.
+    #: Set if the request has a price and repeats one that had none, so that the price is ignored. Also set if a
+    #: grant in replaces was skipped.
     warning: str
+    #: The credits that have carried over from the replaced grants.
+    carried_minor: int
+    #: For an overage grant that has started, the credits to invoice, and their price.
+    overage_minor: int
+    overage_price_minor: int
+    #: For a grant that a campaign has paid, the order under which the campaign lists it, with the benefit key
+    #: "credits".
+    order_id: str
 
 
 class VoidGrantResponse(TypedDict):
@@ -888,6 +924,9 @@ class VoidGrantResponse(TypedDict):
     #: The credits that had expired or were forfeited, and no longer count as breakage. They are not part of
     #: removed_minor.
     expired_minor: int
+    #: The spent or held credits that the customer does not owe, because of forgive. They are not part of
+    #: removed_minor.
+    forgiven_minor: int
 
 
 class UndoVoidResponse(TypedDict):
@@ -915,6 +954,12 @@ class SetPlanResponse(TypedDict):
 class EndPlanResponse(TypedDict):
     wallet: NotRequired[Wallet]
     replayed: bool
+
+
+class WalletAlerts(TypedDict, total=False):
+    """WalletAlerts holds the value of WalletPolicy.more_alerts_below_minor.
+    """
+    below_minor: List[int]
 
 
 class UpdateWalletResponse(TypedDict):
@@ -1039,6 +1084,8 @@ StatementRowKind = Literal[
     "STATEMENT_ROW_KIND_WITHDRAWAL",
     # A balance was imported from another system, or was replaced by a later import.
     "STATEMENT_ROW_KIND_IMPORT",
+    # An overage grant has billed debt. Its amount is the credits to invoice.
+    "STATEMENT_ROW_KIND_OVERAGE",
 ]
 
 
@@ -1053,6 +1100,8 @@ class ModelUsage(TypedDict, total=False):
     output_tokens: int
     cache_read_tokens: int
     cache_write_tokens: int
+    #: What the provider charges you for the call, in millionths of your currency.
+    cost_micros: int
 
 
 class StatementRow(TypedDict):
@@ -1773,7 +1822,8 @@ class AppliedBenefit(TypedDict):
     amount_minor: int
     #: Its position in the request's codes, from 0. Unset if it has no code.
     code_index: NotRequired[int]
-    #: A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
+    #: A text to show: a shared code, the end of any other code, or the campaign of a discount without a code. For
+    #: an automatic campaign, that is its display name if it has one.
     label: str
     #: Its name within the order, such as coupon:SPRING.
     benefit_key: str
@@ -1990,6 +2040,21 @@ class HoldOrderRequest(TypedDict, total=False):
     correlation_id: str
 
 
+class NearMiss(TypedDict):
+    """NearMiss is an automatic discount that a cart would get with a little more. Its campaign is running, has the
+    funds, and has no limits.
+    """
+    #: As in AppliedBenefit.
+    label: str
+    benefit_key: str
+    #: What the selected goods lack. It is 0 if the cart only lacks a line for shipping, or for the gift.
+    missing_minor: int
+    #: The step that the cart would reach. A discount's own terms are its first tier.
+    tier: NotRequired[DiscountTier]
+    #: An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
+    message: str
+
+
 class HoldCartResponse(TypedDict):
     order_id: str
     #: The version of the cart. Store the lines under it, and keep it with the payment. Revisions may skip numbers.
@@ -2017,6 +2082,9 @@ class HoldCartResponse(TypedDict):
     hold: NotRequired[HoldOrderRequest]
     #: Set if the order belongs to this other region. Send the call there.
     region: str
+    #: Up to five automatic discounts that the cart would get with a little more, nearest first. Only PriceCart
+    #: lists them.
+    near_misses: List[NearMiss]
 
 
 class BenefitState(TypedDict):
@@ -3168,6 +3236,24 @@ class GrantRequest(TypedDict, total=False):
     price_minor: int
     #: The ISO 4217 code of the price, which is the same for all grants of a wallet. Defaults to currency.
     price_currency: str
+    #: The grants of this wallet that a renewal ends, such as that of the last period. It excludes a future
+    #: start_time.
+    #:
+    #: A grant that is unknown, has ended, is void, belongs to a plan or never expires is skipped, with a warning.
+    replaces: List[str]
+    #: The most unspent credits of the replaced grants that carry over. They take the terms of this grant, keep
+    #: their price, and are spent first.
+    carry_up_to_minor: int
+    #: If true, the grant bills the wallet's debt. At its start, it grants the debt less the held credits, up to
+    #: amount_minor, and sells that share of its price. It requires a price, and has no terms but start_time.
+    overage: bool
+    #: The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the
+    #: response's order.
+    #:
+    #: It excludes free, a price, start_time, order_id and custom units.
+    campaign: str
+    #: The attributes by which the campaign's limits are counted, such as customer: c-17. They require campaign.
+    attributes: Dict[str, str]
 
 
 class VoidGrantRequest(TypedDict, total=False):
@@ -3187,6 +3273,13 @@ class VoidGrantRequest(TypedDict, total=False):
     #: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
     #: into_debt.
     up_to: bool
+    #: If true, the void reaches what into_debt does and takes back that price, but the customer owes nothing for
+    #: the credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
+    forgive: bool
+    #: How much of the grant shall be gone in all, from 1 to its amount. The call takes this total less what earlier
+    #: voids have taken, which may be nothing. It excludes amount_minor, and acts as into_debt unless forgive is
+    #: set.
+    total_minor: int
 
 
 class UpdateGrantRequest(TypedDict, total=False):
@@ -3267,6 +3360,10 @@ class UpdateWalletRequest(TypedDict, total=False):
     limits: BudgetLimits
     alert_below_minor: int
     settle_into_debt: bool
+    #: If true, the wallet has the default debt cap again. It excludes debt_cap_minor.
+    clear_debt_cap: bool
+    #: Replaces the further thresholds. An empty list removes them.
+    more_alerts: WalletAlerts
 
 
 class MergeWalletsRequest(TypedDict, total=False):

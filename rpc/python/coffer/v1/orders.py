@@ -84,8 +84,8 @@ class Orders(Service):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -179,8 +179,8 @@ class Orders(Service):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -652,8 +652,8 @@ class AsyncOrders(AsyncService):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 
@@ -747,8 +747,8 @@ class AsyncOrders(AsyncService):
         lines: The goods and shipping.
 
         codes: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon
-        that combines applies, and so does the first other one that gives more than an automatic discount. Gift
-        cards pay in the order listed.
+        that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order
+        listed.
 
         customer: The customer, who must have logged in. Leave it empty for a guest.
 

@@ -4,6 +4,8 @@
 
 import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
 import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { DiscountTier } from "./discount_pb.js";
+import { file_coffer_v1_discount } from "./discount_pb.js";
 import type { Duration } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
 import type { Message } from "@bufbuild/protobuf";
@@ -12,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/cart.proto.
  */
 export const file_coffer_v1_cart: GenFile = /*@__PURE__*/
-  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxItADCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCglhdXRvbWF0aWMYDCABKAhIAIgBARIMCgR0YWdzGA0gAygJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgwKCl9hdXRvbWF0aWMitAEKCENhcnRMaW5lEg8KB2xpbmVfaWQYASABKAkSEAoIcXVhbnRpdHkYAiABKAMSGAoLcHJpY2VfbWlub3IYAyABKANIAIgBARIQCghzaGlwcGluZxgEIAEoCBITCgt0YXhfcGVyY2VudBgFIAEoARITCgtub19kaXNjb3VudBgGIAEoCBIRCglnaWZ0X2NhcmQYByABKAgSDAoEdGFncxgIIAMoCUIOCgxfcHJpY2VfbWlub3IiSAoMQ2FydERpc2NvdW50EhAKCGNhbXBhaWduGAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghsaW5lX2lkcxgDIAMoCSJLCg1DYXJ0TGluZVByaWNlEg8KB2xpbmVfaWQYASABKAkSFgoOZGlzY291bnRfbWlub3IYAiABKAMSEQoJdGF4X21pbm9yGAMgASgDIrYBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAkSHAoUaGVsZF9lbHNld2hlcmVfbWlub3IYBiABKANCDQoLX2NvZGVfaW5kZXgimQEKDlJlZnVzZWRCZW5lZml0EigKBnJlYXNvbhgBIAEoDjIYLmNvZmZlci52MS5SZWZ1c2FsUmVhc29uEg8KB21lc3NhZ2UYAiABKAkSFwoKY29kZV9pbmRleBgDIAEoDUgAiAEBEg0KBWxhYmVsGAQgASgJEhUKDW1pbmltdW1fbWlub3IYBSABKANCDQoLX2NvZGVfaW5kZXgqlAEKC0JlbmVmaXRLaW5kEhwKGEJFTkVGSVRfS0lORF9VTlNQRUNJRklFRBAAEhkKFUJFTkVGSVRfS0lORF9ESVNDT1VOVBABEhcKE0JFTkVGSVRfS0lORF9DT1VQT04QAhIaChZCRU5FRklUX0tJTkRfR0lGVF9DQVJEEAMSFwoTQkVORUZJVF9LSU5EX1dBTExFVBAEKoMDCg1SZWZ1c2FsUmVhc29uEh4KGlJFRlVTQUxfUkVBU09OX1VOU1BFQ0lGSUVEEAASGgoWUkVGVVNBTF9SRUFTT05fSU5WQUxJRBABEiMKH1JFRlVTQUxfUkVBU09OX1RPT19NQU5ZX0dVRVNTRVMQAhIhCh1SRUZVU0FMX1JFQVNPTl9MT0dJTl9SRVFVSVJFRBADEh4KGlJFRlVTQUxfUkVBU09OX1VOQVZBSUxBQkxFEAQSIAocUkVGVVNBTF9SRUFTT05fQkVMT1dfTUlOSU1VTRAFEiEKHVJFRlVTQUxfUkVBU09OX05PVF9BUFBMSUNBQkxFEAYSHwobUkVGVVNBTF9SRUFTT05fT1RIRVJfQ09VUE9OEAcSIAocUkVGVVNBTF9SRUFTT05fVU5LTk9XTl9URVJNUxAIEh8KG1JFRlVTQUxfUkVBU09OX1RUTF9UT09fTE9ORxAJEiUKIVJFRlVTQUxfUkVBU09OX1RPT19NQU5ZX0RJU0NPVU5UUxAKQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_google_protobuf_duration]);
+  fileDesc("ChRjb2ZmZXIvdjEvY2FydC5wcm90bxIJY29mZmVyLnYxItADCg9Ib2xkQ2FydFJlcXVlc3QSEAoIb3JkZXJfaWQYASABKAkSEAoIY3VycmVuY3kYAiABKAkSIgoFbGluZXMYAyADKAsyEy5jb2ZmZXIudjEuQ2FydExpbmUSDQoFY29kZXMYBCADKAkSEAoIY3VzdG9tZXIYBSABKAkSDwoHYWRkcmVzcxgGIAEoCRISCgp1c2Vfd2FsbGV0GAcgASgIEioKCWRpc2NvdW50cxgIIAMoCzIXLmNvZmZlci52MS5DYXJ0RGlzY291bnQSHAoUbWluaW11bV9jaGFyZ2VfbWlub3IYCSABKAMSJgoDdHRsGAogASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEj4KCmF0dHJpYnV0ZXMYCyADKAsyKi5jb2ZmZXIudjEuSG9sZENhcnRSZXF1ZXN0LkF0dHJpYnV0ZXNFbnRyeRIWCglhdXRvbWF0aWMYDCABKAhIAIgBARIMCgR0YWdzGA0gAygJEhYKDmNvcnJlbGF0aW9uX2lkGA8gASgJGjEKD0F0dHJpYnV0ZXNFbnRyeRILCgNrZXkYASABKAkSDQoFdmFsdWUYAiABKAk6AjgBQgwKCl9hdXRvbWF0aWMitAEKCENhcnRMaW5lEg8KB2xpbmVfaWQYASABKAkSEAoIcXVhbnRpdHkYAiABKAMSGAoLcHJpY2VfbWlub3IYAyABKANIAIgBARIQCghzaGlwcGluZxgEIAEoCBITCgt0YXhfcGVyY2VudBgFIAEoARITCgtub19kaXNjb3VudBgGIAEoCBIRCglnaWZ0X2NhcmQYByABKAgSDAoEdGFncxgIIAMoCUIOCgxfcHJpY2VfbWlub3IiSAoMQ2FydERpc2NvdW50EhAKCGNhbXBhaWduGAEgASgJEhQKDGFtb3VudF9taW5vchgCIAEoAxIQCghsaW5lX2lkcxgDIAMoCSJLCg1DYXJ0TGluZVByaWNlEg8KB2xpbmVfaWQYASABKAkSFgoOZGlzY291bnRfbWlub3IYAiABKAMSEQoJdGF4X21pbm9yGAMgASgDIrYBCg5BcHBsaWVkQmVuZWZpdBIkCgRraW5kGAEgASgOMhYuY29mZmVyLnYxLkJlbmVmaXRLaW5kEhQKDGFtb3VudF9taW5vchgCIAEoAxIXCgpjb2RlX2luZGV4GAMgASgNSACIAQESDQoFbGFiZWwYBCABKAkSEwoLYmVuZWZpdF9rZXkYBSABKAkSHAoUaGVsZF9lbHNld2hlcmVfbWlub3IYBiABKANCDQoLX2NvZGVfaW5kZXgifQoITmVhck1pc3MSDQoFbGFiZWwYASABKAkSEwoLYmVuZWZpdF9rZXkYAiABKAkSFQoNbWlzc2luZ19taW5vchgDIAEoAxIlCgR0aWVyGAQgASgLMhcuY29mZmVyLnYxLkRpc2NvdW50VGllchIPCgdtZXNzYWdlGAUgASgJIpkBCg5SZWZ1c2VkQmVuZWZpdBIoCgZyZWFzb24YASABKA4yGC5jb2ZmZXIudjEuUmVmdXNhbFJlYXNvbhIPCgdtZXNzYWdlGAIgASgJEhcKCmNvZGVfaW5kZXgYAyABKA1IAIgBARINCgVsYWJlbBgEIAEoCRIVCg1taW5pbXVtX21pbm9yGAUgASgDQg0KC19jb2RlX2luZGV4KpQBCgtCZW5lZml0S2luZBIcChhCRU5FRklUX0tJTkRfVU5TUEVDSUZJRUQQABIZChVCRU5FRklUX0tJTkRfRElTQ09VTlQQARIXChNCRU5FRklUX0tJTkRfQ09VUE9OEAISGgoWQkVORUZJVF9LSU5EX0dJRlRfQ0FSRBADEhcKE0JFTkVGSVRfS0lORF9XQUxMRVQQBCqDAwoNUmVmdXNhbFJlYXNvbhIeChpSRUZVU0FMX1JFQVNPTl9VTlNQRUNJRklFRBAAEhoKFlJFRlVTQUxfUkVBU09OX0lOVkFMSUQQARIjCh9SRUZVU0FMX1JFQVNPTl9UT09fTUFOWV9HVUVTU0VTEAISIQodUkVGVVNBTF9SRUFTT05fTE9HSU5fUkVRVUlSRUQQAxIeChpSRUZVU0FMX1JFQVNPTl9VTkFWQUlMQUJMRRAEEiAKHFJFRlVTQUxfUkVBU09OX0JFTE9XX01JTklNVU0QBRIhCh1SRUZVU0FMX1JFQVNPTl9OT1RfQVBQTElDQUJMRRAGEh8KG1JFRlVTQUxfUkVBU09OX09USEVSX0NPVVBPThAHEiAKHFJFRlVTQUxfUkVBU09OX1VOS05PV05fVEVSTVMQCBIfChtSRUZVU0FMX1JFQVNPTl9UVExfVE9PX0xPTkcQCRIlCiFSRUZVU0FMX1JFQVNPTl9UT09fTUFOWV9ESVNDT1VOVFMQCkI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_discount, file_google_protobuf_duration]);
 
 /**
  * HoldCartRequest is a cart, for PriceCart and HoldCart.
@@ -43,8 +45,7 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
 
   /**
    * Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines
-   * applies, and so does the first other one that gives more than an automatic discount. Gift cards pay in the order
-   * listed.
+   * applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.
    *
    * @generated from field: repeated string codes = 4;
    */
@@ -295,7 +296,8 @@ export type AppliedBenefit = Message<"coffer.v1.AppliedBenefit"> & {
   codeIndex?: number | undefined;
 
   /**
-   * A text to show: a shared code, the end of any other code, or the campaign of a discount without a code.
+   * A text to show: a shared code, the end of any other code, or the campaign of a discount without a code. For an
+   * automatic campaign, that is its display name if it has one.
    *
    * @generated from field: string label = 4;
    */
@@ -322,6 +324,54 @@ export type AppliedBenefit = Message<"coffer.v1.AppliedBenefit"> & {
  */
 export const AppliedBenefitSchema: GenMessage<AppliedBenefit> = /*@__PURE__*/
   messageDesc(file_coffer_v1_cart, 4);
+
+/**
+ * NearMiss is an automatic discount that a cart would get with a little more. Its campaign is running, has the funds, and
+ * has no limits.
+ *
+ * @generated from message coffer.v1.NearMiss
+ */
+export type NearMiss = Message<"coffer.v1.NearMiss"> & {
+  /**
+   * As in AppliedBenefit.
+   *
+   * @generated from field: string label = 1;
+   */
+  label: string;
+
+  /**
+   * @generated from field: string benefit_key = 2;
+   */
+  benefitKey: string;
+
+  /**
+   * What the selected goods lack. It is 0 if the cart only lacks a line for shipping, or for the gift.
+   *
+   * @generated from field: int64 missing_minor = 3;
+   */
+  missingMinor: bigint;
+
+  /**
+   * The step that the cart would reach. A discount's own terms are its first tier.
+   *
+   * @generated from field: coffer.v1.DiscountTier tier = 4;
+   */
+  tier?: DiscountTier | undefined;
+
+  /**
+   * An English sentence for the shopper, such as "Add 8.00 USD for free shipping."
+   *
+   * @generated from field: string message = 5;
+   */
+  message: string;
+};
+
+/**
+ * Describes the message coffer.v1.NearMiss.
+ * Use `create(NearMissSchema)` to create a new message.
+ */
+export const NearMissSchema: GenMessage<NearMiss> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_cart, 5);
 
 /**
  * RefusedBenefit is a code, a discount or store credit that a cart has left out. An automatic campaign is listed if
@@ -367,7 +417,7 @@ export type RefusedBenefit = Message<"coffer.v1.RefusedBenefit"> & {
  * Use `create(RefusedBenefitSchema)` to create a new message.
  */
 export const RefusedBenefitSchema: GenMessage<RefusedBenefit> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_cart, 5);
+  messageDesc(file_coffer_v1_cart, 6);
 
 /**
  * @generated from enum coffer.v1.BenefitKind

@@ -10,11 +10,11 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/discount.proto.
  */
 export const file_coffer_v1_discount: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSLhAQoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCEI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw");
+  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSKtAgoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCBImCgV0aWVycxgNIAMoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISEAoIZ2V0X29ubHkYDiADKAkSEAoIcGVyX3VuaXQYDyABKAgiTAoMRGlzY291bnRUaWVyEhUKDW1pbmltdW1fbWlub3IYASABKAMSDwoHcGVyY2VudBgCIAEoARIUCgxhbW91bnRfbWlub3IYAyABKANCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM");
 
 /**
- * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle or free shipping,
- * and free shipping can accompany each of the others.
+ * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
+ * shipping, and free shipping can accompany each of the others.
  *
  * A tag has up to 64 bytes, and its case and Unicode form are ignored.
  *
@@ -91,7 +91,8 @@ export type Discount = Message<"coffer.v1.Discount"> & {
   requires: string[];
 
   /**
-   * If true, the discount applies beside others. A cart gets at most one discount that does not combine.
+   * If true, the discount applies on top of others. Otherwise it takes its lines, and a line gets at most one such
+   * discount. A line also gets at most one bundle or gift.
    *
    * @generated from field: bool combines = 11;
    */
@@ -104,6 +105,31 @@ export type Discount = Message<"coffer.v1.Discount"> & {
    * @generated from field: bool automatic = 12;
    */
   automatic: boolean;
+
+  /**
+   * Further steps, whose minimums and benefits must rise. The highest tier that the selected goods reach applies instead
+   * of percent or amount_minor. A bundle has no tiers.
+   *
+   * @generated from field: repeated coffer.v1.DiscountTier tiers = 13;
+   */
+  tiers: DiscountTier[];
+
+  /**
+   * Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other
+   * selected goods, or once if buy is 0. The shopper must put the gift into the cart.
+   *
+   * The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
+   *
+   * @generated from field: repeated string get_only = 14;
+   */
+  getOnly: string[];
+
+  /**
+   * If true, amount_minor is taken off each selected unit, up to the unit's price.
+   *
+   * @generated from field: bool per_unit = 15;
+   */
+  perUnit: boolean;
 };
 
 /**
@@ -112,4 +138,35 @@ export type Discount = Message<"coffer.v1.Discount"> & {
  */
 export const DiscountSchema: GenMessage<Discount> = /*@__PURE__*/
   messageDesc(file_coffer_v1_discount, 0);
+
+/**
+ * DiscountTier is a step of a discount. It has a percentage if the discount has one, and otherwise an amount.
+ *
+ * @generated from message coffer.v1.DiscountTier
+ */
+export type DiscountTier = Message<"coffer.v1.DiscountTier"> & {
+  /**
+   * The least that the selected goods must cost.
+   *
+   * @generated from field: int64 minimum_minor = 1;
+   */
+  minimumMinor: bigint;
+
+  /**
+   * @generated from field: double percent = 2;
+   */
+  percent: number;
+
+  /**
+   * @generated from field: int64 amount_minor = 3;
+   */
+  amountMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.DiscountTier.
+ * Use `create(DiscountTierSchema)` to create a new message.
+ */
+export const DiscountTierSchema: GenMessage<DiscountTier> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_discount, 1);
 
