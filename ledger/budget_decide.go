@@ -75,6 +75,7 @@ func (b *Budget) checkCurrency(c *Command) *Rejection {
 }
 
 func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
+	c = c.asRecorded(rc.Request)
 	priceIgnored := c.onlyAddsPrice(rc)
 	if fields := diffFields(c.Op, rc.Request, c.Canonical()); fields != nil && !priceIgnored {
 		return BudgetDecision{Rejection: &Rejection{
@@ -98,7 +99,7 @@ func replayBudget(v *BudgetView, c *Command, rc *BudgetReceipt) BudgetDecision {
 	}
 
 	res := Result{Budget: rc.Budget, Definition: &original, Totals: rc.Totals, Grants: rc.Grants, Outcome: rc.outcome(), Replayed: true}
-	res.PriceIgnored = priceIgnored
+	res.PriceIgnored, res.Effects = priceIgnored, rc.Effects
 	if len(rc.Plans) > 0 {
 		res.Wallet = &WalletState{Plans: rc.Plans}
 	}
@@ -128,6 +129,7 @@ func create(v *BudgetView, c *Command) BudgetDecision {
 
 // replayCreate answers the creation of a budget that exists. The budget keeps its first request, and so is its own receipt.
 func replayCreate(b *Budget, c *Command) BudgetDecision {
+	c = c.asRecorded(b.Definition)
 	if fields := diffFields(OpCreate, b.Definition, c.Canonical()); fields != nil {
 		return BudgetDecision{Rejection: &Rejection{
 			Code: IdempotencyConflict, Field: "budget", Value: b.ID.String(), Fields: fields,

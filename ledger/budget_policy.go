@@ -16,8 +16,10 @@ type Policy struct {
 	// Risk selects the cases that freeze the budget.
 	Risk Risk
 	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
-	// late settlement may then exceed its hold too.
+	// late settlement may then exceed its hold too. From store format 10 on, that is the default.
 	SettleIntoDebt bool
+	// Zeros marks those of DebtCap, OverCommit and SettleIntoDebt whose zero value does not mean the default.
+	Zeros StatedZeros
 	// Automatic is set if Discount needs no code.
 	Automatic  bool
 	OverCommit OverCommit
@@ -47,9 +49,10 @@ type Policy struct {
 	// Region is set if the budget is one region's share of a multi-region budget. Each region then has a budget with
 	// the same name and separate funds.
 	Region string
-	// AlertBelow makes a wallet write a THRESHOLD entry when its balance falls below this amount; see [Budget.Alert].
-	// Zero disables the alert.
+	// AlertBelow and each of MoreAlerts make a wallet write a THRESHOLD entry when spending takes it below that amount; see
+	// [Budget.Alerts]. Zero disables an alert.
 	AlertBelow int64
+	MoreAlerts MoreAlerts
 	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret.
 	Discount string
 }
@@ -89,6 +92,7 @@ const (
 	ChangeSettleIntoDebt
 	changeDiscountText
 	changeAutomatic
+	ChangeMoreAlerts
 
 	ChangeOverCommit = changeOverCommitPercent | changeOverCommitAmount
 	ChangeDiscount   = changeDiscountText | changeAutomatic
@@ -114,7 +118,7 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.exhaustion", func(b *Budget) *Exhaustion { return &b.Policy.Exhaustion }, Exhaustion.String),
 	fieldOf("policy.on_unavailable", func(b *Budget) *OnUnavailable { return &b.Policy.OnUnavailable }, OnUnavailable.String),
 	fieldOf("policy.over_commit.percent", func(b *Budget) *int32 { return &b.Policy.OverCommit.Percent }, formatInt32),
-	fieldOf("policy.over_commit.amount_minor", func(b *Budget) *int64 { return &b.Policy.OverCommit.Amount }, itoa),
+	fieldOf("policy.over_commit.amount_minor", func(b *Budget) *int64 { return &b.Policy.OverCommit.Amount }, itoa).withZero(ZeroOverCommit),
 	fieldOf("policy.reversal_sink", func(b *Budget) *BudgetID { return &b.Policy.ReversalSink }, BudgetID.String),
 	fieldOf("policy.max_lifetime_ms", func(b *Budget) *time.Duration { return &b.Policy.MaxLifetime }, milliseconds),
 	fieldOf("limits", func(b *Budget) *[]string { return &b.Limits }, func(names []string) string { return strings.Join(names, ",") }),
@@ -127,12 +131,13 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.retention_ms", func(b *Budget) *time.Duration { return &b.Policy.Retention }, milliseconds),
 	fieldOf("policy.region", func(b *Budget) *string { return &b.Policy.Region }, func(s string) string { return s }),
 	fieldOf("policy.overdraft_minor", func(b *Budget) *int64 { return &b.Policy.Overdraft }, itoa),
-	fieldOf("policy.debt_cap_minor", func(b *Budget) *int64 { return &b.Policy.DebtCap }, itoa),
+	fieldOf("policy.debt_cap_minor", func(b *Budget) *int64 { return &b.Policy.DebtCap }, itoa).withZero(ZeroDebtCap),
 	fieldOf("policy.refund_grace_ms", func(b *Budget) *time.Duration { return &b.Policy.RefundGrace }, milliseconds),
 	fieldOf("policy.alert_below_minor", func(b *Budget) *int64 { return &b.Policy.AlertBelow }, itoa),
-	fieldOf("policy.settle_into_debt", func(b *Budget) *bool { return &b.Policy.SettleIntoDebt }, strconv.FormatBool),
+	fieldOf("policy.settle_into_debt", func(b *Budget) *bool { return &b.Policy.SettleIntoDebt }, strconv.FormatBool).withZero(ZeroSettleIntoDebt),
 	fieldOf("discount", func(b *Budget) *string { return &b.Policy.Discount }, func(s string) string { return s }),
 	fieldOf("discount.automatic", func(b *Budget) *bool { return &b.Policy.Automatic }, strconv.FormatBool),
+	fieldOf("policy.more_alerts_below_minor", func(b *Budget) *MoreAlerts { return &b.Policy.MoreAlerts }, MoreAlerts.String),
 }
 
 // The number of leading elements of budgetFields that version 1 of the canonical form includes, by command.

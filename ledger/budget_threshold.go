@@ -36,8 +36,12 @@ func ThresholdCommand(b BudgetID, threshold string, funded int64) Command {
 	return Command{Op: OpThreshold, Budget: b, ID: fmt.Sprintf(KeyThreshold+"%s:%d:%016x", threshold, funded, Hash64(0, b.Tenant, b.Funder, b.Key))}
 }
 
-// ThresholdOf returns the threshold from the cause of a THRESHOLD entry.
+// ThresholdOf returns the threshold from the cause of a THRESHOLD entry, or "" for the alert on a refusal.
 func ThresholdOf(cause string) string {
+	if cause == causeRefusal {
+		return ""
+	}
+
 	kind, rest, _ := strings.Cut(strings.TrimPrefix(cause, KeyThreshold), ":")
 	value, _, _ := strings.Cut(rest, ":")
 	return kind + ":" + value

@@ -5,6 +5,8 @@ import "time"
 // BudgetView is the state that DecideBudget reads.
 type BudgetView struct {
 	Now time.Time
+	// HasFormat10 is set if the store has format 10 or a later one.
+	HasFormat10 bool
 	// Budget is the target budget, and Sink is the reversal sink that the command's policy names. Each is nil if
 	// absent.
 	Budget, Sink *Budget
@@ -61,8 +63,30 @@ type BudgetReceipt struct {
 	Voids     GrantVoids
 	Refunds   GrantRefunds
 	Returns   CardReturns
+	// Effects is that of the original response (store format 10).
+	Effects *GrantEffects
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string
+}
+
+// GrantEffects is what a command on a grant has done that its amount does not tell.
+type GrantEffects struct {
+	// Forgiven counts the spent and held credits that a void has taken without a debt.
+	Forgiven int64
+	// Carried and Ended divide the unspent credits of the grants that a renewal replaces. Skipped names those that it could
+	// not replace.
+	Carried, Ended int64
+	Skipped        []string
+	// Billed is the debt that an overage grant has repaid, and BilledPrice what that has sold for.
+	Billed, BilledPrice int64
+}
+
+// withEffects adds effects to a decision, unless it is a rejection.
+func (d BudgetDecision) withEffects(e GrantEffects) BudgetDecision {
+	if d.Rejection == nil {
+		d.Result.Effects, d.Receipt.Effects = &e, &e
+	}
+	return d
 }
 
 // BucketEntry is an entry and the bucket it goes to.

@@ -159,6 +159,8 @@ type Command struct {
 	Terms *Terms
 	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
 	Price Price
+	// Renewal is set for a Fund that ends other grants. It is no term of the new credits either.
+	Renewal *Renewal
 	// Kinds (sorted) and Priority are the terms of a grant; see [Grant].
 	Kinds    []string
 	Priority uint16
@@ -227,6 +229,8 @@ type Result struct {
 	Grants     []Grant
 	// Wallet holds a wallet's plans after a budget command. It may be nil if there are none.
 	Wallet *WalletState
+	// Effects is nil except for a renewal, an overage grant that has started, or a void that has forgiven credits.
+	Effects *GrantEffects
 }
 
 // Normalize returns the command with defaults filled in and durations in

@@ -56,7 +56,7 @@ func (c *Command) Approvable() bool {
 		return false
 	}
 	if c.Op == OpCreate {
-		return c.Policy.Debt() > 0
+		return c.Policy.Overdraft > 0
 	}
 	return (c.Op.ApprovedAs().Approvable() || c.By.Proposes || c.RepairsOrder()) && (!c.Op.OnBudget() || CheckCallersKey(c.ID) == nil || c.isManualTransfer())
 }
@@ -95,6 +95,8 @@ func (c *Command) readable(field, canonical string) string {
 	switch {
 	case field == "price":
 		return c.Price.readable()
+	case field == "replaces" && c.Renewal != nil:
+		items = c.Renewal.Replaces
 	case field == "lines" && c.Op == OpReverse:
 		for _, l := range c.Lines {
 			items = append(items, fmt.Sprintf("%s: %d", l.ID, l.Quantity))

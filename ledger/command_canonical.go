@@ -100,6 +100,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.settle_into_debt", def: "false", omitTrailing: true},
 		{name: "discount", omitTrailing: true},
 		{name: "discount.automatic", def: "false", omitTrailing: true},
+		{name: "policy.more_alerts_below_minor", omitTrailing: true},
 	},
 	OpUpdate: {
 		{name: "policy.risk"},
@@ -112,6 +113,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "policy.settle_into_debt", omitTrailing: true},
 		{name: "discount", omitTrailing: true},
 		{name: "discount.automatic", omitTrailing: true},
+		{name: "policy.more_alerts_below_minor", omitTrailing: true},
 	},
 	OpFund: {
 		{name: "expires_in_ms", def: "0"},
@@ -124,6 +126,9 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "paid_by_order", omitTrailing: true},
 		{name: "order_id", omitTrailing: true},
 		{name: "price", omitTrailing: true},
+		{name: "replaces", omitTrailing: true},
+		{name: "carry_up_to_minor", def: "0", omitTrailing: true},
+		{name: "overage", omitTrailing: true},
 	},
 	OpRefundOrder: {
 		{name: "payment_id"},
@@ -146,6 +151,8 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "replaced", omitTrailing: true},
 		{name: "into_debt", omitTrailing: true},
 		{name: "up_to", omitTrailing: true},
+		{name: "forgive", omitTrailing: true},
+		{name: "total_minor", def: "0", omitTrailing: true},
 	},
 }
 
@@ -183,16 +190,18 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpCreate:
 		texts := c.asBudget().Texts()
 		values = []string{
-			c.Kind.String(), itoa(c.Policy.Overdraft), itoa(c.Policy.DebtCap), texts[createFieldsV1], itoa(c.Policy.RefundGrace.Milliseconds()),
+			c.Kind.String(), itoa(c.Policy.Overdraft), c.Policy.debtCapText(), texts[createFieldsV1], itoa(c.Policy.RefundGrace.Milliseconds()),
 		}
 		values = append(values, texts[createFieldsV1+1:walletFieldsFrom]...)
-		values = append(values, itoa(c.Policy.AlertBelow), strconv.FormatBool(c.Policy.SettleIntoDebt))
-		values = append(values, c.Policy.Discount, strconv.FormatBool(c.Policy.Automatic))
+		values = append(values, itoa(c.Policy.AlertBelow), c.Policy.settleIntoDebtText())
+		values = append(values, c.Policy.Discount, strconv.FormatBool(c.Policy.Automatic), c.Policy.MoreAlerts.String())
 	case OpUpdate:
 		values = c.updateValues()[updateFieldsV1:]
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
 		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order, c.Price.canonical())
+		replaces, carryUpTo := c.Renewal.canonical()
+		values = append(values, replaces, carryUpTo, flagValue(c.terms().Overage))
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()
 	case OpCommitOrder:
@@ -201,6 +210,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = []string{flagValue(c.terms().Free), c.Price.canonical(), c.terms().Cleared.String()}
 	case OpVoidGrant:
 		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
+		values = append(values, flagValue(c.terms().Forgive), itoa(c.terms().Total))
 	case OpUndoVoid:
 		values = []string{flagValue(c.terms().UpTo)}
 	case OpDefund:

@@ -299,7 +299,7 @@ func (c *Command) validatePolicy(supplied Changes) *Rejection {
 	if p.Retention != 0 && (p.Retention < MinRetention || p.Retention > MaxRetention) {
 		return Invalid("policy.retention", p.Retention.String(), MinRetention.String()+" to "+MaxRetention.String()+", 0s for the server's default", "is out of range")
 	}
-	return cmp.Or(p.checkTimes(), p.checkDiscount(c.Kind))
+	return cmp.Or(p.checkTimes(), p.checkDiscount(c.Kind), p.MoreAlerts.check())
 }
 
 // validateKind checks the settings that depend on whether the budget is a wallet.
@@ -326,6 +326,7 @@ func (c *Command) validateKind() *Rejection {
 		{"policy.overdraft_minor", p.Overdraft},
 		{"policy.debt_cap_minor", p.DebtCap},
 		{"policy.alert_below_minor", p.AlertBelow},
+		{"policy.more_alerts_below_minor", p.MoreAlerts[0]}, // the largest
 	} {
 		if c.Kind != KindWallet && f.v != 0 {
 			return Invalid(f.name, itoa(f.v), "0", "is for wallets only")

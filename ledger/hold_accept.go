@@ -77,7 +77,7 @@ func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection
 
 	stored, checked := v.Row.Attempt(a.Number), slices.Clone(counts)
 	for i := range checked {
-		if c.PassesLimit(stored, &a.Uses[i]) {
+		if v.PassesLimit(c, &a.Uses[i]) {
 			checked[i] = 0
 		}
 	}
@@ -90,15 +90,16 @@ func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection
 	return r
 }
 
-// PassesLimit reports whether c counts against the limit of u even if that is exhausted. a is the attempt before c.
-// Limits stop new work, so of delivered work they can reject only an amount above its hold.
-func (c *Command) PassesLimit(a *Attempt, u *Use) bool {
+// PassesLimit reports whether c counts against the limit of u even if that is exhausted. Limits stop only new work. Before
+// store format 10, they also reject a settlement above its hold.
+func (v *View) PassesLimit(c *Command, u *Use) bool {
 	if c.Op != OpSettle {
 		return c.Op == OpReclaimCharge
 	}
 
+	a := v.Row.Attempt(c.Attempt)
 	withinHold := c.Amount <= a.Leg.Held+a.Returned()
-	return withinHold || !u.Money
+	return v.HasFormat10 || withinHold || !u.Money
 }
 
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.

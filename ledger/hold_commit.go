@@ -19,6 +19,8 @@ func commit(v *View, c *Command, a *Attempt) Decision {
 		return replayReclaimed(c, a)
 	case a.State == StateExpired, remainderExpired, settlesReleasedHold(v, c, a):
 		return commitLate(v, c, a)
+	case v.followsParts(c, a):
+		return spendLate(v, c, a, c.Amount)
 	case a.State != StateReserved:
 		return illegalState(c, a, "RESERVED")
 	default:
@@ -71,9 +73,8 @@ func commitHeld(v *View, c *Command, a *Attempt) Decision {
 
 // checkOverCommit returns a decision unless a commit or settlement may exceed its hold by the given amount.
 func checkOverCommit(v *View, c *Command, a *Attempt, excess int64) *Decision {
-	// Committing more than the hold ends the hold, so it can happen only once per attempt. This check therefore limits
-	// the total excess of all commits.
-	limit := v.Budget.Policy.OverCommit.Limit(a.Leg.Amount)
+	// Committing more than the hold ends the hold, so this is the attempt's first excess.
+	limit := v.overCommitLimit(c, a)
 	if excess > limit {
 		return &Decision{Rejection: &Rejection{
 			Code: OverCommitRefused, Field: "amount_minor", Value: itoa(a.Leg.Held + excess), Limit: itoa(a.Leg.Held + limit),
@@ -92,7 +93,7 @@ func checkExcess(v *View, c *Command, a *Attempt, excess int64) *Decision {
 	if excess <= v.spendable() {
 		return nil
 	}
-	if !settlesIntoDebt(v, c) {
+	if !v.settlesIntoDebt(c) {
 		return new(insufficientFunds(v, excess))
 	}
 
@@ -103,13 +104,16 @@ func checkExcess(v *View, c *Command, a *Attempt, excess int64) *Decision {
 	return d
 }
 
-func settlesIntoDebt(v *View, c *Command) bool {
-	return c.Op == OpSettle && v.Budget.Policy.SettleIntoDebt
-}
-
 // settlesReleasedHold reports whether c charges for work that succeeded after its caller had given up on it.
 func settlesReleasedHold(v *View, c *Command, a *Attempt) bool {
 	return c.Op == OpSettle && a.Returned() > 0 && v.Budget.Policy.LateCommit == LateReclaim
+}
+
+// followsParts reports whether c settles work whose partial settlements have used up its hold.
+//
+// A stream holds 200, and settles a part of 250. It is not over yet, so its last 30 must be billed too.
+func (v *View) followsParts(c *Command, a *Attempt) bool {
+	return v.HasFormat10 && v.settlesIntoDebt(c) && a.State.spent() && a.Returned() == 0 && a.lacksFinalPrice()
 }
 
 // exact reports whether the amount of a Commit is literal even if it is zero.
@@ -147,8 +151,11 @@ func checkLateAmount(v *View, c *Command, a *Attempt, amount int64) *Rejection {
 	if limit == 0 && c.Op == OpSettle {
 		limit, message = a.Returned(), "exceeds the amount that was released"
 	}
-	if limit > 0 && (settlesIntoDebt(v, c) || v.excusesExpiry(a)) {
-		limit = addCapped(limit, v.Budget.Policy.OverCommit.Limit(a.Leg.Amount))
+	if limit > 0 && (v.settlesIntoDebt(c) || v.excusesExpiry(a)) {
+		limit = addCapped(limit, v.overCommitLimit(c, a))
+	}
+	if v.followsParts(c, a) { // the bound is for all parts together
+		limit, message = max(0, v.overCommitLimit(c, a)-(a.Leg.Committed-a.Leg.Amount)), "exceeds the reserved amount"
 	}
 
 	if amount <= limit {

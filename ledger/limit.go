@@ -46,9 +46,11 @@ type Limit struct {
 	MoreExceptions bool
 	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order.
 	AlertPercents []int
-	// AlertOnSpend makes only a command that spends cause those events, and no hold.
-	AlertOnSpend bool
-	Per          Period
+	// AlertOnHold lets a hold cause those events, and not only a command that spends (store format 10). AlertOnSpend is set
+	// if the opposite was stated. Before the raise, a limit without it alerts on holds.
+	AlertOnHold, AlertOnSpend bool
+
+	Per Period
 	// PerCount, if above 1, makes a period that many times Per. It requires an Anchor.
 	PerCount int
 	// Zone is the IANA time zone of the period boundaries.
@@ -141,7 +143,7 @@ func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
 		start, _ := l.Window(now)
 		active = append(active, LimitView{Limit: l, Use: Use{
 			Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold,
-			AlertOnSpend: l.AlertOnSpend && len(l.AlertPercents) > 0,
+			AlertOnSpend: !l.AlertOnHold && len(l.AlertPercents) > 0,
 		}})
 	}
 	return active

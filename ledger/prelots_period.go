@@ -9,7 +9,7 @@ const (
 	// keptPeriods is the number of plan periods that a wallet remembers for refunds.
 	keptPeriods = 64
 	// MaxPlanPeriods is the number that it remembers while it has a hold. It covers a daily plan for MaxLifetimeLimit.
-	MaxPlanPeriods = 400 + MaxPlans
+	MaxPlanPeriods = 400 + maxPlansBeforeFormat10
 )
 
 // PlanPeriod records what happened to the credits of one period of a plan, so that credits which a hold or refund

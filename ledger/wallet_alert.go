@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -8,14 +10,97 @@ import (
 // CauseLowBalance starts the cause of a wallet's alert, which no command writes and which so has no receipt.
 const CauseLowBalance = KeyThreshold + "balance:"
 
-// Alerted records which low-balance alerts a wallet has given since its last grant.
-type Alerted struct{ Holds, Spending bool }
+// causeRefusal is the cause of the alert on a refused hold or charge (store format 10).
+const causeRefusal = CauseLowBalance + "refusal"
 
-// AlertCheck is what has happened to a wallet since its balance was last compared with its alert.
+// MoreAlerts holds a wallet's further thresholds, the highest first, and then zeros (store format 10).
+type MoreAlerts [3]int64
+
+// NewMoreAlerts returns the given thresholds, each once.
+func NewMoreAlerts(thresholds []int64) (more MoreAlerts, _ *Rejection) {
+	const field = "more_alerts_below_minor"
+
+	distinct := slices.Compact(slices.Sorted(slices.Values(thresholds)))
+	switch {
+	case len(distinct) > len(more):
+		return more, Invalid(field, strconv.Itoa(len(distinct)), "up to "+strconv.Itoa(len(more)), "exceeds the maximum count")
+	case len(distinct) > 0 && distinct[0] <= 0:
+		return more, checkAmount(field, distinct[0])
+	}
+
+	slices.Reverse(distinct)
+	copy(more[:], distinct)
+	return more, nil
+}
+
+func (m MoreAlerts) check() *Rejection {
+	sorted, r := NewMoreAlerts(m.List())
+	if r == nil && sorted != m {
+		return Invalid("more_alerts_below_minor", m.String(), "each once, the highest first", "is repeated or out of order")
+	}
+	return r
+}
+
+// List returns the thresholds without the zeros.
+func (m MoreAlerts) List() (thresholds []int64) {
+	for _, threshold := range m {
+		if threshold != 0 {
+			thresholds = append(thresholds, threshold)
+		}
+	}
+	return thresholds
+}
+
+func (m MoreAlerts) String() string {
+	var texts []string
+	for _, threshold := range m.List() {
+		texts = append(texts, itoa(threshold))
+	}
+	return strings.Join(texts, ",")
+}
+
+// thresholds returns all thresholds of a wallet, the highest first.
+func (p *Policy) thresholds() []int64 {
+	all := p.MoreAlerts.List()
+	if p.AlertBelow != 0 && !slices.Contains(all, p.AlertBelow) {
+		all = append(all, p.AlertBelow)
+	}
+
+	slices.SortFunc(all, func(a, b int64) int { return cmp.Compare(b, a) })
+	return all
+}
+
+// Alerted records which alerts a wallet has given since its last grant.
+type Alerted struct {
+	// Spending is for Policy.AlertBelow. Holds keeps release 0.9.0 from alerting on a hold.
+	Holds, Spending bool
+	// More has an element for each of Policy.MoreAlerts. It and Refusal require store format 10.
+	More    [len(MoreAlerts{})]bool
+	Refusal bool
+}
+
+// has reports whether a threshold of the policy has alerted.
+func (a *Alerted) has(p *Policy, threshold int64) bool {
+	i := slices.Index(p.MoreAlerts[:], threshold)
+	return threshold == p.AlertBelow && a.Spending || i >= 0 && a.More[i]
+}
+
+func (a *Alerted) add(p *Policy, threshold int64) {
+	if threshold == p.AlertBelow {
+		a.Holds, a.Spending = true, true
+	}
+	if i := slices.Index(p.MoreAlerts[:], threshold); i >= 0 {
+		a.More[i] = true
+	}
+}
+
+// AlertCheck is what has happened to a wallet since its balance was last compared with its thresholds.
 type AlertCheck struct {
 	Before Balances
-	// Granted is set if credits have arrived, and Changed if the threshold is new.
-	Granted, Changed bool
+	// Former is the policy that an update has replaced, or nil.
+	Former *Policy
+	// Granted is set if credits have arrived, and Refused if a hold or a charge has found too few.
+	Granted, Refused bool
 }
 
 // Observe notes an entry of the wallet.
@@ -28,47 +113,81 @@ func (c *AlertCheck) Observe(e *Entry) {
 // unspent returns the balance that the wallet would have if its holds were released.
 func (b Balances) unspent() int64 { return b.Available + b.Reserved }
 
-// Alert returns the entry to append to a wallet after a decision, or nil, and records it in the wallet's state. An
-// automatic top-up buys credits on each alert, so holds and spending each cause at most one between two grants.
-func (b *Budget) Alert(wallet *Bucket, c AlertCheck) *Entry {
-	limit := b.Policy.AlertBelow
-	if limit == 0 || b.State == BudgetClosed {
+func (b Balances) spent() int64 { return b.Committed - b.Reversed }
+
+// spentBelow reports whether spending has taken the wallet below a threshold.
+//
+// A call holds 900 of 1,000 credits, which expire meanwhile. It costs 1, and the other 899 are written off. That is no
+// reason to charge the customer's card for a top-up.
+func (c *AlertCheck) spentBelow(after Balances, threshold int64) bool {
+	before, spent := c.Before.unspent(), after.spent()-c.Before.spent()
+	return before >= threshold && before-spent < threshold && after.unspent() < threshold
+}
+
+// Alerts returns the entries to append to a wallet after a decision, and records them in the wallet's state. An automatic
+// top-up buys credits on an alert, so each threshold, and a refusal, causes at most one between two grants.
+func (b *Budget) Alerts(wallet *Bucket, c AlertCheck) (entries []Entry) {
+	p, former := &b.Policy, cmp.Or(c.Former, &b.Policy)
+	thresholds := p.thresholds()
+	if len(thresholds) == 0 || b.State == BudgetClosed {
 		return nil
 	}
 
-	var stored Alerted
+	alert := func(cause string) {
+		seq := wallet.Seq + uint64(len(entries)) + 1
+		entries = append(entries, Entry{Seq: seq, Type: EntryThreshold, After: wallet.Balances, Cause: cause})
+	}
+
+	var stored, earlier, next Alerted
 	if wallet.Wallet != nil {
 		stored = wallet.Wallet.Alerted
 	}
-	alerted := stored
-	if c.Granted || c.Changed {
-		alerted = Alerted{}
+	if !c.Granted && len(former.thresholds()) > 0 {
+		earlier = stored
 	}
 
-	fell := func(from, to int64) bool { return to < limit && (from >= limit || c.Changed) }
-	bySpending := !alerted.Spending && fell(c.Before.unspent(), wallet.unspent())
-	byHolds := !alerted.Holds && fell(c.Before.Available, wallet.Available) && wallet.unspent() >= limit
-	alerted.Spending = alerted.Spending || bySpending
-	alerted.Holds = alerted.Holds || bySpending || byHolds
+	for _, threshold := range thresholds {
+		isNew := c.Former != nil && !slices.Contains(former.thresholds(), threshold)
 
-	if alerted != stored {
+		switch {
+		case earlier.has(former, threshold):
+			next.add(p, threshold)
+		case c.spentBelow(wallet.Balances, threshold), isNew && wallet.unspent() < threshold:
+			next.add(p, threshold)
+			alert(CauseLowBalance + itoa(threshold))
+		}
+	}
+
+	next.Refusal = earlier.Refusal || c.Refused
+	if c.Refused && !earlier.Refusal {
+		alert(causeRefusal)
+	}
+
+	if next != stored {
 		wallet.Wallet = wallet.Wallet.clone()
-		wallet.Wallet.Alerted = alerted
+		wallet.Wallet.Alerted = next
 	}
-	if !bySpending && !byHolds {
-		return nil
-	}
-	return &Entry{Seq: wallet.Seq + 1, Type: EntryThreshold, After: wallet.Balances, Cause: CauseLowBalance + itoa(limit)}
+	return entries
 }
 
-// ReachedBy returns "holds" for a low-balance alert that releasing the wallet's holds would end, "spending" for another
-// one, and "" for any other entry.
+// RefusesWork reports whether d is the first rejection of a hold or a charge c for a lack of credits, and not its replay.
+func (d *Decision) RefusesWork(c *Command) bool {
+	isNewWork := c.Op == OpHold || c.Op == OpCharge
+	return isNewWork && d.Rejection != nil && d.Rejection.Code == InsufficientBudget && d.Attempt != nil
+}
+
+// ReachedBy returns what has caused a wallet's alert: "spending", a "refusal" or, before release 0.10.0, "holds". It
+// returns "" for any other entry.
 func (e *Entry) ReachedBy() string {
 	text, isAlert := strings.CutPrefix(e.Cause, CauseLowBalance)
 	limit, err := strconv.ParseInt(text, 10, 64)
 
 	switch {
-	case e.Type != EntryThreshold || !isAlert || err != nil:
+	case e.Type != EntryThreshold:
+		return ""
+	case e.Cause == causeRefusal:
+		return "refusal"
+	case !isAlert || err != nil:
 		return ""
 	case e.After.unspent() >= limit:
 		return "holds"

@@ -184,7 +184,7 @@ func addReceiptWithoutEntry(v *View, c *Command, next *Attempt) Result {
 // checkDebtCap rejects an amount that would exceed the wallet's allowed debt. The first rejection opens a case so
 // that an operator sees the unpaid work. A retry succeeds once the wallet is funded.
 func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
-	left := v.available() + max(v.Budget.Policy.Debt(), v.formerDebt)
+	left := v.available() + max(v.debtCap(), v.formerDebt)
 	if amount == 0 || amount <= left {
 		return nil
 	}
@@ -192,7 +192,7 @@ func checkDebtCap(v *View, a *Attempt, amount int64) *Decision {
 	d := reject(&Rejection{
 		Code: DebtCapReached, Field: "amount_minor", Value: itoa(amount), Limit: itoa(max(0, left)),
 		State: a.State.String(), Attempt: a.Number, Requested: amount, Available: left,
-		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.payer().ID.Budget, v.Budget.Policy.Debt()),
+		Message: fmt.Sprintf("would exceed the debt limit of wallet %s, %d minor units", v.payer().ID.Budget, v.debtCap()),
 	})
 
 	if !a.CaseOpened {

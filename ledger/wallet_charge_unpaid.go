@@ -48,8 +48,8 @@ func (a *Attempt) Owed() (sum int64) {
 	return sum
 }
 
-// lacksFinalPrice reports whether the hold was released or has expired, and neither a final settlement nor a reclaim of
-// the hold has followed.
+// lacksFinalPrice reports whether the hold was released, has expired or was used up by partial settlements, and neither a
+// final settlement nor a reclaim of the hold has followed.
 func (a *Attempt) lacksFinalPrice() (ended bool) {
 	for i := range a.Receipts {
 		rc := &a.Receipts[i]
@@ -61,6 +61,8 @@ func (a *Attempt) lacksFinalPrice() (ended bool) {
 			ended = true
 		case rc.Op == OpReclaimCharge, rc.Op == OpSettle && !rc.Partial():
 			return false
+		case rc.Op == OpSettle && rc.Outcome.Held == 0:
+			ended = true
 		}
 	}
 	return ended
@@ -73,7 +75,7 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 		return d
 	}
 
-	holdEnded := a.Returned() > 0
+	holdEnded := a.Returned() > 0 || v.followsParts(c, a)
 	awaitsSettlement := holdEnded || a.State == StateReserved
 	if !awaitsSettlement {
 		return d

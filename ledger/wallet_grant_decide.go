@@ -24,7 +24,7 @@ func (c *Command) checkTerms() *Rejection {
 	if r := checkGrantKinds(c.Kinds); r != nil {
 		return r
 	}
-	return cmp.Or(c.checkGrantTimes(), c.checkStoreCredit(), c.checkPrice())
+	return cmp.Or(c.checkGrantTimes(), c.checkStoreCredit(), c.checkPrice(), c.checkRenewal(), c.checkOverage())
 }
 
 // checkGrantKinds requires sorted kinds without commas, because a receipt stores them as one comma-separated value.
@@ -60,8 +60,15 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 	if r := cmp.Or(checkFuture("expire_time", expires, v.Now), checkPaid(v, c), v.Buckets[0].admitPrice(c.Price)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
-	if c.terms().Starts.After(v.Now) {
+
+	startsLater := c.terms().Starts.After(v.Now)
+	switch {
+	case startsLater && c.Renewal != nil:
+		return BudgetDecision{Rejection: Invalid("start_time", formatTime(c.Terms.Starts), "up to "+formatTime(v.Now), "is in the future, which replaces excludes")}
+	case startsLater:
 		return scheduleGrant(v, c, expires)
+	case c.terms().Overage:
+		return billOverageNow(v, c)
 	}
 
 	g := Grant{Key: c.ID, Priority: c.Priority, Expires: expires, Kinds: c.Kinds, Free: c.terms().Free, Amount: c.Amount}

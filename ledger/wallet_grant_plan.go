@@ -8,7 +8,10 @@ import (
 )
 
 // MaxPlans is the maximum number of recurring and scheduled grants in a wallet.
-const MaxPlans = 16
+const MaxPlans = 32
+
+// maxPlansBeforeFormat10 is the most that release 0.9.0 reads.
+const maxPlansBeforeFormat10 = 16
 
 // Plan is a recurring grant, or a single grant that starts in the future.
 type Plan struct {
@@ -39,6 +42,8 @@ type Plan struct {
 	Price Price
 	// Sold is set if the wallet's books have had the price of a single grant since it was recorded (store format 8).
 	Sold bool
+	// Overage is the Terms.Overage of a single grant.
+	Overage bool
 }
 
 // Recurring reports whether the plan repeats.
@@ -46,7 +51,7 @@ func (p *Plan) Recurring() bool { return p.Cycle.Per != PerLifetime }
 
 // SameTerms reports whether two plans are equal apart from Key, Next, NextEnd and Current.
 func (p *Plan) SameTerms(o *Plan) bool {
-	return p.Free == o.Free && p.Price == o.Price &&
+	return p.Free == o.Free && p.Price == o.Price && p.Overage == o.Overage &&
 		p.Name == o.Name && p.Cycle.Per == o.Cycle.Per && p.Cycle.Zone == o.Cycle.Zone && p.Cycle.Anchor.Equal(o.Cycle.Anchor) &&
 		p.Amount == o.Amount && p.Rollover == o.Rollover && p.Priority == o.Priority && slices.Equal(p.Kinds, o.Kinds) && p.Ends.Equal(o.Ends)
 }
@@ -92,6 +97,10 @@ func updateGrant(v *BudgetView, c *Command) BudgetDecision {
 
 // reschedule changes the expiry of a grant that has not started.
 func (p *Plan) reschedule(c *Command) *Rejection {
+	if p.Overage {
+		return grantStateRejection(p.Name, "bills overage, and has no expiry", "")
+	}
+
 	expires := c.Terms.Ends
 	if !expires.IsZero() && !expires.After(p.Next) {
 		return Invalid("expire_time", formatTime(expires), "after "+formatTime(p.Next), "is not after the start")
@@ -102,10 +111,15 @@ func (p *Plan) reschedule(c *Command) *Rejection {
 }
 
 // addPlan adds a plan. b must own its state.
-func (b *Bucket) addPlan(p Plan) *Rejection {
-	if len(b.Wallet.Plans) == MaxPlans {
+func (b *Bucket) addPlan(v *BudgetView, p Plan) *Rejection {
+	limit := maxPlansBeforeFormat10
+	if v.HasFormat10 {
+		limit = MaxPlans
+	}
+
+	if len(b.Wallet.Plans) >= limit {
 		return &Rejection{
-			Code: GrantLimit, Field: "wallet", Value: b.ID.Budget.String(), Limit: fmt.Sprintf("%d at once", MaxPlans),
+			Code: GrantLimit, Field: "wallet", Value: b.ID.Budget.String(), Limit: fmt.Sprintf("%d at once", limit),
 			Message: "has the maximum number of plans and scheduled grants", Instead: "end a plan or void a scheduled grant first (coffer wallet get)",
 		}
 	}
@@ -118,25 +132,25 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 	b := editWallet(v)
 	p := Plan{
 		Name: c.ID, Key: c.ID, Amount: c.Amount, Priority: c.Priority, Kinds: c.Kinds, Free: c.Terms.Free, Price: c.Price,
-		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID},
+		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID}, Overage: c.Terms.Overage,
 	}
 	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, v.Budget.Policy.Floor())
-	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {
+	if r := cmp.Or(overflow, b.addPlan(v, p)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 
-	if p.Price.Stated() {
+	if p.Price.Stated() && !p.Overage { // the price of an overage is not known before its start
 		return sellAhead(v, c, p)
 	}
 	return savePlans(v, c, b, p.Current.Seq)
 }
 
 // planNamed returns a recurring plan, which it adds if necessary. b must own its state.
-func (b *Bucket) planNamed(name string, now time.Time) (*Plan, *Rejection) {
+func (b *Bucket) planNamed(v *BudgetView, name string) (*Plan, *Rejection) {
 	i := findPlan(b.Wallet.Plans, name, true)
 	if i < 0 {
 		i = len(b.Wallet.Plans)
-		if r := b.addPlan(Plan{Name: name, Cycle: Cycle{Anchor: now}}); r != nil {
+		if r := b.addPlan(v, Plan{Name: name, Cycle: Cycle{Anchor: v.Now}}); r != nil {
 			return nil, r
 		}
 	}

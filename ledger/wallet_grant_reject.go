@@ -2,6 +2,10 @@ package ledger
 
 func alreadyVoid(name string) *Rejection { return grantStateRejection(name, "is already void", "") }
 
+func notStarted(name string) *Rejection {
+	return grantStateRejection(name, "has not started", "void it as a whole, and grant the rest again")
+}
+
 func notVoidableWhole(name string) *Rejection {
 	return grantStateRejection(name, "cannot be voided as a whole", takePartAdvice)
 }
@@ -18,7 +22,7 @@ func tooOldToVoid(name string) *Rejection {
 
 func exceedsGrant(c *Command, available int64) *Rejection {
 	advice := "take less, let spent credits become a debt (coffer wallet void --into-debt), or void the whole grant"
-	if c.Terms.IntoDebt {
+	if c.Terms.IntoDebt || c.Terms.Forgive {
 		advice = "take less, or what is left (coffer wallet void --up-to)"
 	}
 

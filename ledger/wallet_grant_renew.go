@@ -53,11 +53,20 @@ func (b *Bucket) RenewalTime(i int) Due {
 func (b *Bucket) duePlan(now time.Time) int {
 	earliest, plans := -1, b.Plans()
 	for i := range plans {
-		if next := plans[i].Next; !next.After(now) && (earliest < 0 || next.Before(plans[earliest].Next)) {
+		if p := &plans[i]; !p.Next.After(now) && (earliest < 0 || p.precedes(&plans[earliest])) {
 			earliest = i
 		}
 	}
 	return earliest
+}
+
+// precedes reports whether a plan renews before another. At one moment an overage grant goes first, or March's 10,000
+// credits would repay the 5,000 that February has overdrawn, and nothing would be billed.
+func (p *Plan) precedes(other *Plan) bool {
+	if p.Next.Equal(other.Next) {
+		return p.Overage && !other.Overage
+	}
+	return p.Next.Before(other.Next)
 }
 
 // RenewalDue reports whether one of the wallet's plans is due for renewal.

@@ -30,8 +30,14 @@ type Terms struct {
 	KeepSpent bool
 	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
 	IntoDebt bool
-	// UpTo makes the amount of a void with IntoDebt, or of an undo, a maximum.
+	// Forgive makes a void reach what IntoDebt does, without a debt (store format 10).
+	Forgive bool
+	// UpTo makes the amount of a void with IntoDebt or Forgive, or of an undo, a maximum.
 	UpTo bool
+	// Total, if not 0, is how much of its grant a void leaves gone in all, and replaces the amount (store format 10).
+	Total int64
+	// Overage makes the amount of a grant a maximum, of which it grants what the wallet owes (store format 10).
+	Overage bool
 	// Free marks the credits of a grant or plan as not paid for.
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
@@ -60,6 +66,21 @@ func (c *Command) terms() Terms {
 		return Terms{}
 	}
 	return *c.Terms
+}
+
+// Format10Feature names what the command uses of store format 10, or returns "".
+func (c *Command) Format10Feature() string {
+	switch t := c.terms(); {
+	case c.Renewal != nil:
+		return "a grant that replaces others"
+	case t.Overage:
+		return "an overage grant"
+	case t.Forgive || t.Total != 0:
+		return "a void that forgives or states a total"
+	case c.Policy.MoreAlerts != MoreAlerts{}:
+		return "a second alert"
+	}
+	return ""
 }
 
 // onGrants reports whether o acts on one of a wallet's grants or plans.
@@ -157,14 +178,20 @@ func (c *Command) checkVoidedAmount() *Rejection {
 	switch t := c.terms(); {
 	case c.Amount < 0:
 		return checkAmount("amount_minor", c.Amount)
-	case t.IntoDebt && c.Amount == 0:
+	case t.Total < 0:
+		return checkAmount("total_minor", t.Total)
+	case t.Total != 0 && (c.Amount != 0 || t.KeepSpent || t.UpTo):
+		return Invalid("total_minor", itoa(t.Total), "without amount_minor, keep_spent and up_to", "says by itself how much to take")
+	case t.Forgive && (t.KeepSpent || t.IntoDebt):
+		return Invalid("forgive", "true", "one of forgive, keep_spent and into_debt", "cannot be combined with keep_spent or into_debt")
+	case t.IntoDebt && c.Amount == 0 && t.Total == 0:
 		return Invalid("into_debt", "true", "with amount_minor", "needs an amount")
 	case t.IntoDebt && t.KeepSpent:
 		return Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")
 	case t.UpTo && c.Amount == 0:
 		return Invalid("up_to", "true", "with amount_minor", "needs an amount")
-	case t.UpTo && c.Op == OpVoidGrant && !t.IntoDebt:
-		return Invalid("up_to", "true", "with into_debt", "needs into_debt")
+	case t.UpTo && c.Op == OpVoidGrant && !t.IntoDebt && !t.Forgive:
+		return Invalid("up_to", "true", "with into_debt or forgive", "needs into_debt or forgive")
 	}
 	return nil
 }
@@ -226,8 +253,11 @@ func (r *BudgetReceipt) GrantExpiry() time.Time {
 	return grantExpiry(Terms{Starts: r.requestTime("start_time"), Ends: r.requestTime("expire_time")}, time.Duration(lifetime)*time.Millisecond, r.At)
 }
 
-// Scheduled reports whether the receipt's command wrote a SCHEDULE entry and moved no money.
+// Scheduled reports whether the receipt's command wrote a SCHEDULE entry, and has left any credits to an ISSUE.
 func (r *BudgetReceipt) Scheduled() bool {
 	movesCredits := r.Op == OpVoidGrant || r.Op == OpUndoVoid
-	return r.Op.onGrants() && !movesCredits || r.Op == OpFund && r.requestTime("start_time").After(r.At)
+	if r.Op != OpFund {
+		return r.Op.onGrants() && !movesCredits
+	}
+	return r.requestTime("start_time").After(r.At) || requestField(OpFund, r.Request, "overage") != ""
 }

@@ -41,20 +41,6 @@ func (k OrderKey) field() string {
 	return "order_id"
 }
 
-// Debt returns the maximum debt that a wallet may incur for delivered work: the larger of DebtCap and Overdraft.
-func (p *Policy) Debt() int64 { return max(p.Overdraft, p.DebtCap) }
-
-// settlementDebt returns the maximum debt that a wallet may incur for a settlement above its hold.
-func (p *Policy) settlementDebt() int64 {
-	if p.SettleIntoDebt {
-		return p.Debt()
-	}
-	return p.Overdraft
-}
-
-// Floor returns the lowest allowed available balance, which is 0 except for wallets.
-func (p *Policy) Floor() int64 { return -p.Debt() }
-
 // Delivered reports whether the charged work is known to be done, because its charge says so, or a reclaim or settlement was
 // accepted. A delivered charge cannot be refunded for failure. The result is derived from the receipts rather than stored.
 func (a *Attempt) Delivered() bool {

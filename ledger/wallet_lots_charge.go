@@ -22,6 +22,7 @@ func (v *View) withOwner() *View {
 	merged, budget := *v, *v.Budget
 	budget.Policy.Overdraft, budget.Policy.DebtCap = owner.budget.Policy.Overdraft, owner.budget.Policy.DebtCap
 	budget.Policy.SettleIntoDebt = owner.budget.Policy.SettleIntoDebt
+	budget.Policy.copyZeros(&owner.budget.Policy, ZeroDebtCap|ZeroSettleIntoDebt)
 	merged.Budget, merged.owner = &budget, &owner.Bucket
 
 	// In store format 4, a merged wallet could go into debt under its own limits, which may exceed its successor's.
@@ -86,6 +87,7 @@ func (v *View) payWithLots(c *Command, d *Decision, rc *Receipt) (r *Rejection) 
 	a, en := d.Attempt, d.Entry
 	w, change := v.beginWallet(), en.Delta.Available
 	w.correlation = en.Correlation
+	w.mayExceedDebt = c.billsFinishedWork() && v.hasNoDebtCap()
 	a.Charge = a.Charge.Clone()
 
 	switch {

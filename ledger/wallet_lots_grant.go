@@ -31,13 +31,26 @@ func (w *walletTx) decision(v *BudgetView, c *Command) BudgetDecision {
 func addCredits(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	w, arrival := v.beginWallet(c), arrivalOf(g)
 	arrival.Plain, arrival.Notice = !c.hasGrantTerms(), c.terms().Notice
-	w.sell(w.lots.Add(w.home.name, arrival), arrival.Amount, c.Price, flowOf(c.ID, c.terms().Order))
+	w.openBooks(w.home, c.Price.Currency) // before any entry, because the books open with the balances until now
+
+	var staying []*lots.Lot
+	var effects GrantEffects
+	if c.Renewal != nil {
+		staying, effects = w.endReplaced(c.Renewal)
+	}
+
+	l := w.lots.Add(w.home.name, arrival)
+	w.sell(l, arrival.Amount, c.Price, flowOf(c.ID, c.terms().Order))
 	w.book(EntryFund, c.ID)
 	w.markStoreCredit(v, c)
+	w.carryInto(l, staying, c.ID)
 
 	d := w.decision(v, c)
-	if !arrival.Plain && w.home.Lots.Full() {
+	switch {
+	case !arrival.Plain && w.home.Lots.Full():
 		return walletFull("wallet", v.Budget)
+	case c.Renewal != nil:
+		return d.withEffects(effects)
 	}
 	return d
 }
@@ -114,7 +127,7 @@ func extendAllLots(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	fixed := func(l *lots.Lot) bool { return l.Plain || l.Void || l.OfPlan || l.Grant == "" }
 	all := w.lots.All(w.home.name)
-	hasVoid := slices.ContainsFunc(all, func(l *lots.Lot) bool { return l.Void })
+	hasVoid := slices.ContainsFunc(all, func(l *lots.Lot) bool { return l.Void && !l.Pardon })
 	extended := slices.DeleteFunc(all, fixed)
 
 	// An extension takes nothing away. Only a date before the end of every lot is meant to shorten the card, and a void

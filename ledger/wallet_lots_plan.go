@@ -11,7 +11,7 @@ import (
 func setPlan(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	w.home.state()
-	p, r := w.home.planNamed(c.Terms.Name, v.Now)
+	p, r := w.home.planNamed(v, c.Terms.Name)
 	if r != nil {
 		return BudgetDecision{Rejection: r}
 	}
@@ -69,6 +69,8 @@ func (w *walletTx) renew() {
 		p := &state.Plans[i]
 
 		switch {
+		case p.Overage:
+			w.billOverage(p)
 		case !p.Recurring():
 			arrival := w.arrivalOf(p, p.Name, p.Ends)
 			arrival.Notice, arrival.Listing = p.Notice, lots.Listing{Wallet: w.home.name, Entry: p.Current.Seq}

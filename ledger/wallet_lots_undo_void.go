@@ -27,11 +27,13 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 	w := v.beginWallet(c)
 	target := w.findGrant(v, c.Terms.Name)
 
-	give := w.undoWhole
-	if c.Amount != 0 {
-		give = w.undoAmount
+	var value int64
+	var r *Rejection
+	if c.Amount == 0 || target.isCancelledTotal(c) {
+		value, r = w.undoWhole(v, &target, c)
+	} else {
+		value, r = w.undoAmount(&target, c)
 	}
-	value, r := give(&target, c)
 	if r != nil {
 		return BudgetDecision{Rejection: r}
 	}
@@ -55,8 +57,18 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 	return d
 }
 
+// isCancelledTotal reports whether an undo is for the total with which a void has cancelled the grant before its start.
+func (g *namedGrant) isCancelledTotal(c *Command) bool {
+	if g.cancelled() == nil || g.receipt.Voids.Reduced == 0 {
+		return false
+	}
+
+	total := g.receipt.Voids.Reduced
+	return c.Amount == total || c.Amount > total && c.Terms.UpTo
+}
+
 // undoWhole returns by how much the undo can raise what customers spend.
-func (w *walletTx) undoWhole(g *namedGrant, c *Command) (value int64, r *Rejection) {
+func (w *walletTx) undoWhole(v *BudgetView, g *namedGrant, c *Command) (value int64, r *Rejection) {
 	if !g.isVoid() {
 		return 0, w.notVoid(g)
 	}
@@ -69,7 +81,8 @@ func (w *walletTx) undoWhole(g *namedGrant, c *Command) (value int64, r *Rejecti
 
 	switch {
 	case recorded.Scheduled != nil:
-		return recorded.Scheduled.Amount, w.scheduleAgain(g, *recorded.Scheduled)
+		g.receipt.Voids.Reduced = 0
+		return recorded.Scheduled.Amount, w.scheduleAgain(v, g, *recorded.Scheduled)
 	case recorded.Pooled > 0:
 		return w.lots.UndoPart([]*lots.Lot{w.poolOf(g)}, recorded.Pooled), nil
 	}
@@ -103,7 +116,7 @@ func (w *walletTx) notVoid(g *namedGrant) *Rejection {
 	return grantStateRejection(g.name, "is not void", "to undo a partial void, give its amount (coffer wallet undo-void --amount)")
 }
 
-func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
+func (w *walletTx) scheduleAgain(v *BudgetView, g *namedGrant, p Plan) *Rejection {
 	switch {
 	case w.home.budget.State == BudgetClosed:
 		return refuseWallet(w.home.budget, " is CLOSED", grantAgainAdvice)
@@ -123,11 +136,15 @@ func (w *walletTx) scheduleAgain(g *namedGrant, p Plan) *Rejection {
 
 	g.seq = p.Current.Seq
 	w.home.state()
-	return w.home.addPlan(p)
+	return w.home.addPlan(v, p)
 }
 
 // undoAmount gives back an amount of what partial voids have taken of a grant.
 func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Rejection) {
+	if g.cancelled() != nil && g.receipt.Voids.Reduced > 0 {
+		return 0, grantStateRejection(g.name, "was voided before its start, and returns only as a whole", "undo the void without an amount")
+	}
+
 	named := g.withoutNamesakes(w.lots.Named(g.wallet.name, g.name))
 	reduced, limit := w.homeFirst(named), c.Amount
 	if len(reduced) == 0 && g.receipt == nil {

@@ -18,19 +18,26 @@ func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 		w.lots.CorrectImport()
 	}
 
+	if c.Terms.Forgive {
+		w.lots.Forgive()
+	}
+
+	onlyUnspent := c.Amount != 0 && !c.Terms.IntoDebt && !c.Terms.Forgive
 	take := w.voidWhole
 	switch {
-	case c.Terms.IntoDebt:
-		take = w.voidPart
-	case c.Amount != 0:
+	case onlyUnspent:
 		take = w.voidUnspent
+	case c.Amount != 0:
+		take = w.voidPart
+	case c.Terms.Total != 0:
+		take = w.voidToTotal
 	}
 	if r := take(&target, c); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 
 	w.book(EntryVoid, c.ID)
-	if c.Amount == 0 || c.Terms.IntoDebt {
+	if !onlyUnspent {
 		w.markOrigin(&target)
 	}
 	w.markStoreCredit(v, c)
@@ -42,7 +49,12 @@ func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 	if moved == 0 {
 		w.appendFunds(w.home, Entry{Type: EntryVoid, RefersTo: target.seq, Cause: c.ID}, 0, false)
 	}
-	return w.voidDecision(v, c, &target, moved, expired)
+
+	d := w.voidDecision(v, c, &target, moved, expired)
+	if forgiven := w.lots.Forgiven(); forgiven > 0 {
+		return d.withEffects(GrantEffects{Forgiven: forgiven})
+	}
+	return d
 }
 
 // voidDecision completes a void or its undo, whose own entries add up to moved. expired is the part of that which changes
@@ -192,6 +204,8 @@ func (g *namedGrant) isVoid() bool {
 func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 	scheduled, kind := findPlan(w.home.Plans(), g.name, false), g.kind(lots.Whole)
 	switch {
+	case g.isVoid() && c.Terms.Forgive && w.keptSpent(g):
+		return w.voidPart(g, c.takingUpTo(MaxSum))
 	case g.isVoid():
 		return alreadyVoid(g.name)
 	case scheduled >= 0:

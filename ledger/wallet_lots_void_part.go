@@ -10,7 +10,10 @@ import (
 func (w *walletTx) voidUnspent(g *namedGrant, c *Command) *Rejection {
 	owner := w.lots.Owner(w.home.name)
 	from := g.withoutNamesakes(w.lots.ListedAs(g.wallet.name, g.name))
-	if len(from) == 0 { // they may have rolled over
+
+	// A period's own credits may have rolled over. A renewal also lists what it has carried over, which is not its own.
+	hasOwnLots := g.root != nil && !g.root.OfPlan
+	if len(from) == 0 || hasOwnLots {
 		from = slices.DeleteFunc(g.family, func(l *lots.Lot) bool { return l.Listing.Wallet != owner || l.Ended })
 	}
 
@@ -47,25 +50,92 @@ func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
 	case nothingLeft:
 		return alreadyVoid(g.name)
 	case findPlan(w.home.Plans(), g.name, false) >= 0:
-		return grantStateRejection(g.name, "has not started", "void it as a whole, and grant the rest again")
-	case g.root == nil:
-		stakes, r := w.pooledStakes(g)
-		if r != nil {
-			return r
-		}
-		return w.takePart(g, c, stakes, stakes[0].Lot.Plain)
+		return notStarted(g.name)
 	}
 
-	var stakes []lots.Stake
+	stakes, r := w.stakesOf(g)
+	if r != nil {
+		return r
+	}
+	return w.takePart(g, c, stakes, g.root == nil && stakes[0].Lot.Plain)
+}
+
+// stakesOf returns all that a void can take of a grant.
+func (w *walletTx) stakesOf(g *namedGrant) (stakes []lots.Stake, _ *Rejection) {
+	if g.root == nil {
+		return w.pooledStakes(g)
+	}
+
 	for _, l := range w.homeFirst(g.family) {
 		stakes = append(stakes, l.Stake())
 	}
-	return w.takePart(g, c, stakes, false)
+	return stakes, nil
+}
+
+// voidToTotal takes what it needs for a total of the grant to be gone.
+//
+// A payment provider says that 7.00 of 10.00 have been refunded so far, and says it twice. If an earlier void has taken
+// 200 of the 1,000 credits, the first command takes 500, and the second nothing.
+func (w *walletTx) voidToTotal(g *namedGrant, c *Command) *Rejection {
+	total, scheduled := c.Terms.Total, findPlan(w.home.Plans(), g.name, false)
+	stated, granted := g.amounts()
+
+	switch {
+	case stated > 0 && total > stated:
+		return Invalid("total_minor", itoa(total), "1 to "+itoa(stated), "exceeds the amount of grant "+Excerpt(g.name))
+	case g.isVoid() && !w.keptSpent(g):
+		return nil
+	case scheduled >= 0 && total < stated:
+		return notStarted(g.name)
+	case scheduled >= 0:
+		r := w.voidWhole(g, c)
+		g.recordReduction(total, false) // so that the undo of that amount finds it
+		return r
+	}
+
+	stakes, r := w.stakesOf(g)
+	if r != nil {
+		return r
+	}
+
+	gone := granted
+	for _, s := range stakes {
+		gone -= s.Sum()
+	}
+
+	// What the refunds of a redemption have taken now stays gone, up to the total, if those refunds are undone.
+	if g.receipt != nil {
+		g.receipt.Refunds.Taken = min(g.receipt.Refunds.Taken, max(0, gone-total))
+	}
+	return w.voidPart(g, c.takingUpTo(max(0, total-gone)))
+}
+
+// amounts returns the amount that a grant was requested with, and the one that it has granted. They differ for an overage,
+// and are 0 for an unknown grant.
+func (g *namedGrant) amounts() (stated, granted int64) {
+	if g.receipt != nil {
+		stated, _ = g.receipt.Amount()
+	}
+	if g.root == nil {
+		return stated, stated
+	}
+	return max(stated, g.root.Amount), g.root.Amount
+}
+
+// takingUpTo returns a copy of a void that takes as much of an amount as is left.
+func (c *Command) takingUpTo(amount int64) *Command {
+	part, terms := *c, *c.Terms
+	part.Amount, part.Terms, terms.UpTo = amount, &terms, true
+	return &part
 }
 
 // keptSpent reports whether the whole void of a grant has left what was spent of it. A void of a grant of 10.00 that has
 // paid 3.00 takes 7.00 then, and a later one may take the 3.00.
 func (w *walletTx) keptSpent(g *namedGrant) bool {
+	if g.cancelled() != nil {
+		return false
+	}
+
 	main := g.root
 	if main == nil { // the grant precedes the wallet's lots
 		funded := g.wallet.fundedGrant(g.receipt, g.name)
@@ -102,6 +172,14 @@ func (g *namedGrant) recordReduction(amount int64, ofPool bool) {
 	if g.undoable || amount < 0 {
 		g.receipt.Voids.Reduced = max(0, g.receipt.Voids.Reduced+amount)
 	}
+}
+
+// cancelled returns a grant that was voided before its start, or nil.
+func (g *namedGrant) cancelled() *Plan {
+	if g.receipt == nil {
+		return nil
+	}
+	return g.receipt.Voids.Scheduled
 }
 
 // poolOf returns the pool that has the plain credits of a grant without a lot of its own, or nil for any other grant.

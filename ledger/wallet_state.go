@@ -83,7 +83,7 @@ func savePlans(v *BudgetView, c *Command, b *Bucket, grantSeq uint64) BudgetDeci
 }
 
 // walletChanges are the fields that only a wallet can update.
-const walletChanges = ChangeOverdraft | ChangeDebtCap | ChangeRefundGrace | ChangeAlertBelow | ChangeSettleIntoDebt
+const walletChanges = ChangeOverdraft | ChangeDebtCap | ChangeRefundGrace | ChangeAlertBelow | ChangeSettleIntoDebt | ChangeMoreAlerts
 
 // updateWallet completes an UPDATE that changes wallet fields, given the budget with the new values. A lower overdraft
 // or debt cap applies to new charges; existing debt stays.

@@ -12,8 +12,11 @@ import (
 func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	switch c.Op {
 	case OpCreate:
-		return c.Policy.Debt()
+		return c.Policy.Overdraft
 	case OpFund:
+		if e := d.Result.Effects; c.Renewal != nil {
+			return addCapped(c.Amount, e.Carried+e.Ended)
+		}
 		return c.Amount
 	case OpUpdate:
 		return policyValue(v, &v.Budget.Policy, &d.Budget.Policy)
@@ -33,6 +36,24 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	return 0
 }
 
+// MovedAmount returns the amount of an accepted budget command, for the approval rules of its own operation.
+func MovedAmount(c *Command, d *BudgetDecision) int64 {
+	o := &d.Result.Outcome
+	if c.Op != OpVoidGrant {
+		return max(c.Amount, o.Amount)
+	}
+
+	// A void that forgives 1,000 spent credits changes no balance, and gives up their price all the same.
+	taken := o.Amount
+	if e := d.Result.Effects; e != nil {
+		taken += e.Forgiven
+	}
+	if c.Terms.Total != 0 { // like the amount that it stands for
+		taken += o.Expired
+	}
+	return max(c.Amount, taken)
+}
+
 // addCapped adds two amounts that are not negative.
 func addCapped(a, b int64) int64 { return min(a, math.MaxInt64-b) + b }
 
@@ -47,13 +68,13 @@ func (b *Bucket) restorable() int64 {
 	return b.Lots.Expired
 }
 
-// policyValue covers more debt, and settings that let funds be spent for longer.
+// policyValue covers a higher overdraft, and settings that let funds be spent for longer.
 func policyValue(v *BudgetView, old, next *Policy) int64 {
-	value := max(0, next.Overdraft-old.Overdraft, next.Debt()-old.Debt(), next.settlementDebt()-old.settlementDebt())
+	value := max(0, next.Overdraft-old.Overdraft)
 	total := totalOf(v.Buckets)
 	switch {
 	case !old.Ends.IsZero() && (next.Ends.IsZero() || next.Ends.After(old.Ends)):
-		return addCapped(value, total.Funded+old.Debt())
+		return addCapped(value, total.Funded+old.Overdraft)
 	case next.RefundGrace > old.RefundGrace && v.Buckets[0].Grants != nil:
 		graced := addCapped(value, total.Funded-max(0, v.Buckets[0].unrestricted()))
 		graced = addCapped(graced, v.Buckets[0].restorable())

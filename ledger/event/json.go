@@ -72,7 +72,8 @@ type Data struct {
 	// Threshold is the alert threshold reached, derived from Cause. "spent:80" means 80% of the funds are spent, and
 	// "dry:2h0m0s" that the budget will be exhausted within two hours at the current rate.
 	Threshold string `json:"threshold,omitempty"`
-	// ReachedBy says whether "holds" or "spending" have taken a wallet below its Threshold.
+	// ReachedBy is "spending" if a wallet is below its Threshold, or "refusal", without a Threshold, if it has refused a
+	// hold or a charge. Events from before release 0.10.0 may have "holds".
 	ReachedBy string `json:"reached_by,omitempty"`
 	// Scope says what has reached the Threshold of a shared budget: the "share" of Region, or "all_regions" together.
 	Scope  string `json:"scope,omitempty"`

@@ -330,6 +330,9 @@ func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision
 		before := target.reservation.Value.Attempt(d.Attempt.Number)
 		target.bucket.Value.CountHeld(before, d.Attempt)
 	}
+	if d.RefusesWork(c) && b.hasFormat10() {
+		b.books.AlertRefusal(target.bucket)
+	}
 
 	b.rows.Apply(c, d, target.reservation)
 	b.usage.Add(d.Attempt, d.Counts)

@@ -48,12 +48,13 @@ func (b *batch) touchAttempts(res *ledger.Reservation) {
 
 func (b *batch) touchGrant(c *ledger.Command) {
 	budget, wallet := b.books.WalletWithRows(c.Budget)
-	if wallet == nil || c.NamedGrant() == "" {
+	if wallet == nil || c.NamedGrant() == "" && c.Renewal == nil {
 		return
 	}
 
-	ledger.DecideBudget(&ledger.BudgetView{
-		Now: b.now, Budget: budget, Buckets: []*ledger.Bucket{wallet}, Wallets: b.books.WalletsFor(budget),
-		Grant: b.rows.Receipt(c.Budget.Tenant, c.NamedGrant()).Value,
-	}, c)
+	v := ledger.BudgetView{Now: b.now, Budget: budget, Buckets: []*ledger.Bucket{wallet}, Wallets: b.books.WalletsFor(budget)}
+	if name := c.NamedGrant(); name != "" {
+		v.Grant = b.rows.Receipt(c.Budget.Tenant, name).Value
+	}
+	ledger.DecideBudget(&v, c)
 }

@@ -167,7 +167,7 @@ func (v *visit) limit() (*page, error) {
 		return nil, err
 	}
 	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit()), Alerts: percentsText(res.GetLimit().GetAlertPercents())}
-	if d.Alerts != "" && res.GetLimit().GetAlertOnSpend() {
+	if alertsOnHolds := d.Limit.AlertOnSpend != nil && !d.Limit.GetAlertOnSpend(); d.Alerts != "" && !alertsOnHolds {
 		d.Alerts += ", but not by a hold"
 	}
 

@@ -72,3 +72,23 @@ func gateAmendment(st *store.Store, c *ledger.Command) {
 		c.Terms.Amends, c.Terms.Cleared = false, 0
 	}
 }
+
+// isStorable reports whether a request states a 0 or false that differs from the default, and the store can record that.
+// Before the raise it need not, because the zero value is still the default.
+func isStorable(ctx context.Context, st *store.Store, statesZero bool) (bool, error) {
+	if !statesZero {
+		return false, nil
+	}
+	return st.Cluster.AtLeast(ctx, schema.Format10)
+}
+
+// gatePolicy removes from a command on a wallet what its store cannot record yet.
+func gatePolicy(ctx context.Context, st *store.Store, c *ledger.Command) error {
+	unmarked := c.WithoutMarks()
+
+	storable, err := isStorable(ctx, st, unmarked != c)
+	if !storable {
+		*c = *unmarked
+	}
+	return err
+}

@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -44,7 +45,23 @@ func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*c
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GrantResponse{Wallet: w, Replayed: res.Replayed, Warning: priceWarning(res.PriceIgnored)}, nil
+
+	e := effectsOf(&res)
+	return &cofferv1.GrantResponse{
+		Wallet: w, Replayed: res.Replayed, Warning: cmp.Or(priceWarning(res.PriceIgnored), skipWarning(e.Skipped)),
+		CarriedMinor: e.Carried, OverageMinor: e.Billed, OveragePriceMinor: e.BilledPrice,
+	}, nil
+}
+
+func effectsOf(res *ledger.Result) *ledger.GrantEffects {
+	return cmp.Or(res.Effects, &ledger.GrantEffects{})
+}
+
+func skipWarning(skipped []string) string {
+	if len(skipped) == 0 {
+		return ""
+	}
+	return "replaces skips " + strings.Join(skipped, ", ") + ": the wallet has no such valid grant with an expiry of its own"
 }
 
 func priceWarning(ignored bool) string {
@@ -63,7 +80,10 @@ func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.VoidGrantResponse{Wallet: w, Replayed: res.Replayed, RemovedMinor: res.Outcome.Amount, ExpiredMinor: res.Outcome.Expired}, nil
+	return &cofferv1.VoidGrantResponse{
+		Wallet: w, Replayed: res.Replayed,
+		RemovedMinor: res.Outcome.Amount, ExpiredMinor: res.Outcome.Expired, ForgivenMinor: effectsOf(&res).Forgiven,
+	}, nil
 }
 
 func (s *creditService) UndoVoid(ctx context.Context, m *cofferv1.UndoVoidRequest) (*cofferv1.UndoVoidResponse, error) {

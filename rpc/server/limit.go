@@ -25,6 +25,12 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 	if r != nil {
 		return nil, r
 	}
+
+	var err error
+	if l.AlertOnHold, err = isStorable(ctx, s.store, l.AlertOnHold); err != nil {
+		return nil, err
+	}
+
 	l, replayed, err := s.limits.Create(ctx, l, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err
@@ -55,6 +61,12 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 		}
 		c.Ends = &t
 	}
+
+	var err error
+	if c.AlertOnHold, err = isStorable(ctx, s.store, convert.IsFalse(m.AlertOnSpend)); err != nil {
+		return nil, err
+	}
+
 	l, err := s.limits.Update(ctx, tenantOf(ctx), m.GetLimit(), c, callerFrom(ctx).Caller)
 	if err != nil {
 		return nil, err

@@ -114,7 +114,7 @@ func (t *Tx) startPrice(w *account, l *Lot, rate Price) {
 
 // faceValue returns what one credit of a lot without a price is worth.
 func (w *account) faceValue(l *Lot) int64 {
-	if w.InMoney && !l.Free {
+	if w.InMoney && !l.Free && !l.Pardon {
 		return 1
 	}
 	return 0

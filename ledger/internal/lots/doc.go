@@ -23,6 +23,8 @@
 //  12. sold-ahead: A priced grant that starts later is sold when it is recorded ([Tx.SellAhead]).
 //  13. ended: Breakage is booked when it is written off, together with the time at which its credits ended (lapse).
 //  14. forfeit: [Tx.Defund] takes the price of credits back, or books it as breakage.
+//  15. forgive: After [Tx.Forgive], a lot without a price pays for what a void takes of spent and held credits.
+//  16. renew: [Tx.Replace] ends a grant for its renewal. The credits that carry over keep their price and their root.
 //
 // Whether a command may run, and how much debt it may cause, is for the caller to decide.
 //

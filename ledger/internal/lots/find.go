@@ -23,6 +23,11 @@ func (t *Tx) link(l *Lot) {
 	if l.Root.Wallet != l.ID.Wallet {
 		t.links = append(t.links, Link{l.Root.Wallet, l.Grant, l.ID})
 	}
+
+	// The next renewal must find the credits that have carried over into this one, even once they are spent.
+	if l.Listing.Name != l.Grant && !l.OfPlan {
+		t.links = append(t.links, Link{l.ID.Wallet, l.Listing.Name, l.ID})
+	}
 }
 
 // Find returns a lot, or nil if it does not exist.

@@ -11,7 +11,7 @@ func (t *Tx) Add(wallet string, arrival Lot) *Lot {
 	arrival.Amount = 0
 
 	var l *Lot
-	if arrival.Plain && w.plainLots() >= MaxPlain {
+	if arrival.Plain && amount > 0 && w.plainLots() >= MaxPlain {
 		l = t.Pool(wallet)
 	} else {
 		arrival.Created = t.now
@@ -101,11 +101,20 @@ func (t *Tx) Expire(wallet string) (empty []*Lot) {
 		t.readQueue(w)
 	}
 
-	for _, l := range w.sorted(func(l *Lot) bool { return l.overdue(t.now) }) {
-		if l.Unspent == 0 && l.Listed() {
-			empty = append(empty, l)
+	overdue := w.sorted(func(l *Lot) bool { return l.overdue(t.now) })
+	for _, l := range overdue {
+		if l.Unspent > 0 || !l.Listed() {
+			continue
 		}
 
+		// A renewal and the credits that it has carried over are one grant, with one end.
+		hasCredits := func(other *Lot) bool { return other.Unspent > 0 && l.sharesEnd(other) }
+		if !slices.ContainsFunc(overdue, hasCredits) && !slices.ContainsFunc(empty, l.sharesEnd) {
+			empty = append(empty, l)
+		}
+	}
+
+	for _, l := range overdue {
 		t.lapse(l, l.Unspent)
 		t.end(w, l)
 	}
@@ -125,6 +134,11 @@ func (t *Tx) GiveNotices(wallet string) (announced []*Lot) {
 
 // siblingNoticed reports whether another lot of the same grant has told a wallet of the same expiry.
 func (t *Tx) siblingNoticed(wallet string, l *Lot) bool {
+	toldByRenewal := func(other *Lot) bool { return other.Noticed && l.sharesEnd(other) }
+	if slices.ContainsFunc(t.account(wallet).lots, toldByRenewal) {
+		return true
+	}
+
 	alone := l.ID == l.Root && l.Moved == 0
 	if alone {
 		return false

@@ -58,7 +58,7 @@ type Lot struct {
 	// Forfeited is the part of Removed for which no money went back, and ForfeitsVoided what partial voids have
 	// taken out of that part since (store format 8).
 	Forfeited, ForfeitsVoided int64
-	// Voided lists the debts that stand in for allocated units that a void has taken back.
+	// Voided lists the debts and pardons that stand in for allocated units that a void has taken back.
 	Voided []Allocation
 	// Voids is nil until a void that can be undone reaches the lot.
 	Voids *Voids
@@ -75,6 +75,8 @@ type Lot struct {
 	Noticed bool
 	// Pooled is set if the lot's amounts are not those of one whole grant, so that a void must be told how much to take.
 	Pooled bool
+	// Pardon is set if the lot pays for what a void has forgiven (store format 10). It is no grant, and has no value.
+	Pardon bool
 
 	// OfPlan is set if a plan granted the lot, and Current while the period that it began lasts.
 	OfPlan, Current bool

@@ -47,6 +47,8 @@ type unwinding struct {
 	debtsOnly bool
 	// paidForGoods is set if the units are money that has paid for an order.
 	paidForGoods bool
+	// undoesVoid is set if the list is a lot's Voided. Its pardons stay, because they have nothing to give back.
+	undoesVoid bool
 
 	parts   []Part
 	expired int64
@@ -70,6 +72,9 @@ func (u *unwinding) unwind(list *[]Allocation, path []Allocation, since uint64, 
 		step := (*list)[i]
 		if step.Order < since || len(path) == maxPath {
 			break
+		}
+		if u.undoesVoid && len(path) == 0 && u.isPardon(step) {
+			continue
 		}
 
 		wanted := min(step.Amount, amount-done)

@@ -53,7 +53,7 @@ func (t *Tx) BeginPeriod(wallet string, arrival Lot, previous *Lot) *Lot {
 	return t.Add(wallet, arrival)
 }
 
-// Carry is rule 7 for a rollover: the lots that stay take the terms of the new period, and keep their origin.
+// Carry is rule 7 for a rollover or a renewal: the lots that stay take the terms of the new period, and keep their origin.
 func (t *Tx) Carry(staying []*Lot, current *Lot) {
 	for _, l := range staying {
 		t.record(Use, l, -l.Unspent)

@@ -51,7 +51,7 @@ func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
 		}
 	}
 
-	giveBack(t.undoSpent)
+	giveBack(func(l *Lot, c Claim, amount int64) Claim { return t.undoSpent(l, c, amount, kind) })
 	if kind == Partial {
 		given += undoForfeits(from, amount-given)
 	}
@@ -62,15 +62,27 @@ func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
 	return given
 }
 
-// undoSpent lets a lot pay again for up to amount of the charges that its voids have turned into debts.
-func (t *Tx) undoSpent(l *Lot, c Claim, amount int64) Claim {
+// undoSpent lets a lot pay again for up to amount of the charges that its voids have turned into debts, or forgiven.
+//
+// Debts go first. A pack has paid 900, of which a dispute has made 200 a debt and a refund has forgiven 400. If the seller
+// wins the dispute, the customer must not owe those 200 any more.
+func (t *Tx) undoSpent(l *Lot, c Claim, amount int64, kind VoidKind) (given Claim) {
 	if l.Collected {
 		return Claim{}
 	}
 
+	amount = min(amount, c.Amount-c.Expired)
+
+	// A whole void comes last, and its undo must leave the debts of earlier partial voids.
+	if last := len(l.Voided) - 1; kind == Whole && last >= 0 && t.isPardon(l.Voided[last]) {
+		given.Amount = t.revokePardons(l, amount)
+	}
+
 	w := t.owner(l.ID.Wallet)
-	u := unwinding{Tx: t, wallet: w, order: w.tick()}
-	return Claim{Amount: u.release(&l.Voided, min(amount, c.Amount-c.Expired))}
+	u := unwinding{Tx: t, wallet: w, order: w.tick(), undoesVoid: true}
+	given.Amount += u.release(&l.Voided, amount-given.Amount)
+	given.Amount += t.revokePardons(l, amount-given.Amount)
+	return given
 }
 
 func (t *Tx) undoExpired(l *Lot, c Claim, amount int64) Claim {

@@ -66,6 +66,9 @@ func (l *Lot) Stake() Stake {
 	return Stake{Lot: l, Unspent: l.Unspent, Expired: l.Expired, Forfeited: l.forfeits(), Spent: max(0, l.Allocated-Sum(l.Voided))}
 }
 
+// Sum returns all credits of the stake.
+func (s Stake) Sum() int64 { return s.Unspent + s.Expired + s.Forfeited + s.Spent }
+
 // Share returns the stake of one grant in a pooled lot. It counts as spent last.
 func (l *Lot) Share(amount int64) Stake {
 	amount = max(0, amount)
@@ -145,7 +148,12 @@ func (t *Tx) take(s Stake, kind VoidKind) {
 
 	t.writeOff(l, -s.Expired)
 	t.remove(l, s.Unspent+s.Expired)
-	if s.Spent > 0 {
+
+	switch {
+	case s.Spent == 0:
+	case t.forgives:
+		l.Voided = append(l.Voided, t.pardon(l, s.Spent))
+	default:
 		l.Voided = append(l.Voided, t.borrow(t.owner(l.ID.Wallet), s.Spent))
 	}
 

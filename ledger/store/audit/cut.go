@@ -36,7 +36,9 @@ type cut struct {
 type rules struct {
 	currency      string
 	maxOverCommit ledger.OverCommit
-	hasLots       bool
+	// settledAnyAmount exempts charges from maxOverCommit.
+	settledAnyAmount bool
+	hasLots          bool
 	// The terms of the awaitedGrant.
 	grantPriority uint16
 	grantFree     bool
@@ -126,7 +128,7 @@ func (a *audit) takeCut(k *bucketAudit) *cut {
 
 	b := k.budget
 	c := a.cuts.put(k.hash, cut{head: k.Seq, archived: k.begin.Seq, until: schema.UnixMilli(b.until), trimmed: k.trimMarker, page: a.pages})
-	c.rules = a.rules.number(rules{currency: b.Currency, maxOverCommit: b.maxOverCommit, hasLots: k.Lots != nil})
+	c.rules = a.rules.number(rules{currency: b.Currency, maxOverCommit: b.maxOverCommit, settledAnyAmount: b.settledAnyAmount, hasLots: k.Lots != nil})
 	c.lotsUnknown = !b.until.IsZero() || k.begin.Seq > 0 // some allocations are in the archive
 	if k.Lots != nil {
 		c.converted, c.clock = k.Wallet.Conversion.Seq, uint32(k.Lots.Clock)

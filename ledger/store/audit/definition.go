@@ -2,7 +2,6 @@ package audit
 
 import (
 	"context"
-	"math/bits"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -51,7 +50,6 @@ func (a *audit) checkDefinitions(ctx context.Context, budgets []*budgetAudit) er
 // ledger later, by checkBudget.
 func (a *audit) checkDefinition(ctx context.Context, b *budgetAudit, latest []views.Changed) error {
 	a.count(1, checkDefinition)
-	b.maxOverCommit = b.FirstOverCommit()
 	changes, err := a.changesOf(ctx, b, latest)
 	if schema.IsCorrupt(err) {
 		a.report(checkDefinition, "the change history of budget %s of tenant %s cannot be read: %v: %v", b.ID, b.ID.Tenant, err, schema.Unwrapped(err))
@@ -64,16 +62,14 @@ func (a *audit) checkDefinition(ctx context.Context, b *budgetAudit, latest []vi
 		a.report(checkDefinition, "budget %s of tenant %s has version %d but %d recorded changes", b.ID, b.ID.Tenant, b.Version, len(changes))
 	}
 	texts := b.FirstTexts() // the budget's updatable fields as strings, starting with their values at creation
-	b.settledIntoDebt = settlesIntoDebt(texts)
+	b.notePolicy(&ledger.Policy{OverCommit: b.FirstOverCommit(), Zeros: b.FirstZeros()})
 	for _, c := range slices.Backward(changes) {
 		requested, ok := c.RequestedTexts(texts)
 		texts = c.Texts()
 		if !ok || !slices.Equal(requested, texts) {
 			a.report(checkDefinition, "the %s of budget %s of tenant %s with key %s resulted in %q, which does not match its request", c.Op, b.ID, b.ID.Tenant, c.Key, texts)
 		}
-		over := c.Policy.OverCommit
-		b.maxOverCommit = ledger.OverCommit{Percent: max(b.maxOverCommit.Percent, over.Percent), Amount: max(b.maxOverCommit.Amount, over.Amount)}
-		b.settledIntoDebt = b.settledIntoDebt || c.Policy.SettleIntoDebt
+		b.notePolicy(&c.Policy)
 		b.changeKeys = append(b.changeKeys, c.Key)
 	}
 	if err := b.CheckDefinition(texts); err != nil {
@@ -82,10 +78,13 @@ func (a *audit) checkDefinition(ctx context.Context, b *budgetAudit, latest []vi
 	return nil
 }
 
-// settlesIntoDebt returns Policy.SettleIntoDebt from fields in the form of [ledger.Budget.Texts].
-func settlesIntoDebt(texts []string) bool {
-	i := bits.TrailingZeros32(uint32(ledger.ChangeSettleIntoDebt))
-	return i < len(texts) && texts[i] == "true"
+// notePolicy widens what the budget's commits and settlements may have taken to what one of its policies allows.
+func (b *budgetAudit) notePolicy(p *ledger.Policy) {
+	b.maxOverCommit.Percent = max(b.maxOverCommit.Percent, p.OverCommit.Percent)
+	b.maxOverCommit.Amount = max(b.maxOverCommit.Amount, p.OverCommit.Amount)
+
+	b.settledIntoDebt = b.settledIntoDebt || p.SettlesIntoDebt()
+	b.settledAnyAmount = b.settledAnyAmount || !p.BoundsSettlements()
 }
 
 // changesOf completes the receipts of a budget's changes, newest first. Each change has an entry in the first bucket, so

@@ -29,6 +29,7 @@ type trace struct {
 	failed                            int64 // the amount refunded because the charged work failed
 	delivered                         bool  // the charged work was done
 	collected                         bool  // the current receipt is of a settlement that was rejected at first
+	settledInPart                     bool  // the last settlement was partial
 }
 
 // replayReceipts replays an attempt's receipts. It appends the expected entries to steps, which must be empty, and
@@ -151,7 +152,7 @@ func (t *trace) transition(a *ledger.Attempt, rc *ledger.Receipt) (kind ledger.E
 		violation = t.commitBenefit(rc)
 	case ledger.EntrySettle:
 		violation = t.commit(rc)
-		t.delivered = true
+		t.delivered, t.settledInPart = true, rc.Partial()
 	case ledger.EntryRefund:
 		violation = t.refundCharge(rc)
 	case ledger.EntryAdjust:
@@ -291,7 +292,8 @@ func (t *trace) commitLate(rc *ledger.Receipt) (violation string) {
 	amount := rc.Outcome.Amount
 	allowed := t.mayCommitAgain() && t.lapsed > 0 // a resent commit may exceed it, and is checked against over_commit
 	if rc.Op == ledger.OpSettle {
-		allowed = t.lapsed+t.released > 0 || t.collected
+		allowed = t.lapsed+t.released > 0 || t.collected || t.settledInPart && t.held == 0
+		t.settledInPart = rc.Partial()
 	}
 	if !allowed || (amount <= 0 && !settlesAtZero(rc)) {
 		violation = fmt.Sprintf("commits %d late, with %d expired, in state %s", amount, t.lapsed, t.state)

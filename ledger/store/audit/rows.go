@@ -220,7 +220,8 @@ func (a *audit) checkAttempt(res *ledger.Reservation, at *ledger.Attempt, k *buc
 	}
 	a.visitCharge(res, at, k)
 	l, rules := &at.Leg, a.rules.of(k.cut)
-	if limit := rules.maxOverCommit.Limit(l.Amount); l.Committed-l.Amount-sumIncreases(at) > limit {
+	isBounded := !res.Key.IsCharge() || !rules.settledAnyAmount
+	if limit := rules.maxOverCommit.Limit(l.Amount); isBounded && l.Committed-l.Amount-sumIncreases(at) > limit {
 		a.report(checkLimits, "reservation %s of tenant %s, attempt %d committed %d of %d; over_commit allows %d more",
 			res.Key, res.Key.Tenant, at.Number, l.Committed, l.Amount, limit)
 	}

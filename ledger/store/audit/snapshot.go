@@ -34,8 +34,8 @@ type budgetAudit struct {
 	changes       []change
 	changeKeys    []string
 	maxOverCommit ledger.OverCommit
-	// settledIntoDebt is set if the policy ever had SettleIntoDebt.
-	settledIntoDebt bool
+	// These are set if the policy ever let a settlement exceed the overdraft, and its hold by any amount.
+	settledIntoDebt, settledAnyAmount bool
 	// commandEntries sums the fingerprints of budget command entries.
 	commandEntries fingerprint
 	// damaged is set if entries are known to be missing or altered, which disables the budget-wide checks.

@@ -22,6 +22,8 @@ type Change struct {
 	// AlertPercents replaces all alerts.
 	AlertPercents *[]int
 	AlertOnSpend  *bool
+	// AlertOnHold applies together with AlertOnSpend.
+	AlertOnHold bool
 }
 
 func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
@@ -41,7 +43,7 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 		l.AlertPercents = *c.AlertPercents
 	}
 	if c.AlertOnSpend != nil {
-		l.AlertOnSpend = *c.AlertOnSpend
+		l.AlertOnSpend, l.AlertOnHold = *c.AlertOnSpend, c.AlertOnHold
 	}
 	return l.ChangeExceptions(c.Exceptions)
 }

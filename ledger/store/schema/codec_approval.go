@@ -196,6 +196,11 @@ const (
 	approvalDiscount                // Policy.Discount and Policy.Automatic (format 9)
 	approvalAmends                  // Terms.Amends and Terms.Cleared (format 10)
 	approvalCards                   // the gift cards of a return (format 10)
+	approvalBilling                 // Policy.Zeros and Policy.MoreAlerts (format 10)
+	approvalRenewal                 // Command.Renewal (format 10)
+	approvalOverage                 // Terms.Overage (format 10)
+	approvalForgive                 // Terms.Forgive (format 10)
+	approvalTotal                   // Terms.Total (format 10)
 )
 
 // EncodeApproval encodes an approval request.
@@ -285,6 +290,7 @@ func EncodeApproval(r *approval.Request) []byte {
 	if cart != nil && cart.Refund != nil {
 		e.namedCards(approvalCards, &cart.Refund.Cards)
 	}
+	e.proposedBilling(&r.Command)
 	return e
 }
 
@@ -359,6 +365,7 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
 		d.namedCards(approvalCards, &cart.Refund.Cards)
 	}
+	d.proposedBilling(&r.Command)
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

@@ -25,7 +25,9 @@ const (
 	bucketAlerted
 	bucketPlanPrices
 	bucketBooks
-	bucketPlansSold // format 8
+	bucketPlansSold   // format 8
+	bucketOverages    // format 10
+	bucketMoreAlerted // format 10
 )
 
 // Tags of both a budget and a budget receipt.
@@ -34,6 +36,7 @@ const (
 	budgetSettleIntoDebt
 	budgetByOrder  // Epoch.ByOrder (format 6)
 	budgetDiscount // format 9
+	budgetBilling  // format 10
 )
 
 // budgetBecameCard is the tag of Budget.BecameCard (format 6).
@@ -45,6 +48,21 @@ func (e *enc) alert(t tag, p *ledger.Policy) {
 
 func (d *dec) alert(t tag, p *ledger.Policy) {
 	d.tagged(t, func() { p.AlertBelow = d.svarint() })
+}
+
+// billing writes a wallet's stated zeros and further alerts.
+func (e *enc) billing(t tag, p *ledger.Policy) {
+	e.tagged(t, p.Zeros != 0 || p.MoreAlerts != ledger.MoreAlerts{}, func() {
+		e.uvarint(uint64(p.Zeros))
+		e.sparse(p.MoreAlerts[:])
+	})
+}
+
+func (d *dec) billing(t tag, p *ledger.Policy) {
+	d.tagged(t, func() {
+		p.Zeros = ledger.StatedZeros(d.bounded(uint64(ledger.AllStatedZeros)))
+		d.sparse(p.MoreAlerts[:])
+	})
 }
 
 func (e *enc) discount(t tag, p *ledger.Policy) {
@@ -98,6 +116,8 @@ func EncodeBucket(b *ledger.Bucket) []byte {
 		e.planPrices(bucketPlanPrices, b.Wallet.Plans)
 		e.books(b.Books())
 		e.plansSold(bucketPlansSold, b.Wallet.Plans)
+		e.overages(bucketOverages, b.Wallet.Plans)
+		e.moreAlerted(&b.Wallet.Alerted)
 	}
 	return e
 }
@@ -125,6 +145,8 @@ func DecodeBucket(id ledger.BucketID, v []byte) (ledger.Bucket, error) {
 		d.planPrices(bucketPlanPrices, b.Wallet.Plans)
 		d.books(b.Lots)
 		d.plansSold(bucketPlansSold, b.Wallet.Plans)
+		d.overages(bucketOverages, b.Wallet.Plans)
+		d.moreAlerted(&b.Wallet.Alerted)
 	}
 	return b, d.end()
 }
@@ -243,6 +265,7 @@ func EncodeBudget(b *ledger.Budget) []byte {
 	e.mark(budgetSettleIntoDebt, p.SettleIntoDebt)
 	e.mark(budgetByOrder, b.Epoch.ByOrder)
 	e.discount(budgetDiscount, p)
+	e.billing(budgetBilling, p)
 	e.tagged(budgetBecameCard, b.BecameCard != nil, func() {
 		e.time(b.BecameCard.Time)
 		e.uvarint(b.BecameCard.Seq)
@@ -306,6 +329,7 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	p.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	b.Epoch.ByOrder = d.mark(budgetByOrder)
 	d.discount(budgetDiscount, p)
+	d.billing(budgetBilling, p)
 	d.tagged(budgetBecameCard, func() {
 		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
 	})

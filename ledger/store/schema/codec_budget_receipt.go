@@ -12,7 +12,10 @@ const (
 	receiptScheduledSold  // format 8
 	receiptPlansSold      // format 8
 	receiptForfeited      // format 8
-	receiptReturns        // format 10
+	receiptReturns        // format 10, like those below
+	receiptOverages
+	receiptScheduledOverage
+	receiptEffects
 )
 
 // Encoding versions of a budget receipt. Each version adds fields to the previous one.
@@ -83,6 +86,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 	e.mark(budgetSettleIntoDebt, r.Policy.SettleIntoDebt)
 	e.mark(budgetByOrder, r.Epoch.ByOrder)
 	e.discount(budgetDiscount, &r.Policy)
+	e.billing(budgetBilling, &r.Policy)
 	e.nextEnds(receiptNextEnds, r.Plans)
 	e.voids(r)
 	e.grantRefunds(&r.Refunds)
@@ -92,6 +96,7 @@ func EncodeBudgetReceipt(r *ledger.BudgetReceipt) []byte {
 		e.svarint(r.Returns.Value)
 		e.svarint(r.Returns.Price)
 	})
+	e.receiptBilling(r)
 	return e
 }
 
@@ -136,12 +141,14 @@ func DecodeBudgetReceipt(tenant string, v []byte) (*ledger.BudgetReceipt, error)
 	r.Policy.SettleIntoDebt = d.mark(budgetSettleIntoDebt)
 	r.Epoch.ByOrder = d.mark(budgetByOrder)
 	d.discount(budgetDiscount, &r.Policy)
+	d.billing(budgetBilling, &r.Policy)
 	d.nextEnds(receiptNextEnds, r.Plans)
 	d.voids(r)
 	d.grantRefunds(&r.Refunds)
 	d.receiptPrices(r)
 	d.tagged(receiptForfeited, func() { r.Forfeited = d.svarint() })
 	d.tagged(receiptReturns, func() { r.Returns.Value, r.Returns.Price = d.svarint(), d.svarint() })
+	d.receiptBilling(r)
 	return r, d.end()
 }
 

@@ -116,7 +116,7 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 // limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).
 const limitWithOptions = 2
 
-// Tags of a limit. All require format 6, and limitAlertOnSpend format 9.
+// Tags of a limit. All require format 6, limitAlertOnSpend format 9, and limitAlertOnHold format 10.
 const (
 	limitPerCount tag = iota + 1
 	limitAlerts
@@ -125,6 +125,7 @@ const (
 	limitAllRegions
 	limitCopied
 	limitAlertOnSpend
+	limitAlertOnHold
 )
 
 func (e *enc) exception(x *ledger.Exception) {
@@ -161,6 +162,7 @@ func (e *enc) limitTags(l *ledger.Limit) {
 	e.mark(limitAllRegions, l.AllRegions)
 	e.mark(limitCopied, l.Copied)
 	e.mark(limitAlertOnSpend, l.AlertOnSpend)
+	e.mark(limitAlertOnHold, l.AlertOnHold)
 }
 
 func (d *dec) limitTags(l *ledger.Limit) {
@@ -179,7 +181,7 @@ func (d *dec) limitTags(l *ledger.Limit) {
 		}
 	})
 	l.AllRegions, l.Copied = d.mark(limitAllRegions), d.mark(limitCopied)
-	l.AlertOnSpend = d.mark(limitAlertOnSpend)
+	l.AlertOnSpend, l.AlertOnHold = d.mark(limitAlertOnSpend), d.mark(limitAlertOnHold)
 }
 
 // hasLimitOptions reports whether a limit needs the encoding limitWithOptions.

@@ -56,7 +56,7 @@ func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 func lotFlags(l *lots.Lot, hasVoids, hasValue, hasForfeit, hasVoidedForfeit *bool) []*bool {
 	return []*bool{
 		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
-		hasValue, hasForfeit, hasVoidedForfeit,
+		hasValue, hasForfeit, hasVoidedForfeit, &l.Pardon,
 	}
 }
 

@@ -104,7 +104,7 @@ func (d *dec) nextEnds(t tag, plans []ledger.Plan) {
 
 // alerted writes the alerts that a wallet has given since its last grant (format 6).
 func (e *enc) alerted(a ledger.Alerted) {
-	e.tagged(bucketAlerted, a != ledger.Alerted{}, func() {
+	e.tagged(bucketAlerted, a.Holds || a.Spending, func() {
 		e.flag(a.Holds)
 		e.flag(a.Spending)
 	})

@@ -89,6 +89,7 @@ var usedBy = map[string][]ledger.Op{
 
 	"BudgetGuessed": ops("RESERVE"),
 
+	"Renewal":         ops("FUND"),
 	"Price":           ops("FUND SET_PLAN"),
 	"Terms":           ops("FUND DEFUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Name":      ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
@@ -102,6 +103,9 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Immediate": ops("SET_PLAN"),
 	"Terms.KeepSpent": ops("VOID_GRANT"),
 	"Terms.IntoDebt":  ops("VOID_GRANT"),
+	"Terms.Forgive":   ops("VOID_GRANT"),
+	"Terms.Total":     ops("VOID_GRANT"),
+	"Terms.Overage":   ops("FUND"),
 	"Terms.UpTo":      ops("VOID_GRANT UNDO_VOID"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Successor": ops("VOID_GRANT"),

@@ -5,8 +5,6 @@ import (
 	"math"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
-
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -66,19 +64,9 @@ func ReleaseHoldOf(tenant string, m *cofferv1.ReleaseHoldRequest) ledger.Command
 func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{Op: ledger.OpCreate, Kind: ledger.KindWallet, Budget: ledger.ParseBudget(tenant, m.GetWallet()), Currency: m.GetCurrency(), Buckets: 1}
 	c.Limits = sortedNames(m.GetLimits())
-	p := m.GetPolicy()
-	c.Policy = ledger.Policy{
-		LateCommit: ledger.LateReclaim, Overdraft: p.GetOverdraftMinor(), DebtCap: p.GetDebtCapMinor(),
-		AlertBelow: p.GetAlertBelowMinor(), SettleIntoDebt: p.GetSettleIntoDebt(),
-		OverCommit: ledger.OverCommit{Percent: p.GetOverCommit().GetPercent(), Amount: p.GetOverCommit().GetAmountMinor()},
-	}
-	if late := p.GetLateSettle(); late != cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED {
-		c.Policy.LateCommit = lateCommits.From(late)
-	}
+
 	var r *ledger.Rejection
-	if c.Policy.RefundGrace, r = DurationOf("policy.refund_grace", p.GetRefundGrace()); r == nil {
-		c.Policy.MaxLifetime, r = DurationOf("policy.max_lifetime", p.GetMaxLifetime())
-	}
+	c.Policy, r = walletPolicyOf(m.GetPolicy())
 	return c, r
 }
 
@@ -86,14 +74,14 @@ func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Comm
 func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
-		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()),
+		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()), Renewal: renewalOf(m),
 	}
 	starts, badStart := TimeOf("start_time", m.GetStartTime())
 	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
 	notice, badNotice := DurationOf("notice", m.GetNotice())
 	hasTimes := !starts.IsZero() || !expires.IsZero() || notice != 0
-	if hasTimes || m.GetFree() || m.GetOrderId() != "" {
-		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice, Order: m.GetOrderId()}
+	if hasTimes || m.GetFree() || m.GetOrderId() != "" || m.GetOverage() {
+		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice, Order: m.GetOrderId(), Overage: m.GetOverage()}
 	}
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
@@ -105,16 +93,12 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
 func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
-	policy, bucket := policyOf(&b.Policy), ledger.Bucket{Grants: grants}
+	bucket := ledger.Bucket{Grants: grants}
 	// Grants that are restricted to certain kinds of charges cannot repay debt, so they are left out.
 	unrestricted := total.Available - bucket.Ineligible("")
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
-		Policy: &cofferv1.WalletPolicy{
-			OverdraftMinor: b.Policy.Overdraft, DebtCapMinor: new(b.Policy.Debt()), OverCommit: policy.GetOverCommit(),
-			LateSettle: policy.GetLateCommit(), MaxLifetime: policy.GetMaxLifetime(), RefundGrace: durationpb.New(b.Policy.RefundGrace),
-			AlertBelowMinor: b.Policy.AlertBelow, SettleIntoDebt: new(b.Policy.SettleIntoDebt),
-		},
+		Policy:       walletPolicyMessage(b),
 		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,
 	}

@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -48,10 +49,33 @@ func priceOf(amount *int64, currency, unit string) (ledger.Price, *ledger.Reject
 
 // VoidGrantOf converts a VoidGrant request to a command.
 func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
-	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo()}
-	c := walletCommand(ledger.OpVoidGrant, tenant, m, terms)
+	c := walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{
+		Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo(),
+		Forgive: m.GetForgive(), Total: m.GetTotalMinor(),
+	})
 	c.Amount = m.GetAmountMinor()
+
+	// A refund whose share of a pack rounds to 0 must not void the whole pack.
+	if m != nil && m.TotalMinor != nil && m.GetTotalMinor() == 0 {
+		return c, ledger.Invalid("total_minor", "0", "1 to the amount of the grant", "must be positive")
+	}
 	return c, nil
+}
+
+// renewalOf returns what a grant says of the grants that it replaces, or nil.
+func renewalOf(m *cofferv1.GrantRequest) *ledger.Renewal {
+	if len(m.GetReplaces()) == 0 && m.GetCarryUpToMinor() == 0 {
+		return nil
+	}
+
+	r := &ledger.Renewal{CarryUpTo: m.GetCarryUpToMinor()}
+	for _, name := range m.GetReplaces() {
+		r.Replaces = append(r.Replaces, grantKey(name))
+	}
+
+	slices.Sort(r.Replaces)
+	r.Replaces = slices.Compact(r.Replaces)
+	return r
 }
 
 // UndoVoidOf converts an UndoVoid request to a command.
@@ -137,27 +161,6 @@ func EndPlanOf(tenant string, m *cofferv1.EndPlanRequest) (ledger.Command, *ledg
 	return walletCommand(ledger.OpEndPlan, tenant, m, &ledger.Terms{Name: m.GetPlan()}), nil
 }
 
-// UpdateWalletOf converts an UpdateWallet request to a command.
-func UpdateWalletOf(tenant string, m *cofferv1.UpdateWalletRequest) (ledger.Command, *ledger.Rejection) {
-	c, r := UpdateOf(tenant, &cofferv1.UpdateBudgetRequest{
-		Budget: m.GetWallet(), IdempotencyKey: m.GetIdempotencyKey(), Limits: m.GetLimits(),
-		Policy: &cofferv1.BudgetPolicy{OverCommit: m.GetOverCommit(), LateCommit: m.GetLateSettle(), MaxLifetime: m.GetMaxLifetime()},
-	})
-	grace, badGrace := DurationOf("refund_grace", m.GetRefundGrace())
-	c.Policy.Overdraft, c.Policy.DebtCap, c.Policy.RefundGrace = m.GetOverdraftMinor(), m.GetDebtCapMinor(), grace
-	c.Policy.AlertBelow = m.GetAlertBelowMinor()
-	c.Policy.SettleIntoDebt = m.GetSettleIntoDebt()
-	for field, isSet := range map[ledger.Changes]bool{
-		ledger.ChangeOverdraft: m.OverdraftMinor != nil, ledger.ChangeDebtCap: m.DebtCapMinor != nil, ledger.ChangeRefundGrace: m.GetRefundGrace() != nil,
-		ledger.ChangeAlertBelow: m.AlertBelowMinor != nil, ledger.ChangeSettleIntoDebt: m.SettleIntoDebt != nil,
-	} {
-		if isSet {
-			c.Changes |= field
-		}
-	}
-	return c, cmp.Or(r, badGrace)
-}
-
 // nonBudgetPreviewOf returns the command to preview if m is for a wallet, an order or a charge.
 func nonBudgetPreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledger.Rejection) {
 	switch of := m.GetOf().(type) {
@@ -214,7 +217,7 @@ func WithPlans(m *cofferv1.Wallet, b *ledger.Bucket) *cofferv1.Wallet {
 		if !p.Recurring() {
 			m.ScheduledGrants = append(m.ScheduledGrants, &cofferv1.ScheduledGrant{
 				Grant: p.Name, AmountMinor: p.Amount, Priority: uint32(p.Priority), Kinds: p.Kinds, StartTime: Timestamp(p.Next), ExpireTime: Timestamp(p.Ends),
-				Free: p.Free, PriceMinor: p.Price.Amount, PriceCurrency: p.Price.Currency,
+				Free: p.Free, PriceMinor: p.Price.Amount, PriceCurrency: p.Price.Currency, Overage: p.Overage,
 			})
 			continue
 		}

@@ -52,7 +52,7 @@ func LimitOf(tenant string, m *cofferv1.Limit) (*ledger.Limit, *ledger.Rejection
 		Tenant: tenant, Name: m.GetLimit(), Currency: m.GetCurrency(), By: sortedNames(m.GetBy()), Max: m.GetMax(),
 		Per: periods.From(m.GetPer()), Zone: m.GetTimeZone(), Paused: m.GetPaused(), Fold: m.GetFold(), SkipMissing: m.GetSkipMissing(),
 		PerCount: int(m.GetPerCount()), AlertPercents: AlertPercentsOf(m.GetAlertPercents()), AllRegions: m.GetAllRegions(),
-		AlertOnSpend: m.GetAlertOnSpend(),
+		AlertOnSpend: m.GetAlertOnSpend(), AlertOnHold: m != nil && IsFalse(m.AlertOnSpend),
 	}
 	if l.PerCount == 1 { // the same as none, which is what the store keeps
 		l.PerCount = 0
@@ -103,7 +103,9 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
 		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor), PerCount: uint32(l.PerCount),
 		Exceptions: ExceptionMessages(l.Exceptions), ExceptionsTruncated: l.MoreExceptions, AllRegions: l.AllRegions, Copied: l.Copied,
-		AlertOnSpend: new(l.AlertOnSpend),
+	}
+	if l.AlertOnSpend || l.AlertOnHold {
+		m.AlertOnSpend = new(l.AlertOnSpend)
 	}
 	for _, percent := range l.AlertPercents {
 		m.AlertPercents = append(m.AlertPercents, uint32(percent))

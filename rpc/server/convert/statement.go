@@ -72,6 +72,8 @@ func rowKindOf(e *ledger.Entry) cofferv1.StatementRowKind {
 		return crossingKind(e.Cause, gains)
 	case (isFunding || e.Type == ledger.EntryVoid) && ledger.IsOpeningKey(e.Cause):
 		return cofferv1.StatementRowKind_STATEMENT_ROW_KIND_IMPORT
+	case e.OfOverage():
+		return cofferv1.StatementRowKind_STATEMENT_ROW_KIND_OVERAGE
 	case e.Type == ledger.EntryBreakage && gains:
 		return cofferv1.StatementRowKind_STATEMENT_ROW_KIND_RESTORED
 	}

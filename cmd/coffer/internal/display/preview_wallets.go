@@ -60,16 +60,22 @@ func walletFacts(w *cofferv1.Wallet, withGrants bool) []walletFact {
 	}
 
 	major := func(amount int64) string { return terminal.Major(amount, w.GetCurrency()) }
+
+	debtCap := "none"
+	if CapsDebt(w.GetPolicy()) {
+		debtCap = major(w.GetPolicy().GetDebtCapMinor())
+	}
+
 	facts := []walletFact{
 		{"state", terminal.Enum(w.GetState(), "BUDGET_STATE_")},
 		{"balance", major(w.GetBalanceMinor())},
 		{"debt", major(w.GetDebtMinor())},
 		{"held", major(w.GetHeldMinor())},
 		{"overdraft", major(w.GetPolicy().GetOverdraftMinor())},
-		{"debt cap", major(w.GetPolicy().GetDebtCapMinor())},
+		{"debt cap", debtCap},
 		{"settle into debt", strconv.FormatBool(w.GetPolicy().GetSettleIntoDebt())},
 		{"refund grace", w.GetPolicy().GetRefundGrace().AsDuration().String()},
-		{"alert below", major(w.GetPolicy().GetAlertBelowMinor())},
+		{"alert below", cmp.Or(strings.Join(Thresholds(w.GetPolicy(), major), "; "), major(0))},
 	}
 
 	for _, g := range w.GetGrants() {
@@ -79,12 +85,36 @@ func walletFacts(w *cofferv1.Wallet, withGrants bool) []walletFact {
 	}
 	for _, g := range w.GetScheduledGrants() {
 		period := timeText(" from ", g.GetStartTime()) + timeText(" until ", g.GetExpireTime())
-		facts = append(facts, walletFact{"grant " + g.GetGrant(), major(g.GetAmountMinor()) + period})
+		facts = append(facts, walletFact{"grant " + g.GetGrant(), OverageText(g) + major(g.GetAmountMinor()) + period})
 	}
 	for _, p := range w.GetPlans() {
 		facts = append(facts, walletFact{"plan " + p.GetPlan(), planText(p, major)})
 	}
 	return facts
+}
+
+// CapsDebt reports whether a wallet has a debt cap.
+func CapsDebt(p *cofferv1.WalletPolicy) bool { return p != nil && p.DebtCapMinor != nil }
+
+// Thresholds formats the thresholds of a wallet's alerts, the highest first.
+func Thresholds(p *cofferv1.WalletPolicy, format func(int64) string) (texts []string) {
+	all := append([]int64{p.GetAlertBelowMinor()}, p.GetMoreAlertsBelowMinor()...)
+	slices.Sort(all)
+
+	for _, threshold := range slices.Backward(slices.Compact(all)) {
+		if threshold != 0 {
+			texts = append(texts, format(threshold))
+		}
+	}
+	return texts
+}
+
+// OverageText returns the words before the amount of a scheduled grant, if that is only a maximum.
+func OverageText(g *cofferv1.ScheduledGrant) string {
+	if g.GetOverage() {
+		return "overage up to "
+	}
+	return ""
 }
 
 func planText(p *cofferv1.WalletPlan, major func(int64) string) string {

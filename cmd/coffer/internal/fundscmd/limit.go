@@ -63,7 +63,7 @@ type limitCreate struct {
 	Fold         bool     `help:"Ignore case, surrounding white space and Unicode form when comparing attribute values."`
 	SkipMissing  bool     `help:"Exempt orders that lack an attribute of --by, such as those of guests, instead of rejecting them."`
 	AlertAt      []uint32 `help:"Publish an event when a subject reaches these percentages of its maximum, once per period." placeholder:"PERCENT" range:"1 to 100"`
-	AlertOnSpend bool     `help:"Alert only when a call settles or an order is paid, and not at its hold."`
+	AlertOnSpend *bool    `help:"Alert when a call settles or an order is paid (default: true). With --alert-on-spend=false, a hold alerts too." placeholder:"false"`
 	AllRegions   bool     `help:"Copy the limit to the other regions of each shared budget that lists it."`
 }
 
@@ -99,7 +99,7 @@ func (l *limitCreate) Check(given map[string]bool) error {
 		return errors.New("--anchor requires a period; pass --per month, for example")
 	case l.Every > 1 && !given["anchor"]:
 		return errors.New("--every requires the start of one period; pass --per hour --anchor 2026-01-01, for example")
-	case l.AlertOnSpend && len(l.AlertAt) == 0:
+	case l.AlertOnSpend != nil && len(l.AlertAt) == 0:
 		return errors.New("--alert-on-spend requires a percentage; pass --alert-at 80, for example")
 	case (l.Fold || l.SkipMissing) && len(l.By) == 0:
 		return errors.New("--fold and --skip-missing require an attribute; pass --by customer, for example")
@@ -121,7 +121,7 @@ func (l *limitCreate) Run(c *cli.Context) error {
 		return s.CreateLimit(ctx, &cofferv1.Limit{
 			Limit: l.Limit, Currency: l.Currency, By: l.By, Max: new(*maxValue), Per: per, TimeZone: l.TimeZone,
 			AnchorTime: cli.OptionalTime(anchor), Fold: l.Fold, SkipMissing: l.SkipMissing, PerCount: l.Every, AlertPercents: l.AlertAt,
-			AlertOnSpend: new(l.AlertOnSpend), AllRegions: l.AllRegions,
+			AlertOnSpend: l.AlertOnSpend, AllRegions: l.AllRegions,
 		})
 	})
 	if err != nil {
@@ -271,8 +271,8 @@ func limitTable(c *cli.Context, limits []*cofferv1.Limit) {
 		if percents := l.GetAlertPercents(); len(percents) > 0 {
 			state += ", alerts at " + percentsText(percents)
 		}
-		if len(l.GetAlertPercents()) > 0 && l.GetAlertOnSpend() {
-			state += " on spend"
+		if alertsOnHolds := l.AlertOnSpend != nil && !l.GetAlertOnSpend(); alertsOnHolds && len(l.GetAlertPercents()) > 0 {
+			state += " also on holds"
 		}
 		per := strings.ToLower(terminal.Enum(l.GetPer(), "LIMIT_PERIOD_"))
 		if l.GetPer() == cofferv1.LimitPeriod_LIMIT_PERIOD_UNSPECIFIED {

@@ -1,9 +1,9 @@
 package fundscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -38,50 +38,29 @@ type Wallet struct {
 type walletCreate struct {
 	Wallet      string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
 	Currency    string        `help:"ISO 4217 code, or a custom unit such as CREDIT. Append a slash and 0 to 9 for a unit with decimals, such as USD/6." required:"" placeholder:"CREDIT"`
-	Overdraft   string        `help:"How far below zero charges, holds and settlements may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
-	DebtCap     string        `help:"How far below zero the cost of delivered work may go, in major units (default: 0)." type:"decimal" placeholder:"100" range:"0 or more"`
-	OverPercent int32         `help:"Percent by which a settlement may exceed its hold (default: 0)." placeholder:"10" range:"0 to 1000"`
-	OverAmount  string        `help:"Amount by which a settlement may exceed its hold, in major units (default: 0)." type:"decimal" placeholder:"5" range:"0 or more"`
+	Overdraft   string        `help:"How far below zero new charges and holds may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
+	DebtCap     string        `help:"How far below zero the cost of finished work may go, in major units (default: the overdraft in a currency, and no cap in a custom unit)." type:"decimal" placeholder:"100" range:"0 or more"`
+	OverPercent *int32        `help:"Percent by which a settlement may exceed its hold (default: no bound)." placeholder:"10" range:"0 to 1000"`
+	OverAmount  string        `help:"Amount by which a settlement may exceed its hold, in major units (default: no bound)." type:"decimal" placeholder:"5" range:"0 or more"`
 	LateSettle  string        `help:"How to handle a settlement after the hold expires: reject, reclaim (take the credits again if available) or case (open a case for manual review)." enum:"reject,reclaim,case" default:"reclaim"`
 	Limit       []string      `help:"Limit that applies to the wallet's spending; repeatable (see: coffer limit)." placeholder:"NAME"`
 	MaxLifetime time.Duration `help:"Maximum lifetime of a hold, including extensions (default 7 days)." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace time.Duration `help:"How long credits refunded to an expired grant remain spendable (default: 30 days for money that an order returns, and otherwise not at all)." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  string        `help:"Emit an event when the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+	AlertBelow  []string      `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
 
-	SettleIntoDebt bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft."`
+	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap (default: true). With --settle-into-debt=false, it must fit the overdraft." placeholder:"false"`
 }
 
 func (walletCreate) Help() string {
 	return `Creating a wallet again with the same definition does nothing.
 
 Example:
-  coffer wallet create acme --currency CREDIT --debt-cap 100`
+  coffer wallet create acme --currency CREDIT`
 }
 
-func (w *walletCreate) Run(c *cli.Context) error {
-	p := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)])}
-	p.SettleIntoDebt, p.DebtCapMinor = new(w.SettleIntoDebt), new(int64)
-	over := &cofferv1.OverCommit{Percent: w.OverPercent}
-	for _, f := range []struct {
-		flag, text string
-		to         *int64
-	}{
-		{"--overdraft", w.Overdraft, &p.OverdraftMinor},
-		{"--debt-cap", w.DebtCap, p.DebtCapMinor},
-		{"--over-amount", w.OverAmount, &over.AmountMinor},
-		{"--alert-below", w.AlertBelow, &p.AlertBelowMinor},
-	} {
-		if f.text == "" {
-			continue
-		}
-		v, err := terminal.ParseMajor(f.flag, f.text, w.Currency)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		*f.to = v
-	}
-	if over.Percent != 0 || over.AmountMinor != 0 {
-		p.OverCommit = over
+func (w *walletCreate) policy() (*cofferv1.WalletPolicy, error) {
+	p := &cofferv1.WalletPolicy{
+		LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]), SettleIntoDebt: w.SettleIntoDebt,
 	}
 	if w.MaxLifetime != 0 {
 		p.MaxLifetime = durationpb.New(w.MaxLifetime)
@@ -89,6 +68,25 @@ func (w *walletCreate) Run(c *cli.Context) error {
 	if w.RefundGrace != 0 {
 		p.RefundGrace = durationpb.New(w.RefundGrace)
 	}
+
+	overdraft, badOverdraft := optionalAmount("--overdraft", w.Overdraft, w.Currency)
+	if overdraft != nil {
+		p.OverdraftMinor = *overdraft
+	}
+
+	var badCap, badBound, badAlert error
+	p.DebtCapMinor, badCap = optionalAmount("--debt-cap", w.DebtCap, w.Currency)
+	p.OverCommit, badBound = overCommitOf(nil, w.OverPercent, w.OverAmount, w.Currency)
+	p.AlertBelowMinor, p.MoreAlertsBelowMinor, badAlert = thresholdsOf(w.AlertBelow, w.Currency)
+	return p, cmp.Or(badOverdraft, badCap, badBound, badAlert)
+}
+
+func (w *walletCreate) Run(c *cli.Context) error {
+	p, err := w.policy()
+	if err != nil {
+		return err
+	}
+
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateWalletResponse, error) {
 		return s.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: w.Wallet, Currency: w.Currency, Policy: p, Limits: w.Limit})
 	})
@@ -112,6 +110,7 @@ type walletGrant struct {
 	Order              string `help:"Order whose debt for a return the grant pays, as store credit." placeholder:"ID"`
 	priceFlags         `embed:""`
 	grantTerms         `embed:""`
+	billingFlags       `embed:""`
 	cli.KeyFlag        `embed:""`
 	cli.DryRunFlag     `embed:""`
 }
@@ -125,7 +124,9 @@ booked as BREAKAGE.
 
 Examples:
   coffer wallet grant acme --amount 500 --price 5.00 --price-currency USD --key invoice-2026-05
-  coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu`
+  coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu
+  coffer wallet grant acme --amount 2000 --key june --expires-in 840h --replaces may --carry 1000
+  coffer wallet grant acme --amount 100000 --price 1000.00 --price-currency USD --key may-overage --overage`
 }
 
 // Check rejects an empty order, such as an unset shell variable, with which the customer would be paid twice.
@@ -158,6 +159,10 @@ func (w *walletGrant) Run(c *cli.Context) error {
 			return err
 		}
 
+		if err := w.addBilling(req); err != nil {
+			return err
+		}
+
 		if w.DryRun {
 			return display.Preview(ctx, c, s, req)
 		}
@@ -171,7 +176,7 @@ func (w *walletGrant) Run(c *cli.Context) error {
 			if res.Replayed {
 				c.Printf("already done; this is the original response\n")
 			}
-			c.Printf("wallet %s granted %s\n\n", w.Wallet, terminal.Money(amount, w.Currency))
+			c.Printf("%s\n\n", grantHeading(req, res))
 			walletTable(c, res.Wallet)
 			if !w.Starts.IsZero() {
 				planTable(c, res.Wallet)
@@ -241,22 +246,6 @@ func printWallet(c *cli.Context, w *cofferv1.Wallet) {
 		grantTable(c, w)
 	}
 	planTable(c, w)
-}
-
-func walletPolicyText(w *cofferv1.Wallet) string {
-	p, cur := w.GetPolicy(), w.GetCurrency()
-	text := fmt.Sprintf("overdraft %s, debt cap %s, late settle %s, maximum hold lifetime %s", terminal.Money(p.GetOverdraftMinor(), cur), terminal.Money(p.GetDebtCapMinor(), cur),
-		terminal.Enum(p.GetLateSettle(), "LATE_COMMIT_"), terminal.Duration(p.GetMaxLifetime().AsDuration()))
-	if grace := p.GetRefundGrace().AsDuration(); grace > 0 {
-		text += "\nrefunds to expired grants last " + terminal.Duration(grace)
-	}
-	if p.GetSettleIntoDebt() {
-		text += "\nsettlements may go down to the debt cap"
-	}
-	if below := p.GetAlertBelowMinor(); below > 0 {
-		text += "\nalerts below " + terminal.Money(below, cur)
-	}
-	return text
 }
 
 func walletTable(c *cli.Context, wallets ...*cofferv1.Wallet) {

@@ -1,6 +1,7 @@
 package fundscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -127,8 +128,8 @@ func (w *walletExtend) Run(c *cli.Context) error {
 
 type walletUpdate struct {
 	Wallet      string         `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	Overdraft   string         `help:"How far below zero charges, holds and settlements may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
-	DebtCap     string         `help:"How far below zero the cost of delivered work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more"`
+	Overdraft   string         `help:"How far below zero new charges and holds may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
+	DebtCap     string         `help:"How far below zero the cost of finished work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more" xor:"cap"`
 	OverPercent *int32         `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000"`
 	OverAmount  string         `help:"Amount by which a settlement may exceed its hold, in major units." type:"decimal" placeholder:"5" range:"0 or more"`
 	LateSettle  string         `help:"How to handle a settlement after the hold expires: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
@@ -136,9 +137,10 @@ type walletUpdate struct {
 	NoLimits    bool           `help:"Remove all limits from the wallet." xor:"limits"`
 	MaxLifetime time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	RefundGrace *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  string         `help:"Emit an event when the balance falls below this amount, in major units; 0 for none." type:"decimal" placeholder:"20" range:"0 or more"`
+	AlertBelow  []string       `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times, and replaces the current amounts; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
 
-	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap, while new work stays within the overdraft. Turn it off with --settle-into-debt=false." placeholder:"false"`
+	ClearDebtCap   bool  `help:"Restore the default debt cap: the overdraft in a currency, and none in a custom unit." xor:"cap"`
+	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap. With --settle-into-debt=false, it must fit the overdraft." placeholder:"false"`
 
 	changeFlags `embed:""`
 }
@@ -170,29 +172,21 @@ func (w *walletUpdate) Run(c *cli.Context) error {
 func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWalletRequest, err error) {
 	req = &cofferv1.UpdateWalletRequest{
 		Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), LateSettle: cofferv1.LateCommit(cofferv1.LateCommit_value["LATE_COMMIT_"+cli.EnumName(w.LateSettle)]),
-		SettleIntoDebt: w.SettleIntoDebt,
+		SettleIntoDebt: w.SettleIntoDebt, ClearDebtCap: w.ClearDebtCap,
 	}
-	var overAmount *int64
-	for _, f := range []struct {
-		flag, text string
-		to         **int64
-	}{
-		{"--overdraft", w.Overdraft, &req.OverdraftMinor},
-		{"--debt-cap", w.DebtCap, &req.DebtCapMinor},
-		{"--over-amount", w.OverAmount, &overAmount},
-		{"--alert-below", w.AlertBelow, &req.AlertBelowMinor},
-	} {
-		if *f.to, err = optionalAmount(f.flag, f.text, current.GetCurrency()); err != nil {
-			return nil, err
-		}
+
+	currency := current.GetCurrency()
+	var badOverdraft, badCap, badBound error
+	req.OverdraftMinor, badOverdraft = optionalAmount("--overdraft", w.Overdraft, currency)
+	req.DebtCapMinor, badCap = optionalAmount("--debt-cap", w.DebtCap, currency)
+	req.OverCommit, badBound = overCommitOf(current.GetPolicy().GetOverCommit(), w.OverPercent, w.OverAmount, currency)
+	lowest, more, badAlert := thresholdsOf(w.AlertBelow, currency)
+	if err := cmp.Or(badOverdraft, badCap, badBound, badAlert); err != nil {
+		return nil, err
 	}
-	// The API replaces the over-commit percentage and amount together, so start from their current values.
-	over := current.GetPolicy().GetOverCommit()
-	if w.OverPercent != nil {
-		over.Percent, req.OverCommit = *w.OverPercent, over
-	}
-	if overAmount != nil {
-		over.AmountMinor, req.OverCommit = *overAmount, over
+
+	if len(w.AlertBelow) > 0 {
+		req.AlertBelowMinor, req.MoreAlerts = &lowest, &cofferv1.WalletAlerts{BelowMinor: more}
 	}
 	if w.NoLimits || len(w.Limit) > 0 {
 		req.Limits = &cofferv1.BudgetLimits{Names: w.Limit}

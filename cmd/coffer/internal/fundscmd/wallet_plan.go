@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -146,7 +147,7 @@ func planTable(c *cli.Context, w *cofferv1.Wallet) {
 			terminal.Major(p.GetRolloverCapMinor(), cur), terminal.Timestamp(p.GetNextGrantTime()), terminal.Timestamp(p.GetEndTime()), strings.Join(p.GetKinds(), ", "))
 	}
 	for _, g := range w.GetScheduledGrants() {
-		t.Row(g.GetGrant(), terminal.Major(g.GetAmountMinor(), cur)+priceText(g.GetPriceMinor(), g.GetPriceCurrency()),
+		t.Row(g.GetGrant(), display.OverageText(g)+terminal.Major(g.GetAmountMinor(), cur)+priceText(g.GetPriceMinor(), g.GetPriceCurrency()),
 			"once", "", "", terminal.Timestamp(g.GetStartTime()), terminal.Timestamp(g.GetExpireTime()), strings.Join(g.GetKinds(), ", "))
 	}
 	c.Printf("\n")

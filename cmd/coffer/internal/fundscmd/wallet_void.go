@@ -13,19 +13,21 @@ type walletVoid struct {
 	Wallet      string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	Grant       string `arg:"" help:"The grant's --key, or its name in: coffer wallet grants."`
 	KeepSpent   bool   `help:"Remove only the unspent credits." xor:"spent"`
-	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
+	Amount      string `help:"Take back only this much of the unspent credits, in major units." type:"decimal" placeholder:"30" range:"more than 0" xor:"amount"`
+	Total       string `help:"How much of the grant shall be gone in all, with earlier voids, in major units. Spent credits become a debt, unless --forgive is set." type:"decimal" placeholder:"500" range:"more than 0" xor:"amount"`
+	Forgive     bool   `help:"Reach what --into-debt does, but let the customer owe nothing for spent credits, as for a refund." xor:"spent"`
 	IntoDebt    bool   `help:"Let --amount reach expired and forfeited credits too, and then spent ones, which become a debt." xor:"spent"`
-	UpTo        bool   `help:"With --into-debt, take what is left if that is less than --amount."`
+	UpTo        bool   `help:"With --into-debt or --forgive, take what is left if that is less than --amount."`
 	changeFlags `embed:""`
 }
 
-// Check requires --amount for --into-debt, and that for --up-to.
+// Check requires an amount for --into-debt, and a void of spent credits for --up-to.
 func (walletVoid) Check(given map[string]bool) error {
-	if given["into-debt"] && !given["amount"] {
+	if given["into-debt"] && !given["amount"] && !given["total"] {
 		return errors.New("--into-debt requires --amount")
 	}
-	if given["up-to"] && !given["into-debt"] {
-		return errors.New("--up-to requires --into-debt")
+	if given["up-to"] && !given["into-debt"] && !given["forgive"] {
+		return errors.New("--up-to requires --into-debt or --forgive")
 	}
 	return nil
 }
@@ -41,32 +43,39 @@ wallet. Grants from before store format 5 are less well known, so try those with
 
 Examples:
   coffer wallet void acme invoice-2026-05
-  coffer wallet void acme invoice-2026-05 --amount 30 --key refund-7
+  coffer wallet void acme invoice-2026-05 --total 30 --forgive --key refund-7
   coffer wallet void acme invoice-2026-05 --amount 50 --into-debt --key dispute-2
   coffer wallet void acme welcome --keep-spent`
 }
 
 func (w *walletVoid) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)
+		amount, err := partOfGrant(ctx, s, w.Wallet, "--amount", w.Amount)
+		if err != nil {
+			return err
+		}
+		total, err := partOfGrant(ctx, s, w.Wallet, "--total", w.Total)
 		if err != nil {
 			return err
 		}
 
 		done := " voided, "
-		if amount != nil {
+		if amount != nil || total != nil {
 			done = " reduced, "
 		}
 
 		req := &cofferv1.VoidGrantRequest{
 			Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, KeepSpent: w.KeepSpent,
-			AmountMinor: amount, IntoDebt: w.IntoDebt, UpTo: w.UpTo,
+			AmountMinor: amount, IntoDebt: w.IntoDebt, UpTo: w.UpTo, Forgive: w.Forgive, TotalMinor: total,
 		}
 		return sendChange(ctx, c, s, &w.changeFlags, s.VoidGrant, req, func(res *cofferv1.VoidGrantResponse) string {
 			currency := res.GetWallet().GetCurrency()
 			heading := "grant " + w.Grant + done + balanceChange(res.GetRemovedMinor(), currency, "removed")
 			if expired := res.GetExpiredMinor(); expired != 0 {
 				heading += "; " + terminal.Money(expired, currency) + " of expired or forfeited credits voided"
+			}
+			if forgiven := res.GetForgivenMinor(); forgiven != 0 {
+				heading += "; " + terminal.Money(forgiven, currency) + " forgiven"
 			}
 			return heading
 		})
@@ -81,8 +90,8 @@ func balanceChange(amount int64, currency, verb string) string {
 	return terminal.Money(amount, currency) + " " + verb
 }
 
-// partOfGrant parses --amount in the wallet's currency. It returns nil, the whole grant, only if the flag is not set.
-func partOfGrant(ctx context.Context, s *cli.Server, wallet, text string) (*int64, error) {
+// partOfGrant parses a flag in the wallet's currency. It returns nil, the whole grant, only if the flag is not set.
+func partOfGrant(ctx context.Context, s *cli.Server, wallet, flag, text string) (*int64, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -92,12 +101,12 @@ func partOfGrant(ctx context.Context, s *cli.Server, wallet, text string) (*int6
 		return nil, err
 	}
 
-	amount, err := terminal.ParseMajor("--amount", text, current.GetCurrency())
+	amount, err := terminal.ParseMajor(flag, text, current.GetCurrency())
 	switch {
 	case err != nil:
 		return nil, cli.Usage(err)
 	case amount == 0:
-		return nil, cli.Usagef("--amount is 0 (allowed: more than 0)")
+		return nil, cli.Usagef("%s is 0 (allowed: more than 0)", flag)
 	}
 	return &amount, nil
 }
@@ -130,7 +139,7 @@ Examples:
 
 func (w *walletUndoVoid) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		amount, err := partOfGrant(ctx, s, w.Wallet, w.Amount)
+		amount, err := partOfGrant(ctx, s, w.Wallet, "--amount", w.Amount)
 		if err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@
 //	journal YYYY-MM       prints each movement of a month's journal, from the debited account to the credited one
 //	entries WALLET FIRST  prints the entries from the number FIRST on, in minor units
 //	notices WALLET        prints the grants that have announced their expiry
-//	alerts WALLET         prints what caused each alert on a low balance, and the balance in minor units
+//	alerts WALLET         prints what caused each alert on a low balance, its threshold, and the balance in minor units
 //	holdings WALLET...    is like credits, in the terms of the wallet explorer's model
 //	funds                 is like origins, in those terms
 //	scan WALLET           writes off and renews what is due in one wallet

@@ -86,7 +86,11 @@ func describe(response proto.Message) []string {
 		return marked(describeExpired(r.GetOutcome()), r, r.GetOutcome())
 
 	case *cofferv1.VoidGrantResponse:
-		return marked(fmt.Sprint(r.GetRemovedMinor(), " removed")+andExpired(r.GetExpiredMinor()), r)
+		text := fmt.Sprint(r.GetRemovedMinor(), " removed") + andExpired(r.GetExpiredMinor())
+		if forgiven := r.GetForgivenMinor(); forgiven != 0 {
+			text += fmt.Sprint(", and ", forgiven, " forgiven")
+		}
+		return marked(text, r)
 
 	case *cofferv1.UndoVoidResponse:
 		return marked(fmt.Sprint(r.GetRestoredMinor(), " restored")+andExpired(r.GetExpiredMinor()), r)

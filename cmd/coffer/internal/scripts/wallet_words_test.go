@@ -198,7 +198,8 @@ func showAlerts(n *node, args []string) error {
 	var alerts []string
 	for _, e := range entries {
 		if cause := e.ReachedBy(); cause != "" {
-			alerts = append(alerts, fmt.Sprint(cause, " at ", e.After.Available))
+			below := strings.Replace(ledger.ThresholdOf(e.Cause), "balance:", " below ", 1)
+			alerts = append(alerts, fmt.Sprint(cause, below, " at ", e.After.Available))
 		}
 	}
 	n.printf("alerts: %s", cmp.Or(strings.Join(alerts, ", "), "none"))

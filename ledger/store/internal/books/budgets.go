@@ -88,9 +88,7 @@ func (b *Books) define(op ledger.Op, budget *ledger.Budget) (err error) {
 	case ledger.OpReshard:
 		err = b.addBuckets(budget, row.Value.TotalBuckets())
 	case ledger.OpUpdate:
-		if budget.Policy.AlertBelow != row.Value.Policy.AlertBelow {
-			b.bucketRow(ledger.BucketID{Budget: budget.ID}).unchecked.Changed = true
-		}
+		b.bucketRow(ledger.BucketID{Budget: budget.ID}).unchecked.Former = &row.Value.Policy
 	}
 	row.Set(budget)
 	return err

@@ -166,11 +166,19 @@ func (b *Books) sinkOf(v *ledger.View, d *ledger.Decision) (_ ledger.BucketID, e
 	return v.Budget.SinkBucket(sink, v.Row.Key), nil
 }
 
-// alert appends a wallet's alert if the decision that was just applied calls for one.
+// AlertRefusal appends the alert of a wallet that has just refused new work, if it calls for one.
+func (b *Books) AlertRefusal(k *Bucket) {
+	k.unchecked = ledger.AlertCheck{Before: k.Value.Balances, Refused: true}
+	b.alert(k)
+}
+
+// alert appends the alerts of a wallet that the decision which was just applied calls for.
 func (b *Books) alert(k *Bucket) {
 	check := k.unchecked
 	k.unchecked = ledger.AlertCheck{Before: k.Value.Balances}
-	if en := b.budgetRow(k.Value.ID.Budget).Value.Alert(&k.Value, check); en != nil {
-		b.appendEntry(k, en, "")
+
+	alerts := b.budgetRow(k.Value.ID.Budget).Value.Alerts(&k.Value, check)
+	for i := range alerts {
+		b.appendEntry(k, &alerts[i], "")
 	}
 }

@@ -97,7 +97,7 @@ func (s *Desk) AdmitBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.Bu
 	if watched, _ := p.Watches(budget.Currency); watched {
 		created = ledger.CreatedValue(v, c, d)
 	}
-	amount := max(c.Amount, d.Result.Outcome.Amount)
+	amount := ledger.MovedAmount(c, d)
 	version := budget.Version
 	if v.Into != nil { // approvers agree to the amount that a merge moves
 		version = ledger.Hash64(version, strconv.FormatInt(amount, 10))

@@ -111,15 +111,16 @@ func (s *Counters) MarkAttached(c *ledger.Command) {
 }
 
 // Reacquire fills in the view of a limit for a command, such as a late commit, that takes back an amount of usage after
-// the attempt a has released it. The usage counts in the attempt's original period.
-func (s *Counters) Reacquire(c *ledger.Command, a *ledger.Attempt, v *ledger.LimitView, amount int64) (err error) {
+// the attempt a has released it. The usage counts in the attempt's original period. passes is the result of
+// [ledger.View.PassesLimit].
+func (s *Counters) Reacquire(c *ledger.Command, a *ledger.Attempt, v *ledger.LimitView, amount int64, passes bool) (err error) {
 	v.Limit, err = s.LimitOf(c.Key.Tenant, &v.Use)
 	if v.Limit == nil {
 		return err
 	}
 	v.Left, err = s.Remaining(v, Claim{
 		Step: c.Step, Attributes: a.Attributes, Bucket: a.Leg.Bucket, Amount: amount, UpTo: c.UpTo,
-		Force: c.PassesLimit(a, &v.Use) || !v.Limit.Active(s.now), // the limit cannot reject this command
+		Force: passes || !v.Limit.Active(s.now), // the limit cannot reject this command
 	})
 	return err
 }
