@@ -50,7 +50,7 @@ func accept(v *View, c *Command, ch change) Decision {
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
 		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID, Late: ch.late,
 	}}
-	rc.Delivered, rc.Usage = c.Delivered, c.usageToRecord(a)
+	rc.Delivered, rc.Usage = c.Delivered, c.usageToRecord(v, a)
 
 	d := Decision{Attempt: a, Counts: counts, Entry: &scratch.entry}
 	if r := v.pay(c, &d, &rc); r != nil {

@@ -171,7 +171,7 @@ type LimitView struct {
 	Use   Use
 	// Left is the subject's remaining allowance. It is negative if the maximum was lowered below the usage.
 	Left int64
-	// Exception is the subject's exception if that is active and has a row of its own. Its Subject is not set.
+	// Exception is the exception that applies to the subject, if that has a row of its own. Its Subject is not set.
 	Exception *Exception
 }
 

@@ -18,7 +18,11 @@ const (
 	MaxExceptionChanges = 1000
 )
 
-// Exception overrides a limit's maximum for one subject. Subject has the attributes in Limit.By, sorted.
+// AnyValue stands for every value of an attribute in an exception, as in team=acme, member=*.
+const AnyValue = "*"
+
+// Exception overrides a limit's maximum for one subject, or with [AnyValue] for each of several. Subject has the attributes
+// in Limit.By, sorted.
 type Exception struct {
 	Subject []Attribute
 	Max     int64
@@ -38,18 +42,98 @@ func (e *Exception) EncodedSubject() string {
 // Active reports whether the exception applies at the given time.
 func (e *Exception) Active(now time.Time) bool { return e.Ends.IsZero() || now.Before(e.Ends) }
 
-// MaxOf returns the maximum for a subject, according to l.Exceptions.
+// HasAnyValue reports whether the exception is for several subjects.
+func (e *Exception) HasAnyValue() bool { return e.countAnyValues() > 0 }
+
+func (e *Exception) countAnyValues() (n int) {
+	for _, a := range e.Subject {
+		if a.Value == AnyValue {
+			n++
+		}
+	}
+	return n
+}
+
+// ExceptionSubjects returns the encoded subjects of the exceptions that would apply to a subject: its own, and then each
+// that has [AnyValue] in place of one value.
+func (l *Limit) ExceptionSubjects(subject string) []string {
+	subjects := []string{subject}
+	if len(l.By) < 2 {
+		return subjects
+	}
+
+	values := strings.Split(subject, subjectSeparator)
+	for i, value := range values {
+		values[i] = AnyValue
+		subjects = append(subjects, strings.Join(values, subjectSeparator))
+		values[i] = value
+	}
+	return subjects
+}
+
+// ChooseException returns the exception that applies at a time, or nil. found has the exception of each of
+// [Limit.ExceptionSubjects], or nil.
+//
+// A subject's own exception comes first, so Ann gets her 2,500 although her team's members get 300. Among the others the
+// lowest wins, so that a team's 900 do not lift the cap of 100 on an expensive model.
+func ChooseException(found []*Exception, at time.Time) (chosen *Exception) {
+	for i, e := range found {
+		switch {
+		case e == nil || !e.Active(at):
+		case i == 0:
+			return e
+		case chosen == nil || e.Max < chosen.Max:
+			chosen = e
+		}
+	}
+	return chosen
+}
+
+// MaxOf returns the maximum for a subject, according to l.Exceptions. It ignores their ends.
 func (l *Limit) MaxOf(subject string) int64 {
 	if len(l.Exceptions) == 0 {
 		return l.Max
 	}
+
+	subjects := l.ExceptionSubjects(subject)
+	found := make([]*Exception, len(subjects))
+	for i := range subjects {
+		found[i] = l.exceptionOf(subjects[i])
+	}
+
+	if e := ChooseException(found, time.Time{}); e != nil {
+		return e.Max
+	}
+	return l.Max
+}
+
+// exceptionOf returns the member of l.Exceptions that has exactly this encoded subject, or nil.
+func (l *Limit) exceptionOf(subject string) *Exception {
 	values := strings.Split(subject, subjectSeparator)
 	for i := range l.Exceptions {
 		if e := &l.Exceptions[i]; slices.EqualFunc(e.Subject, values, func(a Attribute, v string) bool { return a.Value == v }) {
-			return e.Max
+			return e
 		}
 	}
-	return l.Max
+	return nil
+}
+
+// CheckAnyValues rejects a new exception that has [AnyValue] twice, or no other value. Earlier releases have stored such
+// exceptions, which apply only to the subject with those very values, and can be removed.
+func CheckAnyValues(changes []Exception) *Rejection {
+	for _, e := range changes {
+		n, subject := e.countAnyValues(), Excerpt(canonicalAttributes(e.Subject))
+		switch {
+		case n == 0 || e.Max < 0:
+		case n == len(e.Subject):
+			r := Invalid("exceptions", subject, "at least one value other than "+AnyValue, "would apply to everyone")
+			r.Instead = "change the maximum itself"
+			return r
+		case n > 1:
+			return Invalid("exceptions", subject, "at most one "+AnyValue, "leaves several attributes open")
+		}
+	}
+	return nil
 }
 
 // Folded returns a copy of the exceptions in the form in which l stores them: their ends are whole milliseconds, and if
@@ -73,7 +157,7 @@ func (l *Limit) Folded(exceptions []Exception) []Exception {
 
 // SetExceptions replaces the exceptions that have the same subjects. A negative maximum removes the exception.
 func (l *Limit) SetExceptions(exceptions []Exception) *Rejection {
-	if r := l.replaceExceptions(exceptions); r != nil {
+	if r := cmp.Or(l.replaceExceptions(exceptions), CheckAnyValues(l.Folded(exceptions))); r != nil {
 		return r
 	}
 	return l.checkExceptions()

@@ -1,16 +1,13 @@
 package ledger
 
-import (
-	"fmt"
-	"math"
-)
+import "cmp"
 
 // A charge or a settlement may state its usage. That is no part of its canonical request, and never stops a bill.
 
-// ModelAttribute is the attribute for which totals prefer [Attempt.Model].
+// ModelAttribute is the attribute for which totals prefer the model of a [Cost].
 const ModelAttribute = "model"
 
-// maxTokens bounds each count, so that the sum of nine million calls cannot overflow.
+// maxTokens bounds each count and the cost, so that the sum of nine million calls cannot overflow.
 const maxTokens = 1_000_000_000_000
 
 // ModelUsage is what a call to a model has used.
@@ -19,14 +16,16 @@ type ModelUsage struct {
 	Tokens
 }
 
-// Tokens counts the tokens of one call or of many.
-type Tokens struct{ Input, Output, CacheRead, CacheWrite int64 }
+// Tokens counts the tokens of one call or of many. CostMicros is what the provider has charged for them, in millionths of
+// the seller's currency (since store format 10).
+type Tokens struct{ Input, Output, CacheRead, CacheWrite, CostMicros int64 }
 
 // Plus returns the sum of t and other.
 func (t Tokens) Plus(other Tokens) Tokens {
 	return Tokens{
 		addCapped(t.Input, other.Input), addCapped(t.Output, other.Output),
 		addCapped(t.CacheRead, other.CacheRead), addCapped(t.CacheWrite, other.CacheWrite),
+		addCapped(t.CostMicros, other.CostMicros),
 	}
 }
 
@@ -45,55 +44,40 @@ func (u *ModelUsage) check() *Rejection {
 		return Invalid("usage", itoa(least), "0 or more tokens", "is negative")
 	case most > maxTokens:
 		return Invalid("usage", itoa(most), itoa(maxTokens)+" tokens", "is too large")
+	case u.CostMicros < 0 || u.CostMicros > maxTokens:
+		return Invalid("usage.cost_micros", itoa(u.CostMicros), "0 to "+itoa(maxTokens), "is out of range")
 	}
 	return checkOptionalID("usage.model", u.Model)
 }
 
-// Model returns the model that the attempt's first cost has stated, or "". A later one cannot change it, because the totals
-// of past periods would change too. The attempt may be nil.
-func (a *Attempt) Model() string { return a.UsageIn(0, math.MaxUint64).Model }
-
-// UsageIn returns the tokens of the attempt's entries first through last, and the model that it had by then. The attempt may
-// be nil.
-func (a *Attempt) UsageIn(first, last uint64) (sum ModelUsage) {
-	hasCost := false
-	for i := 0; a != nil && i < len(a.Receipts); i++ {
-		rc := &a.Receipts[i]
-		isCost := rc.Op == OpCharge || rc.Op == OpSettle || rc.Op == OpReclaimCharge
-		if !isCost || rc.Outcome.Seq == 0 || rc.Outcome.Seq > last {
-			continue
-		}
-
-		if rc.Usage != nil && !hasCost {
-			sum.Model = rc.Usage.Model
-		}
-		if rc.Usage != nil && rc.Outcome.Seq >= first {
-			sum.Tokens = sum.Plus(rc.Usage.Tokens)
-		}
-		hasCost = true
-	}
-	return sum
-}
-
 // usageToRecord returns the usage of c on the attempt a, or nil if it has none that can be stored. Tokens without a model get
 // that of the attribute, so that they keep it when an erasure removes the attributes.
-func (c *Command) usageToRecord(a *Attempt) *ModelUsage {
+func (c *Command) usageToRecord(v *View, a *Attempt) *ModelUsage {
 	if c.Usage == nil || c.Usage.check() != nil {
 		return nil
 	}
-	if c.Usage.Model != "" {
-		return c.Usage
+
+	u := *c.Usage
+	u.Model = cmp.Or(u.Model, AttributeValue(a.Attributes, ModelAttribute))
+	if !v.HasFormat10 {
+		u.CostMicros = 0
 	}
-	return &ModelUsage{Model: AttributeValue(a.Attributes, ModelAttribute), Tokens: c.Usage.Tokens}
+	return &u
 }
 
-// repeats reports whether u states nothing but what is recorded, which may be nil.
+// repeats reports whether u states nothing but what is recorded, which may be nil. It ignores the cost.
 func (u *ModelUsage) repeats(recorded *ModelUsage) bool {
-	return recorded != nil && u.Tokens == recorded.Tokens && (u.Model == "" || u.Model == recorded.Model)
+	if recorded == nil {
+		return false
+	}
+
+	stated := *u
+	stated.Model, stated.CostMicros = cmp.Or(u.Model, recorded.Model), recorded.CostMicros
+	return stated == *recorded
 }
 
 // usageWarning says what the accepted command c has stated in vain, or returns "". a is its attempt afterwards.
-func (c *Command) usageWarning(a *Attempt) string {
+func (c *Command) usageWarning(v *View, a *Attempt) string {
 	recorded := a.receipt(c.Op, c.ID).Usage
 
 	switch invalid := c.Usage.check(); {
@@ -101,8 +85,10 @@ func (c *Command) usageWarning(a *Attempt) string {
 		return "the usage is not recorded: " + invalid.Reason()
 	case !c.Usage.repeats(recorded):
 		return "the usage is not recorded, because the first request with this id stands"
-	case c.Usage.Model != "" && c.Usage.Model != a.Model():
-		return fmt.Sprintf("the tokens do not count for the model %q, because a job keeps that of its first settlement", c.Usage.Model)
+	case c.Usage.CostMicros == recorded.CostMicros:
+		return ""
+	case !v.HasFormat10:
+		return "the cost is not recorded, because that requires store format 10"
 	}
-	return ""
+	return "the cost is not recorded, because the first request with this id stands"
 }

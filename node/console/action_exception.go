@@ -1,8 +1,11 @@
 package console
 
 import (
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -61,11 +64,44 @@ func (v *visit) describeException(form *confirmation, l *cofferv1.Limit, subject
 	u, currency := res.GetUsage(), l.GetCurrency()
 	used := u.GetMax() - u.GetLeft()
 	form.Summary = []labeledText{{"For", subjectText(l, subject)}}
-	form.Changes = []change{
-		{"Maximum", limitAmount(u.GetMax(), currency), limitAmount(maximum, currency)},
-		{"Left", limitAmount(max(0, u.GetLeft()), currency), limitAmount(max(0, maximum-used), currency)},
+	form.Changes = []change{{"Maximum", limitAmount(u.GetMax(), currency), limitAmount(maximum, currency)}}
+
+	// Each subject of an exception with * has its own usage.
+	if !hasAnyValue(subject) {
+		left := change{"Left", limitAmount(max(0, u.GetLeft()), currency), limitAmount(max(0, maximum-used), currency)}
+		form.Changes = append(form.Changes, left)
 	}
 	return nil
+}
+
+func hasAnyValue(subject map[string]string) bool {
+	return slices.Contains(slices.Collect(maps.Values(subject)), ledger.AnyValue)
+}
+
+// maxWithoutException returns the maximum that a subject has once its own exception is removed.
+func (v *visit) maxWithoutException(l *cofferv1.Limit, subject map[string]string) (int64, error) {
+	if len(subject) < 2 || hasAnyValue(subject) {
+		return l.GetMax(), nil
+	}
+
+	var others []int64
+	for name := range subject {
+		wider := maps.Clone(subject)
+		wider[name] = ledger.AnyValue
+
+		res, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{Limit: l.GetLimit(), Attributes: wider})
+		if err != nil {
+			return 0, err
+		}
+		if maximum := res.GetUsage().GetMax(); maximum != l.GetMax() {
+			others = append(others, maximum)
+		}
+	}
+
+	if others == nil {
+		return l.GetMax(), nil
+	}
+	return slices.Min(others), nil
 }
 
 func (v *visit) confirmSetException() (*confirmation, error) {
@@ -76,6 +112,9 @@ func (v *visit) confirmSetException() (*confirmation, error) {
 
 	form.Title, form.Button = "Set an exception to limit "+l.GetLimit(), "Set exception"
 	form.Text += " An exception replaces that maximum in every period, until it ends."
+	if len(l.GetBy()) > 1 {
+		form.Text += " Enter * as one of the values to give that maximum to everyone who has the other values."
+	}
 	form.Fields = append(subjectFields(l, nil), v.maxField(l),
 		field{Name: "until", Label: "Ends", Hint: "Time in " + v.Zone() + ". Empty: never", Kind: "datetime-local", Optional: true},
 		field{Name: "zone", Value: v.Zone(), Hidden: true},
@@ -121,6 +160,9 @@ func (v *visit) confirmRemoveException() (*confirmation, error) {
 
 	form.Title, form.Button = "Remove an exception from limit "+l.GetLimit(), "Remove exception"
 	form.Text += " That maximum applies again at once."
+	if len(l.GetBy()) > 1 {
+		form.Text += " An exception with * that matches comes before it."
+	}
 	form.Fields = subjectFields(l, nil)
 	v.restoreValues(form.Fields)
 
@@ -129,7 +171,11 @@ func (v *visit) confirmRemoveException() (*confirmation, error) {
 		if err != nil {
 			return err
 		}
-		return v.describeException(form, l, subject, l.GetMax())
+		maximum, err := v.maxWithoutException(l, subject)
+		if err != nil {
+			return err
+		}
+		return v.describeException(form, l, subject, maximum)
 	}), nil
 }
 

@@ -3,7 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -31,8 +31,10 @@ type walletStatement struct {
 	Views []link
 	// TotalBy is the attribute by which the statement is totalled, if any.
 	TotalBy string
-	// HasTokens is set if any of those totals has tokens.
-	HasTokens bool
+	// Where is the filter of those totals, as in member=ann, if any.
+	Where string
+	// HasTokens is set if any of those totals has tokens, and HasCosts if any has a provider's cost.
+	HasTokens, HasCosts bool
 	// Next is the URL of the next page, or empty on the last.
 	Next string
 }
@@ -44,7 +46,11 @@ type statementRow struct {
 }
 
 func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStatement, err error) {
-	s.View, s.TotalBy = v.arg("rows"), v.arg("total_by")
+	s.View, s.TotalBy, s.Where = v.arg("rows"), v.arg("total_by"), v.arg("where")
+	if s.Where != "" {
+		s.TotalBy = cmp.Or(s.TotalBy, ledger.ModelAttribute)
+	}
+
 	if v.Card(period.GetWallet()) != nil {
 		// By charge, a purchase of 50.00 and a later refund of 30.00 would read as a purchase of 20.00.
 		s.View = cmp.Or(s.View, allEntries)
@@ -54,6 +60,10 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 
 	req := proto.CloneOf(period)
 	req.TotalBy, req.IncludeArchive = s.TotalBy, new(s.View != storedEntries)
+	if s.Where != "" {
+		name, value, _ := strings.Cut(s.Where, "=")
+		req.Where = map[string]string{strings.TrimSpace(name): strings.TrimSpace(value)}
+	}
 	if s.TotalBy == "" {
 		req.PageSize, req.PageToken = statementRows, v.arg("page")
 		req.ByJob, req.NewestFirst = s.View == "", s.View != storedEntries
@@ -68,7 +78,10 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 		return s, err
 	}
 
-	s.HasTokens = slices.ContainsFunc(s.Statement.GetTotals(), func(t *cofferv1.StatementTotal) bool { return t.GetUsage() != nil })
+	for _, total := range s.Statement.GetTotals() {
+		s.HasTokens = s.HasTokens || total.GetUsage() != nil
+		s.HasCosts = s.HasCosts || total.GetUsage().GetCostMicros() != 0
+	}
 	for _, row := range s.Statement.GetRows() {
 		s.addRow(row)
 	}

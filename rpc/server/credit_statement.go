@@ -3,7 +3,6 @@ package server
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -15,15 +14,14 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// maxTotalledPages bounds the pages of rows behind one page of totals.
-const maxTotalledPages = 10
-
 // statementRequest is a valid request for a statement.
 type statementRequest struct {
 	views.StatementQuery
 	page db.Page
 	// zone is nil unless the statement is by day.
 	zone *time.Location
+	// totals is zero unless the statement has totals instead of rows.
+	totals views.Grouping
 }
 
 func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequest) (*cofferv1.StatementResponse, error) {
@@ -37,10 +35,16 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 		req.WithArchive = true
 	}
 
-	if m.GetTotalBy() != "" {
-		return s.statementTotals(ctx, req, m.GetTotalBy())
+	v, next, err := s.readStatement(ctx, req)
+	if awaitCutoff(ctx, err) {
+		v, next, err = s.readStatement(ctx, req)
 	}
-	return s.statementPage(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+
+	sortTotals(v.Totals, req.NewestFirst)
+	return convert.StatementOf(v, next), nil
 }
 
 func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (statementRequest, *ledger.Rejection) {
@@ -55,7 +59,8 @@ func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (stateme
 		return req, ledger.Invalid("include_expired", "true", "only with by_day, and without total_by", "has no effect on rows or totals")
 	}
 
-	var badFrom, badCutoff, badZone *ledger.Rejection
+	var badFrom, badCutoff, badZone, badTotals *ledger.Rejection
+	req.totals, badTotals = parseGrouping(m)
 	req.From, badFrom = convert.TimeOf("from_time", m.GetFromTime())
 	req.Cutoff, badCutoff = convert.TimeOf("cutoff_time", m.GetCutoffTime())
 
@@ -67,128 +72,48 @@ func parseStatementRequest(tenant string, m *cofferv1.StatementRequest) (stateme
 	case m.GetTimeZone() != "":
 		badZone = ledger.Invalid("time_zone", ledger.Excerpt(m.GetTimeZone()), "only with by_day", "has no effect on rows")
 	}
-	return req, cmp.Or(checkBudget(req.Wallet), badFrom, badCutoff, badZone)
+	return req, cmp.Or(checkBudget(req.Wallet), badFrom, badCutoff, badZone, badTotals)
 }
 
-// statementPage returns a page of a statement's rows or days.
-func (s *creditService) statementPage(ctx context.Context, req statementRequest) (*cofferv1.StatementResponse, error) {
-	v, next, err := s.readStatement(ctx, req)
-	if awaitCutoff(ctx, err) {
-		v, next, err = s.readStatement(ctx, req)
+func parseGrouping(m *cofferv1.StatementRequest) (views.Grouping, *ledger.Rejection) {
+	g := views.Grouping{By: m.GetTotalBy()}
+	for name, value := range m.GetWhere() { // there is at most one
+		g.Where = ledger.Attribute{Name: name, Value: value}
+		if g.By == "" {
+			return g, ledger.Invalid("where", ledger.Excerpt(name), "only with total_by", "has no effect on rows or days")
+		}
+		if r := ledger.CheckAttributes([]ledger.Attribute{g.Where}); r != nil {
+			r.Field = "where"
+			return g, r
+		}
 	}
-	if err != nil {
-		return nil, err
+
+	if r := ledger.CheckAttributes([]ledger.Attribute{{Name: g.By, Value: "any"}}); r != nil && g.By != "" {
+		r.Field = "total_by"
+		return g, r
 	}
-	return convert.StatementOf(v, next), nil
+	return g, nil
 }
 
+// readStatement returns a page of a statement's totals, days or rows.
 func (s *creditService) readStatement(ctx context.Context, req statementRequest) (*views.Statement, string, error) {
-	if req.zone != nil {
+	switch {
+	case req.totals.By != "":
+		req.page.Size = cmp.Or(req.page.Size, db.MaxPageSize)
+		return s.store.StatementTotals(ctx, req.StatementQuery, req.totals, req.zone, req.page)
+	case req.zone != nil:
 		return s.store.StatementByDay(ctx, req.StatementQuery, req.zone, req.page)
 	}
 	return s.store.QueryStatement(ctx, req.StatementQuery, req.page)
 }
 
-// statementTotals sums the charges and orders of a statement by the value of an attribute.
-func (s *creditService) statementTotals(ctx context.Context, req statementRequest, attribute string) (page *cofferv1.StatementResponse, err error) {
-	if r := ledger.CheckAttributes([]ledger.Attribute{{Name: attribute, Value: "any"}}); r != nil {
-		r.Field = "total_by"
-		return nil, r
-	}
-
-	totals := statementTotals{attribute: attribute, zone: req.zone, groups: map[totalKey]*cofferv1.StatementTotal{}}
-	req.ByCharge, req.zone = true, nil
-	req.page.Size = cmp.Or(req.page.Size, db.MaxPageSize)
-
-	page, err = s.addStoredTotals(ctx, req, totals)
-	if err == nil && page == nil {
-		page, err = s.addRows(ctx, req, totals)
-	}
-	if err != nil {
-		return nil, err
-	}
-
-	page.Rows, page.Totals = nil, totals.sorted(req.NewestFirst)
-	return page, nil
-}
-
-// addStoredTotals adds a page of a large wallet's totals. It returns nil if the rows must be summed instead.
-func (s *creditService) addStoredTotals(ctx context.Context, req statementRequest, totals statementTotals) (*cofferv1.StatementResponse, error) {
-	v, next, err := s.store.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
-	if awaitCutoff(ctx, err) {
-		v, next, err = s.store.StatementTotals(ctx, req.StatementQuery, totals.attribute, totals.zone, req.page)
-	}
-	if err != nil || v == nil {
-		return nil, err
-	}
-
-	for _, t := range v.Totals {
-		totals.groups[totalKey{t.Date, t.Value}] = &cofferv1.StatementTotal{
-			Date: t.Date, Value: t.Value, Count: t.Count, SpentMinor: t.Spent, Usage: convert.UsageMessage(&ledger.ModelUsage{Tokens: t.Tokens}),
-		}
-	}
-	return convert.StatementOf(v, next), nil
-}
-
-// addRows adds some pages of rows, and returns the last.
-func (s *creditService) addRows(ctx context.Context, req statementRequest, totals statementTotals) (page *cofferv1.StatementResponse, err error) {
-	began := time.Now()
-	deadline, hasDeadline := ctx.Deadline()
-	for range maxTotalledPages {
-		if page, err = s.statementPage(ctx, req); err != nil {
-			return nil, err
-		}
-		totals.add(page.GetRows())
-
-		req.page.Token = page.GetNextPageToken()
-		outOfTime := hasDeadline && time.Since(began) > time.Until(deadline) // the archive may be slow
-		if req.page.Token == "" || outOfTime {
-			break
-		}
-	}
-	return page, nil
-}
-
-// statementTotals sums the rows of a statement by job.
-type statementTotals struct {
-	attribute string
-	// zone is nil unless each day has its own totals.
-	zone   *time.Location
-	groups map[totalKey]*cofferv1.StatementTotal
-}
-
-type totalKey struct{ date, value string }
-
-func (t statementTotals) add(rows []*cofferv1.StatementRow) {
-	for _, row := range rows {
-		if row.GetJobId() == "" {
-			continue
-		}
-
-		key := totalKey{value: row.GetAttributes()[t.attribute]}
-		if t.attribute == ledger.ModelAttribute {
-			key.value = cmp.Or(row.GetUsage().GetModel(), key.value)
-		}
-		if t.zone != nil {
-			key.date = row.GetTime().AsTime().In(t.zone).Format(time.DateOnly)
-		}
-		if t.groups[key] == nil {
-			t.groups[key] = &cofferv1.StatementTotal{Date: key.date, Value: key.value}
-		}
-
-		t.groups[key].Count++
-		t.groups[key].SpentMinor -= row.GetAmountMinor()
-		convert.AddTokens(t.groups[key], row.GetUsage())
-	}
-}
-
-func (t statementTotals) sorted(newestFirst bool) []*cofferv1.StatementTotal {
-	return slices.SortedFunc(maps.Values(t.groups), func(a, b *cofferv1.StatementTotal) int {
-		byDate := cmp.Compare(a.GetDate(), b.GetDate())
+func sortTotals(totals []views.StatementTotal, newestFirst bool) {
+	slices.SortFunc(totals, func(a, b views.StatementTotal) int {
+		byDate := cmp.Compare(a.Date, b.Date)
 		if newestFirst {
 			byDate = -byDate
 		}
-		return cmp.Or(byDate, cmp.Compare(a.GetValue(), b.GetValue()))
+		return cmp.Or(byDate, cmp.Compare(a.Value, b.Value))
 	})
 }
 

@@ -137,6 +137,7 @@ type orderRow struct {
 	OutputTokens     int64  `parquet:"output_tokens"`
 	CacheReadTokens  int64  `parquet:"cache_read_tokens"`
 	CacheWriteTokens int64  `parquet:"cache_write_tokens"`
+	CostMicros       int64  `parquet:"cost_micros"`
 }
 
 // addUsage adds what an attempt has stated up to the export's cutoff.
@@ -152,7 +153,7 @@ func (r *orderRow) addUsage(o *reports.Order) {
 
 	u := o.Attempt.UsageIn(0, last)
 	r.InputTokens, r.OutputTokens, r.CacheReadTokens, r.CacheWriteTokens = u.Input, u.Output, u.CacheRead, u.CacheWrite
-	r.Model = u.Model
+	r.Model, r.CostMicros = u.Model, u.CostMicros
 }
 
 func (s *reportService) orderRows(ctx context.Context, q reports.Query, write func(*orderRow) error) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/exceptions"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // ListExceptions returns one page of a limit's exceptions, ordered by subject. It includes those that have ended.
@@ -105,14 +106,38 @@ func (s *Limits) readMax(r kv.Reader, l *ledger.Limit, subject string, at time.T
 		return func() (int64, error) { return l.MaxOf(subject), nil }
 	}
 
-	read := r.Get(s.keys.Exceptions(l.Tenant, l.Name).Str(subject))
-	return func() (int64, error) {
-		e, err := exceptions.Await(read)
-		if e == nil || !e.Active(at) {
-			return l.Max, err
-		}
-		return e.Max, nil
+	var reads []kv.Value
+	for _, candidate := range l.ExceptionSubjects(subject) {
+		reads = append(reads, r.Get(s.keys.Exceptions(l.Tenant, l.Name).Str(candidate)))
 	}
+
+	return func() (_ int64, err error) {
+		found := make([]*ledger.Exception, len(reads))
+		for i, read := range reads {
+			if found[i], err = exceptions.Await(read); err != nil {
+				return 0, err
+			}
+		}
+
+		if e := ledger.ChooseException(found, at); e != nil {
+			return e.Max, nil
+		}
+		return l.Max, nil
+	}
+}
+
+// checkAnyValues validates the use of [ledger.AnyValue] in the exceptions that a call sets. A node of the last release would
+// take it for a value like any other.
+func (s *Limits) checkAnyValues(r kv.Reader, changes []ledger.Exception) error {
+	if rejection := ledger.CheckAnyValues(changes); rejection != nil {
+		return rejection
+	}
+
+	setsAnyValue := func(e ledger.Exception) bool { return e.Max >= 0 && e.HasAnyValue() }
+	if !slices.ContainsFunc(changes, setsAnyValue) {
+		return nil
+	}
+	return s.db.Require(r, schema.Format10, "an exception with "+ledger.AnyValue)
 }
 
 // weighExceptions returns roughly how many bytes of rows a list has read for l beside its definition.

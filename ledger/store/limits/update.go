@@ -90,6 +90,9 @@ func (s *Limits) update(
 		if bytes.Equal(schema.EncodeLimit(l), schema.EncodeLimit(&old)) {
 			return nil, nil, nil // no change
 		}
+		if err := s.checkAnyValues(tx, folded); err != nil {
+			return nil, nil, err
+		}
 		if err := s.checkBacklog(tx, sharedBudget, &old, l); err != nil {
 			return nil, nil, err
 		}

@@ -70,6 +70,7 @@ const (
 	reservationUsage
 	reservationSharedSales
 	reservationBeforeLots
+	reservationUsageCosts
 )
 
 func (e *enc) overdrawn(r *ledger.Reservation) {

@@ -70,6 +70,7 @@ func AppendReservation(dst []byte, r *ledger.Reservation) []byte {
 	e.usages(r)
 	e.sharedSales(r)
 	e.beforeLots(r)
+	e.usageCosts(r)
 	return e
 }
 
@@ -192,6 +193,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	d.usages(r)
 	d.sharedSales(r)
 	d.beforeLots(r)
+	d.usageCosts(r)
 	return d.end()
 }
 

@@ -74,3 +74,41 @@ func (d *dec) usage() *ledger.ModelUsage {
 	}
 	return u
 }
+
+// statedUsages returns the usages that [enc.usages] writes, in its order.
+func statedUsages(r *ledger.Reservation) (all []*ledger.ModelUsage) {
+	for i := range r.Attempts {
+		a := &r.Attempts[i]
+		for j := range a.Receipts {
+			if u := a.Receipts[j].Usage; u != nil {
+				all = append(all, u)
+			}
+		}
+		for _, s := range a.RejectedSettlements() {
+			if s.Usage != nil {
+				all = append(all, s.Usage)
+			}
+		}
+	}
+	return all
+}
+
+// usageCosts writes the provider's cost of each usage (format 10).
+func (e *enc) usageCosts(r *ledger.Reservation) {
+	usages := statedUsages(r)
+	hasCost := func(u *ledger.ModelUsage) bool { return u.CostMicros != 0 }
+
+	e.tagged(reservationUsageCosts, slices.ContainsFunc(usages, hasCost), func() {
+		for _, u := range usages {
+			e.svarint(u.CostMicros)
+		}
+	})
+}
+
+func (d *dec) usageCosts(r *ledger.Reservation) {
+	d.tagged(reservationUsageCosts, func() {
+		for _, u := range statedUsages(r) {
+			u.CostMicros = d.svarint()
+		}
+	})
+}

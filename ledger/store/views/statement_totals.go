@@ -26,25 +26,30 @@ type StatementTotal struct {
 	Tokens       ledger.Tokens
 }
 
+// Grouping says by which attribute totals are divided, and which charges they leave out.
+type Grouping = charges.Grouping
+
 // StatementTotals returns a page of the sums of a statement by job, by the value of an attribute, and by day unless zone
-// is nil. It reads them from the totals that the index keeps of a large wallet. The caller adds up all pages: a refund may
-// be on another page than its charge.
-//
-// The statement is nil if the wallet has no totals, or if the token is not from this method. The caller then sums the rows
-// of [Views.QueryStatement], with the same result.
+// is nil. It uses the totals that the index keeps of a large wallet, unless by has a filter. The caller adds up all pages:
+// a refund may be on another page than its charge.
 func (s *Views) StatementTotals(
-	ctx context.Context, q StatementQuery, attribute string, zone *time.Location, p db.Page,
-) (*Statement, string, error) {
+	ctx context.Context, q StatementQuery, by Grouping, zone *time.Location, p db.Page,
+) (_ *Statement, next string, err error) {
 	q.ByCharge = true
+	list := q.listName() + "/totals"
+	if by.Where.Name != "" {
+		list += "/" + by.Where.Name + "=" + by.Where.Value
+	}
+
 	st := &totalsReader{
-		statementReader: s.newStatementReader(q, q.listName()+"/totals"),
-		stored:          charges.Reader{DB: s.db, Wallet: q.Wallet, Attribute: attribute, Zone: zone},
+		statementReader: s.newStatementReader(q, list),
+		by:              by,
+		stored:          charges.Reader{DB: s.db, Wallet: q.Wallet, Attribute: by.By, Zone: zone},
 		groups:          map[[2]string]int{},
 	}
 	defer st.archive.Close()
 
-	answers, err := st.open(ctx, p)
-	if err != nil || !answers {
+	if err := st.open(ctx, p); err != nil {
 		return nil, "", err
 	}
 	if st.view, err = s.beginStatement(ctx, &q); err != nil {
@@ -64,7 +69,10 @@ func (s *Views) StatementTotals(
 // totalsReader reads one page of totals. It divides the statement into parts that are totalled, and gaps between them.
 type totalsReader struct {
 	*statementReader
+	by     Grouping
 	stored charges.Reader
+	// hasParts is false if the statement is one gap.
+	hasParts bool
 	// groups holds the index of each of the view's totals, by date and value.
 	groups map[[2]string]int
 	// undated holds the lines that belong to the day of an earlier entry.
@@ -78,13 +86,13 @@ type undatedLine struct {
 	countedAt uint64
 }
 
-// open reports whether the totals answer for a page.
-func (st *totalsReader) open(ctx context.Context, p db.Page) (bool, error) {
-	valid := st.openPage(p) == nil
-	if !valid || st.resumed {
-		return valid, nil
+func (st *totalsReader) open(ctx context.Context, p db.Page) (err error) {
+	if err := st.openPage(p); err != nil || st.by.Where.Name != "" {
+		return err
 	}
-	return st.stored.HasTotals(ctx)
+
+	st.hasParts, err = st.stored.HasTotals(ctx)
+	return err
 }
 
 func (st *totalsReader) addParts(ctx context.Context) error {
@@ -123,6 +131,9 @@ func (st *totalsReader) addNext(ctx context.Context) error {
 }
 
 func (st *totalsReader) nextPart(ctx context.Context) (*charges.Part, error) {
+	if !st.hasParts {
+		return nil, nil
+	}
 	if st.q.NewestFirst {
 		return st.stored.Longest(ctx, st.next, st.first)
 	}
@@ -176,12 +187,11 @@ func (st *totalsReader) addGap(ctx context.Context) error {
 
 	for i := range gap.rows {
 		en := &gap.rows[i]
-		a := attempts[en.Seq]
-		l, counts := charges.LineOf(&en.Entry, a, first, last)
-		if a != nil {
-			l.Value = charges.ValueOf(a, st.stored.Attribute)
+		if en.Order == "" {
+			continue
 		}
-		if counts && en.Order != "" {
+
+		for _, l := range st.by.LinesAt(&en.Entry, attempts[en.Seq], first, last) {
 			st.addLine(l, st.stored.Date(en.Time))
 		}
 	}

@@ -143,9 +143,6 @@ func (w *largeTeam) sumPages(q usageQuery, read func(db.Page) (*views.Statement,
 		if err != nil {
 			return usageAnswer{heading: storetest.WantCode(w.t, ledger.Gone, err).Error()}
 		}
-		if v == nil {
-			w.t.Fatal("the wallet has no totals")
-		}
 
 		p.Token, a.heading = next, fmt.Sprint(v.From, v.Cutoff, v.Opening, v.Closing, v.ArchiveOmitted)
 		for _, t := range append(v.Totals, q.totalsOfRows(v)...) {
@@ -177,7 +174,7 @@ func (q usageQuery) totalsOfRows(v *views.Statement) (totals []views.StatementTo
 func (w *largeTeam) fromTotals(q usageQuery) usageAnswer {
 	w.t.Helper()
 	return w.sumPages(q, func(p db.Page) (*views.Statement, string, error) {
-		return w.StatementTotals(w.t.Context(), q.StatementQuery, q.attribute, q.zone, p)
+		return w.StatementTotals(w.t.Context(), q.StatementQuery, views.Grouping{By: q.attribute}, q.zone, p)
 	})
 }
 

@@ -29,6 +29,12 @@ func StatementOf(v *views.Statement, next string) *cofferv1.StatementResponse {
 		}
 	}
 
+	for _, t := range v.Totals {
+		m.Totals = append(m.Totals, &cofferv1.StatementTotal{
+			Date: t.Date, Value: t.Value, Count: t.Count, SpentMinor: t.Spent, Usage: UsageMessage(&ledger.ModelUsage{Tokens: t.Tokens}),
+		})
+	}
+
 	for _, day := range v.Days {
 		f := report.RollForward(day.Opening, day.Closing, day.Expired)
 		m.Days = append(m.Days, &cofferv1.StatementDay{

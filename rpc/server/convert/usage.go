@@ -16,7 +16,10 @@ func usageOf(m *cofferv1.ModelUsage) *ledger.ModelUsage {
 
 // tokensOf returns the counts of a message, which may be nil.
 func tokensOf(m *cofferv1.ModelUsage) ledger.Tokens {
-	return ledger.Tokens{Input: m.GetInputTokens(), Output: m.GetOutputTokens(), CacheRead: m.GetCacheReadTokens(), CacheWrite: m.GetCacheWriteTokens()}
+	return ledger.Tokens{
+		Input: m.GetInputTokens(), Output: m.GetOutputTokens(), CacheRead: m.GetCacheReadTokens(), CacheWrite: m.GetCacheWriteTokens(),
+		CostMicros: m.GetCostMicros(),
+	}
 }
 
 // UsageMessage returns nil if u is nil or states nothing.
@@ -26,6 +29,7 @@ func UsageMessage(u *ledger.ModelUsage) *cofferv1.ModelUsage {
 	}
 	return &cofferv1.ModelUsage{
 		Model: u.Model, InputTokens: u.Input, OutputTokens: u.Output, CacheReadTokens: u.CacheRead, CacheWriteTokens: u.CacheWrite,
+		CostMicros: u.CostMicros,
 	}
 }
 

@@ -4,19 +4,20 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 type limitUpdate struct {
 	Limit    string `arg:"" help:"Name of the limit."`
 	limitMax `embed:""`
-	For      map[string]string `help:"Attributes of the subject that gets this maximum (default: all subjects)." placeholder:"NAME=VALUE" mapsep:"none"`
+	For      map[string]string `help:"Attributes of the subject that gets this maximum (default: all subjects). One value may be *, for any." placeholder:"NAME=VALUE" mapsep:"none"`
 	Remove   bool              `help:"Remove the exception of the subject in --for."`
 	Starts   time.Time         `help:"When the limit starts to apply (RFC 3339)." placeholder:"TIME"`
 	Ends     time.Time         `help:"When the limit or, with --for, the exception stops applying (RFC 3339)." placeholder:"TIME"`
@@ -34,13 +35,16 @@ they exceed a lowered maximum. If a shared budget uses the limit, the change app
 of its regions, and a global maximum is their total. Each region has its own alerts.
 
 A limit can have any number of exceptions. Each also applies in later periods, until its
---ends. Moving part of a limit between regions voids its pending approvals.
+--ends. An exception with * gives each subject that matches the same maximum. A subject's own
+exception comes first, and then the lowest with *. Moving part of a limit between regions
+voids its pending approvals.
 
 Examples:
   coffer limit update once --uses 2
   coffer limit update monthly --amount 500.00 --for customer=c-17
   coffer limit update monthly --amount 900.00 --for customer=c-18 --ends 2027-01-01T00:00:00Z
   coffer limit update monthly --for customer=c-17 --remove
+  coffer limit update member-cap --amount 300 --for team=acme --for 'member=*'
   coffer limit update monthly --alert-at 80,100`
 }
 
@@ -99,15 +103,11 @@ func (l *limitUpdate) request(maxValue *int64) *cofferv1.UpdateLimitRequest {
 	return req
 }
 
-// maxOf returns the maximum that applies to a subject: its own if l lists an exception for it, and otherwise the limit's
-// general maximum.
+// maxOf returns the maximum that applies to a subject, according to the exceptions that l lists.
 func maxOf(l *cofferv1.Limit, subject map[string]string) int64 {
-	for _, e := range l.GetExceptions() {
-		if maps.Equal(e.GetAttributes(), subject) {
-			return e.GetMax()
-		}
-	}
-	return l.GetMax()
+	limit := ledger.Limit{By: l.GetBy(), Max: l.GetMax(), Exceptions: convert.ExceptionsOf(l.GetExceptions())}
+	asked := convert.ExceptionsOf([]*cofferv1.LimitException{{Attributes: subject}})
+	return limit.MaxOf(asked[0].EncodedSubject())
 }
 
 type limitExceptions struct {

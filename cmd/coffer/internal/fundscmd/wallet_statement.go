@@ -15,15 +15,16 @@ import (
 )
 
 type walletStatement struct {
-	Wallet        string    `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	From          time.Time `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
-	Cutoff        time.Time `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
-	Newest        bool      `help:"List the newest entries or days first instead of the oldest." aliases:"newest-first"`
-	ByJob         bool      `help:"Show one line per charge with its net cost, and no holds, as for a customer."`
-	ByDay         bool      `help:"Show one line per active day with what was spent, refunded and funded, and what expired."`
-	TimeZone      string    `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`
-	TotalBy       string    `help:"Show what was spent in the period for each value of this attribute." placeholder:"ATTRIBUTE"`
-	Archive       bool      `help:"Cover archived entries too, which is the default. --newest and --by-day always cover them." default:"true" negatable:""`
+	Wallet        string            `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	From          time.Time         `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
+	Cutoff        time.Time         `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
+	Newest        bool              `help:"List the newest entries or days first instead of the oldest." aliases:"newest-first"`
+	ByJob         bool              `help:"Show one line per charge with its net cost, and no holds, as for a customer."`
+	ByDay         bool              `help:"Show one line per active day with what was spent, refunded and funded, and what expired."`
+	TimeZone      string            `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`
+	TotalBy       string            `help:"Show what was spent in the period for each value of this attribute." placeholder:"ATTRIBUTE"`
+	Where         map[string]string `help:"Total only the charges that have this value of one attribute. It reads every charge." placeholder:"NAME=VALUE" mapsep:"none"`
+	Archive       bool              `help:"Cover archived entries too, which is the default. --newest and --by-day always cover them." default:"true" negatable:""`
 	cli.PageFlags `embed:""`
 }
 
@@ -41,13 +42,19 @@ Examples:
   coffer wallet statement acme --by-day --time-zone Asia/Seoul
   coffer wallet statement acme --total-by model
   coffer wallet statement acme --total-by member --by-day
+  coffer wallet statement acme --total-by model --where member=ann
   coffer wallet statement acme --from 2026-05-01T00:00:00Z --cutoff 2026-05-31T23:59:59.999Z`
 }
 
-// Check rejects a time zone that would have no effect.
+// Check rejects a time zone or a filter that would have no effect.
 func (w *walletStatement) Check(map[string]bool) error {
-	if w.TimeZone != "" && !w.ByDay {
+	switch {
+	case w.TimeZone != "" && !w.ByDay:
 		return errors.New("--time-zone requires --by-day")
+	case len(w.Where) > 0 && w.TotalBy == "":
+		return errors.New("--where requires --total-by")
+	case len(w.Where) > 1:
+		return errors.New("--where takes one attribute")
 	}
 	return nil
 }
@@ -56,6 +63,7 @@ func (w *walletStatement) Run(c *cli.Context) error {
 	req := &cofferv1.StatementRequest{
 		Wallet: w.Wallet, FromTime: cli.OptionalTime(w.From), CutoffTime: cli.OptionalTime(w.Cutoff), PageSize: w.Rows, PageToken: w.Page,
 		NewestFirst: w.Newest, ByJob: w.ByJob, ByDay: w.ByDay, TimeZone: w.TimeZone, TotalBy: w.TotalBy, IncludeArchive: &w.Archive,
+		Where: w.Where,
 	}
 	if w.TotalBy != "" {
 		return w.showTotals(c, req)
@@ -133,6 +141,9 @@ func usageText(u *cofferv1.ModelUsage) string {
 		if count != "0" {
 			parts = append(parts, fmt.Sprint(tokenColumns[i], " ", count))
 		}
+	}
+	if u.GetCostMicros() != 0 {
+		parts = append(parts, "cost "+costText(u))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -66,11 +66,16 @@ func (w *walletStatement) printTotals(c *cli.Context, res *cofferv1.StatementRes
 	if slices.ContainsFunc(res.GetTotals(), func(t *cofferv1.StatementTotal) bool { return t.GetUsage() != nil }) {
 		columns = append(columns, tokenColumns...)
 	}
+	if slices.ContainsFunc(res.GetTotals(), func(t *cofferv1.StatementTotal) bool { return t.GetUsage().GetCostMicros() != 0 }) {
+		columns = append(columns, "cost")
+	}
 
 	t := c.Table(columns[first:], columns[2:]...)
 	for _, total := range res.GetTotals() {
 		cells := []any{total.GetDate(), cmp.Or(total.GetValue(), "(none)"), total.GetCount(), terminal.Major(total.GetSpentMinor(), res.GetCurrency())}
-		t.Row(append(cells, tokenCells(total.GetUsage())...)[first:len(columns)]...)
+		cells = append(cells, tokenCells(total.GetUsage())...)
+		cells = append(cells, costText(total.GetUsage()))
+		t.Row(cells[first:len(columns)]...)
 	}
 	t.Print()
 }
@@ -84,3 +89,6 @@ func tokenCells(u *cofferv1.ModelUsage) (cells []any) {
 	}
 	return cells
 }
+
+// costText returns the provider's cost in major units. Coffer does not know its currency, so any unit with six decimals serves.
+func costText(u *cofferv1.ModelUsage) string { return terminal.Major(u.GetCostMicros(), "USD/6") }

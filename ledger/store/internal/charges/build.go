@@ -134,8 +134,8 @@ func totalCosts(r kv.Reader, k *schema.Keys, leaf span, entries []costEntry, arc
 			return noTotals(), nil
 		}
 
-		if l, counts := LineOf(en.Entry, a, leaf.first(), leaf.last()); counts {
-			parts = append(parts, totalsOf(l, a, en.at))
+		if part := totalsOf(en, a, leaf); part != nil {
+			parts = append(parts, part)
 		}
 	}
 	return merge(leaf, parts), nil

@@ -1,7 +1,7 @@
 package charges
 
 import (
-	"iter"
+	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -18,50 +18,11 @@ func countsByItself(en *ledger.Entry) bool {
 	return en.Delta.Committed != 0 || en.Delta.Reversed != 0 || en.Type == ledger.EntrySettle || en.Type == ledger.EntryCharge
 }
 
-// costs iterates over the entries of an attempt that count, with what each has spent. The attempt may be nil.
-func costs(a *ledger.Attempt) iter.Seq2[uint64, int64] {
-	return func(yield func(seq uint64, spent int64) bool) {
-		if a == nil {
-			return
-		}
-
-		spentSoFar := int64(0)
-		for i := range a.Receipts {
-			rc := &a.Receipts[i]
-			o := &rc.Outcome
-			if o.Seq == 0 {
-				continue
-			}
-
-			change := o.Committed - o.Reversed - spentSoFar
-			spentSoFar += change
-
-			counts := change != 0 || rc.Op == ledger.OpSettle && !o.Late || rc.Op == ledger.OpCharge || rc.Usage != nil
-			if counts && !yield(o.Seq, change) {
-				return
-			}
-		}
-	}
-}
-
 // NetCost returns what an entry's attempt has spent, less refunds, in the entries first through last. A charge counts at
 // its earliest entry among them, so counts is false for the others. The attempt is nil if it is archived.
 func NetCost(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (cost int64, counts bool) {
-	var earliest uint64
-	for seq, spent := range costs(a) {
-		if seq < first || seq > last {
-			continue
-		}
-		if earliest == 0 {
-			earliest = seq
-		}
-		cost += spent
-	}
-
-	if earliest == 0 { // there are no receipts, so the entry stands alone
-		return en.Delta.Committed - en.Delta.Reversed, countsByItself(en)
-	}
-	return cost, earliest == en.Seq
+	l, counts := lineOf(en, a.Costs(), first, last)
+	return l.Spent, counts
 }
 
 // Line is what the charges with one value of an attribute have spent in a range of entries.
@@ -73,24 +34,88 @@ type Line struct {
 	Earlier []uint64
 }
 
-// LineOf is like [NetCost], but returns a line without a value.
-func LineOf(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (l Line, counts bool) {
-	l.Count, l.Tokens = 1, a.UsageIn(first, last).Tokens
-	l.Spent, counts = NetCost(en, a, first, last)
-	for seq := range costs(a) {
-		if seq < first {
-			l.Earlier = append(l.Earlier, seq)
+// lineOf is like [NetCost] for some costs of the attempt, and returns a line without a value.
+func lineOf(en *ledger.Entry, costs []ledger.Cost, first, last uint64) (l Line, counts bool) {
+	l.Count = 1
+
+	var earliest uint64
+	for _, c := range costs {
+		switch {
+		case c.Seq < first:
+			l.Earlier = append(l.Earlier, c.Seq)
+		case c.Seq <= last:
+			earliest = cmp.Or(earliest, c.Seq)
+			l.Spent, l.Tokens = l.Spent+c.Spent, l.Tokens.Plus(c.Tokens)
 		}
 	}
-	return l, counts
+	l.Earlier = slices.Compact(l.Earlier)
+
+	if earliest == 0 { // there are no receipts, so the entry stands alone
+		l.Spent = en.Delta.Committed - en.Delta.Reversed
+		return l, countsByItself(en)
+	}
+	return l, earliest == en.Seq
 }
 
-// ValueOf returns the value by which an attempt counts in the totals of an attribute.
-func ValueOf(a *ledger.Attempt, attribute string) string {
-	if model := a.Model(); attribute == ledger.ModelAttribute && model != "" {
-		return model
+// Grouping says how totals are divided.
+type Grouping struct {
+	// By is the name of the attribute whose values have a total each.
+	By string
+	// Where, if it has a name, leaves out whatever has another value of that attribute.
+	Where ledger.Attribute
+}
+
+// LinesAt returns the lines that count at an entry, among the entries first through last. By model, each of a charge's
+// models counts like a charge of its own. The attempt is nil if it is archived.
+func (g Grouping) LinesAt(en *ledger.Entry, a *ledger.Attempt, first, last uint64) (lines []Line) {
+	var attributes []ledger.Attribute
+	if a != nil {
+		attributes = a.Attributes
 	}
-	return ledger.AttributeValue(a.Attributes, attribute)
+
+	for _, part := range g.partsAt(en.Seq, a.Costs(), ledger.AttributeValue(attributes, ledger.ModelAttribute)) {
+		isLeftOut := g.Where.Name != "" && part.valueOf(g.Where.Name, attributes) != g.Where.Value
+		if l, counts := lineOf(en, part.costs, first, last); counts && !isLeftOut {
+			l.Value = part.valueOf(g.By, attributes)
+			lines = append(lines, l)
+		}
+	}
+	return lines
+}
+
+// chargePart is the costs of a charge that count together.
+type chargePart struct {
+	model string
+	costs []ledger.Cost
+}
+
+func (p chargePart) valueOf(name string, attributes []ledger.Attribute) string {
+	if name == ledger.ModelAttribute {
+		return p.model
+	}
+	return ledger.AttributeValue(attributes, name)
+}
+
+// partsAt returns the parts of a charge to which the entry seq belongs. defaultModel is for the costs that name none.
+func (g Grouping) partsAt(seq uint64, costs []ledger.Cost, defaultModel string) (parts []chargePart) {
+	modelOf := func(c ledger.Cost) string { return cmp.Or(c.Model, defaultModel) }
+
+	dividesByModel := g.By == ledger.ModelAttribute || g.Where.Name == ledger.ModelAttribute
+	for _, c := range costs {
+		model := modelOf(c)
+		isListed := slices.ContainsFunc(parts, func(p chargePart) bool { return p.model == model })
+		if !dividesByModel || c.Seq != seq || isListed {
+			continue
+		}
+
+		ofOtherModel := func(other ledger.Cost) bool { return modelOf(other) != model }
+		parts = append(parts, chargePart{model, slices.DeleteFunc(slices.Clone(costs), ofOtherModel)})
+	}
+
+	if parts == nil {
+		return []chargePart{{defaultModel, costs}}
+	}
+	return parts
 }
 
 // Since returns the line as part of a longer range, which begins at the entry first. If that range counts the charge at

@@ -10,28 +10,38 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// tokensMark precedes the columns of a row whose lines have tokens. No attribute has such a name.
-const tokensMark = "+"
+// These marks precede the columns of a row whose lines have tokens, and also costs (format 10). No attribute has such a name.
+const (
+	tokensMark = "+"
+	costsMark  = "$"
+)
 
-func (t *totals) hasTokens() bool {
+// usageFields says what the lines of a row have of their usage.
+type usageFields struct{ tokens, costs bool }
+
+func (t *totals) usageFields() (has usageFields) {
 	for _, lines := range t.columns {
-		if slices.ContainsFunc(lines, func(l Line) bool { return l.Tokens != ledger.Tokens{} }) {
-			return true
+		for _, l := range lines {
+			has.tokens = has.tokens || l.Tokens != ledger.Tokens{}
+			has.costs = has.costs || l.Tokens.CostMicros != 0
 		}
 	}
-	return false
+	return has
 }
 
 // encode returns a checksum and a tuple: the two times, and each column's name and lines.
 func (t *totals) encode() []byte {
 	row := make(schema.Key, crc32.Size).Uint(uint64(t.from)).Uint(uint64(t.until))
-	withTokens := t.hasTokens()
-	if withTokens {
+	has := t.usageFields()
+	if has.tokens {
 		row = row.Str(tokensMark)
+	}
+	if has.costs {
+		row = row.Str(costsMark)
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(t.columns)) {
-		row = appendLines(row.Str(name), t.columns[name], withTokens)
+		row = appendLines(row.Str(name), t.columns[name], has)
 	}
 
 	binary.BigEndian.PutUint32(row, crc32.ChecksumIEEE(row[crc32.Size:]))
@@ -39,7 +49,7 @@ func (t *totals) encode() []byte {
 }
 
 // appendLines appends 0 for a column that is not totalled, and otherwise one more than the number of lines, and the lines.
-func appendLines(row schema.Key, lines []Line, withTokens bool) schema.Key {
+func appendLines(row schema.Key, lines []Line, has usageFields) schema.Key {
 	if lines == nil {
 		return row.Uint(0)
 	}
@@ -50,8 +60,11 @@ func appendLines(row schema.Key, lines []Line, withTokens bool) schema.Key {
 		for _, seq := range l.Earlier {
 			row = row.Uint(seq)
 		}
-		if n := l.Tokens; withTokens {
+		if n := l.Tokens; has.tokens {
 			row = row.Uint(uint64(n.Input)).Uint(uint64(n.Output)).Uint(uint64(n.CacheRead)).Uint(uint64(n.CacheWrite))
+		}
+		if has.costs {
+			row = row.Uint(uint64(l.Tokens.CostMicros))
 		}
 	}
 	return row
@@ -66,11 +79,15 @@ func decode(row []byte) *totals {
 
 	r := &schema.KeyReader{B: row[crc32.Size:]}
 	t := &totals{from: int64(r.Uint()), until: int64(r.Uint()), columns: map[string][]Line{}}
-	for withTokens := false; len(r.B) > 0 && r.Err == nil; {
-		if name := r.Str(); name == tokensMark {
-			withTokens = true
-		} else {
-			t.columns[name] = readLines(r, withTokens)
+	var has usageFields
+	for len(r.B) > 0 && r.Err == nil {
+		switch name := r.Str(); name {
+		case tokensMark:
+			has.tokens = true
+		case costsMark:
+			has.costs = true
+		default:
+			t.columns[name] = readLines(r, has)
 		}
 	}
 	if r.Err != nil {
@@ -79,7 +96,7 @@ func decode(row []byte) *totals {
 	return t
 }
 
-func readLines(r *schema.KeyReader, withTokens bool) []Line {
+func readLines(r *schema.KeyReader, has usageFields) []Line {
 	n := r.Uint()
 	if n == 0 {
 		return nil
@@ -91,8 +108,11 @@ func readLines(r *schema.KeyReader, withTokens bool) []Line {
 		for earlier := r.Uint(); earlier > 0 && r.Err == nil; earlier-- {
 			l.Earlier = append(l.Earlier, r.Uint())
 		}
-		if withTokens {
+		if has.tokens {
 			l.Tokens = ledger.Tokens{Input: int64(r.Uint()), Output: int64(r.Uint()), CacheRead: int64(r.Uint()), CacheWrite: int64(r.Uint())}
+		}
+		if has.costs {
+			l.Tokens.CostMicros = int64(r.Uint())
 		}
 		lines = append(lines, l)
 	}

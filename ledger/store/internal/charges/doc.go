@@ -18,9 +18,13 @@
 // one charge of 30. The second leaf has a [Line] of -10 that names entry 7. A period with both entries counts one charge
 // of 20, and a period that begins between them counts one of -10, as the statement does.
 //
+// In the column of the attribute "model", each model of a charge counts like a charge of its own; see
+// [ledger.Attempt.Costs].
+//
 // # What is not totalled
 //
 //   - A leaf in which an order spends or is refunded, because a revision can replace the attributes of a paid order.
+//   - Pairs of attributes, so a statement with a filter reads every charge.
 //   - An attribute whose values are nearly all different, or do not fit in the row.
 //
 // # Archived leaves

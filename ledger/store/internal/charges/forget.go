@@ -28,8 +28,8 @@ func LeavesOf(res *ledger.Reservation) (leaves []Leaf) {
 
 	for i := range res.Attempts {
 		a := &res.Attempts[i]
-		for seq := range costs(a) {
-			leaves = append(leaves, Leaf{spanAt(a.Leg.Bucket.Budget, 0, seq)})
+		for _, c := range a.Costs() {
+			leaves = append(leaves, Leaf{spanAt(a.Leg.Bucket.Budget, 0, c.Seq)})
 		}
 	}
 	return slices.Compact(leaves)

@@ -33,19 +33,29 @@ type totals struct {
 // noTotals returns a row in which no attribute is totalled.
 func noTotals() *totals { return &totals{from: math.MaxInt64, columns: map[string][]Line{}} }
 
-// totalsOf returns the totals of a single charge.
-func totalsOf(l Line, a *ledger.Attempt, at int64) *totals {
-	t := &totals{from: at, until: at, columns: map[string][]Line{unnamed: {l}}}
-	add := func(name string) {
-		l.Value = ValueOf(a, name)
-		t.columns[name] = []Line{l}
+// totalsOf returns what counts at one entry of a leaf, or nil if nothing does.
+func totalsOf(en costEntry, a *ledger.Attempt, leaf span) *totals {
+	byModel := Grouping{By: ledger.ModelAttribute}.LinesAt(en.Entry, a, leaf.first(), leaf.last())
+	if byModel == nil {
+		return nil
 	}
 
-	for _, attribute := range a.Attributes {
-		add(attribute.Name)
+	// There is no line if only a further model of the charge counts at this entry.
+	whole := Grouping{By: unnamed}.LinesAt(en.Entry, a, leaf.first(), leaf.last())
+	withValue := func(value string) []Line {
+		lines := append([]Line{}, whole...)
+		for i := range lines {
+			lines[i].Value = value
+		}
+		return lines
 	}
-	if a.Model() != "" {
-		add(ledger.ModelAttribute)
+
+	t := &totals{from: en.at, until: en.at, columns: map[string][]Line{unnamed: withValue("")}}
+	for _, attribute := range a.Attributes {
+		t.columns[attribute.Name] = withValue(attribute.Value)
+	}
+	if namesModel := a.UsageIn(0, math.MaxUint64).Model != ""; namesModel {
+		t.columns[ledger.ModelAttribute] = byModel
 	}
 	return t
 }
@@ -114,9 +124,9 @@ func mergeColumn(s span, parts []*totals, name string) []Line {
 
 // shrink leaves out the largest columns until the lines fit in room bytes.
 func (t *totals) shrink(room int) {
-	sizes, withTokens := map[string]int{}, t.hasTokens()
+	sizes, fields := map[string]int{}, t.usageFields()
 	for name, lines := range t.columns {
-		sizes[name] = len(appendLines(nil, lines, withTokens))
+		sizes[name] = len(appendLines(nil, lines, fields))
 	}
 
 	smallestFirst := func(x, y string) int { return cmp.Or(sizes[x]-sizes[y], cmp.Compare(x, y)) }

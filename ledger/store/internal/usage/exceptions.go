@@ -53,10 +53,12 @@ func (s *Counters) PrefetchDeferred() error {
 	return nil
 }
 
-// prefetchBesideCounter issues the reads of a subject's exception and last alert, if its limit can have any.
+// prefetchBesideCounter issues the reads of a subject's exceptions and last alert, if its limit can have any.
 func (s *Counters) prefetchBesideCounter(l *ledger.Limit, u *ledger.Use, attributes []ledger.Attribute) {
 	if l.ExceptionRows {
-		s.exception(l, u.Subject(attributes)).Prefetch(s.tx, cell.Serializable)
+		for _, subject := range l.ExceptionSubjects(u.Subject(attributes)) {
+			s.exception(l, subject).Prefetch(s.tx, cell.Serializable)
+		}
 	}
 	if len(l.AlertPercents) > 0 {
 		s.alert(l.Tenant, u, u.Subject(attributes)).Prefetch(s.tx, cell.Serializable)
@@ -70,14 +72,18 @@ func (s *Counters) maxOf(v *ledger.LimitView, subject string) (int64, error) {
 		return v.Limit.MaxOf(subject), nil
 	}
 
-	row := s.exception(v.Limit, subject)
-	if err := row.Load(s.tx, cell.Serializable, schema.DecodeException); err != nil {
-		return 0, err
-	}
-	if !row.Exists || !row.Value.Active(s.now) {
-		return v.Limit.Max, nil
+	var found []*ledger.Exception
+	for _, candidate := range v.Limit.ExceptionSubjects(subject) {
+		row := s.exception(v.Limit, candidate)
+		if err := row.Load(s.tx, cell.Serializable, schema.DecodeException); err != nil {
+			return 0, err
+		}
+		found = append(found, row.Value)
 	}
 
-	v.Exception = row.Value
-	return row.Value.Max, nil
+	v.Exception = ledger.ChooseException(found, s.now)
+	if v.Exception == nil {
+		return v.Limit.Max, nil
+	}
+	return v.Exception.Max, nil
 }
