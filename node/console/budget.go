@@ -87,6 +87,7 @@ type campaignPage struct {
 
 	Sales        campaignSales
 	SalesPeriods []link
+	CodeSales    *codeSales // nil if there are none
 
 	Settings []labeledText
 	History  []historyRow // recent changes; nil if the user may not see them
@@ -142,6 +143,7 @@ func (d *campaignPage) loadSales(b *cofferv1.Budget) error {
 	if d.Sales.Shown {
 		created := b.GetCreateTime().AsTime().In(d.v.zone).Format(time.DateOnly)
 		d.Sales.FirstDay = max(d.Sales.GetFirstDay(), created)
+		d.CodeSales = readCodeSales(d.v, b.GetBudget(), d.Sales)
 	}
 	return nil
 }

@@ -46,3 +46,9 @@ func (c *Client) Export(ctx context.Context, req *cofferv1.ExportRequest, w io.W
 func (c *Client) GetSales(ctx context.Context, req *cofferv1.GetSalesRequest) (*cofferv1.GetSalesResponse, error) {
 	return call(ctx, c, kindRead, c.reports.GetSales, req)
 }
+
+// GetCodeSales divides what one campaign has sold and cost by code. Only the context limits an attempt.
+func (c *Client) GetCodeSales(ctx context.Context, req *cofferv1.GetCodeSalesRequest) (*cofferv1.GetCodeSalesResponse, error) {
+	res, _, err := callWithAttempts(ctx, c, kindRead, c.reports.GetCodeSales, req, new(int))
+	return res, err
+}

@@ -106,6 +106,7 @@ func newCallLimits(cfg Config, reg prometheus.Registerer) *callLimits {
 			cofferv1connect.LedgerServiceVerifyChainProcedure:     scans,
 			cofferv1connect.CaseServiceExportCaseProcedure:        scans,
 			cofferv1connect.ReportServiceGetReportProcedure:       scans,
+			cofferv1connect.ReportServiceGetCodeSalesProcedure:    scans,
 			cofferv1connect.ReportServiceExportProcedure:          scans,
 			cofferv1connect.LedgerServiceReconcileProcedure:       scans,
 			cofferv1connect.OperatorServiceAuditProcedure:         scans,

@@ -242,9 +242,11 @@ var permissions = map[string]permission{
 	cofferv1connect.ImportServiceImportRecordsProcedure:     {operatorOnly, false},
 	cofferv1connect.ImportServiceListImportTargetsProcedure: {operatorOnly, false},
 
-	cofferv1connect.ReportServiceGetSalesProcedure:  {readerRoles | staffRoles, false},
-	cofferv1connect.ReportServiceGetReportProcedure: {reviewerRoles | financeRole, false},
-	cofferv1connect.ReportServiceExportProcedure:    {auditorRole | marketingRole | financeRole, false},
+	cofferv1connect.ReportServiceGetSalesProcedure: {readerRoles | staffRoles, false},
+
+	cofferv1connect.ReportServiceGetCodeSalesProcedure: {readerRoles | staffRoles, false},
+	cofferv1connect.ReportServiceGetReportProcedure:    {reviewerRoles | financeRole, false},
+	cofferv1connect.ReportServiceExportProcedure:       {auditorRole | marketingRole | financeRole, false},
 
 	cofferv1connect.CaseServiceListCasesProcedure:     {reviewerRoles | financeRole, false},
 	cofferv1connect.CaseServiceGetCaseProcedure:       {reviewerRoles | financeRole, false},

@@ -319,13 +319,13 @@ func (o *orderReader) loadBudgets(ctx context.Context, batch []*ledger.Reservati
 	return err
 }
 
-func (o *orderReader) readBudget(r kv.Reader, id ledger.BudgetID) (views.Budget, error) {
-	row, buckets := r.Get(o.db.Keys.Budget(id)), r.Range(o.db.Keys.BucketsOf(id), kv.RangeOptions{})
+func (s *Reports) readBudget(r kv.Reader, id ledger.BudgetID) (views.Budget, error) {
+	row, buckets := r.Get(s.db.Keys.Budget(id)), r.Range(s.db.Keys.BucketsOf(id), kv.RangeOptions{})
 	b, err := views.AwaitBudget(row, id)
 	if err != nil {
 		return views.Budget{}, err
 	}
-	view, err := o.views.View(b, buckets)
+	view, err := s.views.View(b, buckets)
 	if err != nil {
 		return views.Budget{}, err
 	}

@@ -1164,7 +1164,7 @@ components:
     GetWalletRequest:
       properties:
         currency:
-          description: Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+          description: Selects among a customer's wallets, and is not found if none has it. Defaults to that of the customer's first wallet.
           maxLength: 12
           type: string
         include_lifetime:
@@ -1204,7 +1204,7 @@ components:
           description: |-
             The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the response's order.
 
-            It excludes free, a price, start_time, order_id and custom units.
+            It requires the role service, and excludes free, a price, start_time, order_id, replaces, overage and custom units. After a rejection such as INSUFFICIENT_BUDGET, the same idempotency key can be tried again.
           maxLength: 257
           type: string
         carry_up_to_minor:
@@ -1608,7 +1608,10 @@ components:
         attributes:
           additionalProperties:
             type: string
-          description: 'The subject: a value for each attribute in the limit''s "by" list.'
+          description: |-
+            The subject: a value for each attribute in the limit's "by" list. One of several values may be "*", which matches any.
+
+            Each subject that matches has this maximum and its own usage. A subject's own exception comes first, and then the lowest one with "*".
           type: object
         end_time:
           description: |-
@@ -1669,6 +1672,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         input_tokens:
+          description: The input, without the tokens that were read from the cache or written to it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -1676,6 +1680,7 @@ components:
           description: Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of it.
           type: string
         output_tokens:
+          description: The output, with the tokens of reasoning.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string

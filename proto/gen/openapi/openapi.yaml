@@ -1751,6 +1751,48 @@ components:
           description: The row's line in its file, for errors. Defaults to its position in the list, counted from 1.
           type: integer
       type: object
+    CodeSalesRow:
+      description: CodeSalesRow is what some codes of a campaign have sold in one currency. Its figures are those of SalesRow.
+      properties:
+        batch_id:
+          description: Set for a batch.
+          type: string
+        code:
+          description: Set for a shared code. If its text was reused, the row has all codes with that text, and the id of the latest.
+          type: string
+        code_id:
+          type: string
+        cost_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        currency:
+          type: string
+        kind:
+          enum:
+            - CODE_SALES_KIND_UNSPECIFIED
+            - CODE_SALES_KIND_SHARED_CODE
+            - CODE_SALES_KIND_BATCH
+            - CODE_SALES_KIND_OTHER_CODES
+            - CODE_SALES_KIND_NO_CODE
+          type: string
+        orders:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        sales_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shared_orders:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        shared_sales_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     CodeTerms:
       description: CodeTerms are the conditions of a code.
       properties:
@@ -3876,6 +3918,39 @@ components:
             - $ref: '#/components/schemas/LimitUsage'
           description: What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.
       type: object
+    GetCodeSalesRequest:
+      properties:
+        budget:
+          description: The campaign.
+          maxLength: 257
+          type: string
+        period_end:
+          maxLength: 10
+          type: string
+        period_start:
+          description: The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+          maxLength: 10
+          type: string
+        time_zone:
+          description: The IANA time zone of the days. Defaults to UTC.
+          maxLength: 64
+          type: string
+      required:
+        - budget
+      type: object
+    GetCodeSalesResponse:
+      properties:
+        first_day:
+          description: The days that the response covers, such as 2026-04-15.
+          type: string
+        last_day:
+          type: string
+        rows:
+          description: The shared codes and batches with the 1,000 largest sales, largest first, then the other codes, and then the orders without a code. They add up to the totals of GetSales. Rows whose figures are all zero are omitted.
+          items:
+            $ref: '#/components/schemas/CodeSalesRow'
+          type: array
+      type: object
     GetCodeStockRequest:
       properties:
         budget:
@@ -4441,7 +4516,7 @@ components:
     GetWalletRequest:
       properties:
         currency:
-          description: Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+          description: Selects among a customer's wallets, and is not found if none has it. Defaults to that of the customer's first wallet.
           maxLength: 12
           type: string
         include_lifetime:
@@ -4490,7 +4565,7 @@ components:
           description: |-
             The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the response's order.
 
-            It excludes free, a price, start_time, order_id and custom units.
+            It requires the role service, and excludes free, a price, start_time, order_id, replaces, overage and custom units. After a rejection such as INSUFFICIENT_BUDGET, the same idempotency key can be tried again.
           maxLength: 257
           type: string
         carry_up_to_minor:
@@ -5406,7 +5481,10 @@ components:
         attributes:
           additionalProperties:
             type: string
-          description: 'The subject: a value for each attribute in the limit''s "by" list.'
+          description: |-
+            The subject: a value for each attribute in the limit's "by" list. One of several values may be "*", which matches any.
+
+            Each subject that matches has this maximum and its own usage. A subject's own exception comes first, and then the lowest one with "*".
           type: object
         end_time:
           description: |-
@@ -6403,6 +6481,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         input_tokens:
+          description: The input, without the tokens that were read from the cache or written to it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -6410,6 +6489,7 @@ components:
           description: Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of it.
           type: string
         output_tokens:
+          description: The output, with the tokens of reasoning.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10384,7 +10464,7 @@ components:
           maxLength: 64
           type: string
         total_by:
-          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages. For "model", the model of a job's usage comes before its attribute.
+          description: The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a next_page_token, add the totals of the following pages. For "model", each settlement counts for the model of its usage, or else for the job's attribute, and a refund lowers the latest settlement first.
           maxLength: 128
           type: string
         wallet:
@@ -10393,7 +10473,7 @@ components:
         where:
           additionalProperties:
             type: string
-          description: 'If set, the totals count only the jobs and orders that have this value of one attribute, such as member: ann. It requires total_by.'
+          description: 'If set, the totals count only the jobs and orders that have this value of one attribute, such as member: ann. It requires total_by. The call then reads every charge, so expect several pages.'
           type: object
       required:
         - wallet
@@ -10549,13 +10629,13 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
-          description: The job's model and the row's tokens, if the job has stated its usage.
+          description: The row's model and tokens, if the job has stated its usage. A row with several models lists them, as in "large, small".
       type: object
     StatementTotal:
       description: StatementTotal sums the jobs and orders that have the same value of an attribute.
       properties:
         count:
-          description: The number of rows that they have with by_job.
+          description: The number of rows that they have with by_job. A job with several models counts once for each.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10570,7 +10650,7 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
-          description: The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
+          description: The tokens and costs that they have stated in the period, if any. It has no model, and no refund lowers it.
         value:
           description: Empty for those that lack the attribute.
           type: string
@@ -10754,6 +10834,10 @@ components:
           description: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be void as a whole, and its partial voids stand.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        correlation_id:
+          description: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+          maxLength: 128
           type: string
         grant:
           description: The grant that was voided; see VoidGrantRequest.grant.
@@ -11189,6 +11273,10 @@ components:
           description: If set, takes back only this much of the unspent credits, and the grant stays valid. It must be positive.
           example: "1250"
           pattern: ^-?[0-9]+$
+          type: string
+        correlation_id:
+          description: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+          maxLength: 128
           type: string
         forgive:
           description: If true, the void reaches what into_debt does and takes back that price, but the customer owes nothing for the credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
@@ -15015,6 +15103,30 @@ paths:
       summary: ReturnLease
       tags:
         - QueueService
+  /coffer.v1.ReportService/GetCodeSales:
+    post:
+      description: GetCodeSales divides what one campaign has sold and cost in this region by code. It reads the campaign's entries of the period, so it takes longer than GetSales. Today's figures are not final.
+      operationId: ReportGetCodeSales
+      parameters:
+        - $ref: '#/components/parameters/tenant'
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: '#/components/schemas/GetCodeSalesRequest'
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/GetCodeSalesResponse'
+          description: The response.
+        default:
+          $ref: '#/components/responses/Error'
+      summary: GetCodeSales
+      tags:
+        - ReportService
   /coffer.v1.ReportService/GetReport:
     post:
       description: GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift cards.

@@ -29,6 +29,8 @@ type effect struct {
 	// freeSpent and freeUsed matter only for blocks without [ledger.WalletTotals].
 	freeSpent, freeUsed int64
 	sale                *ledger.OrderTotal
+	// code is the ID of the code that the attempt has redeemed, or "".
+	code string
 }
 
 // effects holds the effect of entries that need their receipts.
@@ -201,7 +203,7 @@ func (known effects) derive(l *lookup, a *ledger.Attempt, allocations []views.Al
 		}
 	}
 
-	var e effect
+	e := effect{code: a.RedeemedCode()}
 	seq, fromGrants := l.entry.Seq, a.DrawsOnUnbought()
 	if fromGrants {
 		e.freeUsed = report.FreeUsed(a, seq) - report.FreeUsed(a, seq-1)

@@ -1332,7 +1332,8 @@ type GrantRequest struct {
 	Overage bool `protobuf:"varint,17,opt,name=overage,proto3" json:"overage,omitempty"`
 	// The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the response's order.
 	//
-	// It excludes free, a price, start_time, order_id and custom units.
+	// It requires the role service, and excludes free, a price, start_time, order_id, replaces, overage and custom units.
+	// After a rejection such as INSUFFICIENT_BUDGET, the same idempotency key can be tried again.
 	Campaign string `protobuf:"bytes,18,opt,name=campaign,proto3" json:"campaign,omitempty"`
 	// The attributes by which the campaign's limits are counted, such as customer: c-17. They require campaign.
 	Attributes    map[string]string `protobuf:"bytes,19,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -1624,7 +1625,9 @@ type VoidGrantRequest struct {
 	Forgive bool `protobuf:"varint,8,opt,name=forgive,proto3" json:"forgive,omitempty"`
 	// How much of the grant shall be gone in all, from 1 to its amount. The call takes this total less what earlier voids
 	// have taken, which may be nothing. It excludes amount_minor, and acts as into_debt unless forgive is set.
-	TotalMinor    *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	TotalMinor *int64 `protobuf:"varint,9,opt,name=total_minor,json=totalMinor,proto3,oneof" json:"total_minor,omitempty"`
+	// Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1722,6 +1725,13 @@ func (x *VoidGrantRequest) GetTotalMinor() int64 {
 	return 0
 }
 
+func (x *VoidGrantRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
 type VoidGrantResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -1813,7 +1823,9 @@ type UndoVoidRequest struct {
 	// void as a whole, and its partial voids stand.
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
-	UpTo          bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	UpTo bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1881,6 +1893,13 @@ func (x *UndoVoidRequest) GetUpTo() bool {
 		return x.UpTo
 	}
 	return false
+}
+
+func (x *UndoVoidRequest) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
 }
 
 type UndoVoidResponse struct {
@@ -3608,7 +3627,7 @@ type GetWalletRequest struct {
 	// If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for that customer. Another
 	// person's gift card of that name is then not found.
 	OfCustomer bool `protobuf:"varint,3,opt,name=of_customer,json=ofCustomer,proto3" json:"of_customer,omitempty"`
-	// Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+	// Selects among a customer's wallets, and is not found if none has it. Defaults to that of the customer's first wallet.
 	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3956,8 +3975,8 @@ type StatementRequest struct {
 	ByJob bool `protobuf:"varint,6,opt,name=by_job,json=byJob,proto3" json:"by_job,omitempty"`
 	// The name of an attribute, such as "model". If set, the response has totals instead of rows, and its balances are
 	// those of by_job. One response visits up to 10 times page_size entries, by default 10,000. If it has a
-	// next_page_token, add the totals of the following pages. For "model", the model of a job's usage comes before its
-	// attribute.
+	// next_page_token, add the totals of the following pages. For "model", each settlement counts for the model of its
+	// usage, or else for the job's attribute, and a refund lowers the latest settlement first.
 	TotalBy string `protobuf:"bytes,7,opt,name=total_by,json=totalBy,proto3" json:"total_by,omitempty"`
 	// If true, the rows or days run from the newest backwards. A page costs the same however long the history is.
 	NewestFirst bool `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
@@ -3973,7 +3992,7 @@ type StatementRequest struct {
 	// excludes total_by.
 	IncludeExpired bool `protobuf:"varint,12,opt,name=include_expired,json=includeExpired,proto3" json:"include_expired,omitempty"`
 	// If set, the totals count only the jobs and orders that have this value of one attribute, such as member: ann. It
-	// requires total_by.
+	// requires total_by. The call then reads every charge, so expect several pages.
 	Where         map[string]string `protobuf:"bytes,13,rep,name=where,proto3" json:"where,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4336,13 +4355,13 @@ type StatementTotal struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for those that lack the attribute.
 	Value string `protobuf:"bytes,1,opt,name=value,proto3" json:"value,omitempty"`
-	// The number of rows that they have with by_job.
+	// The number of rows that they have with by_job. A job with several models counts once for each.
 	Count int64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
 	// What they cost in the period, less refunds.
 	SpentMinor int64 `protobuf:"varint,3,opt,name=spent_minor,json=spentMinor,proto3" json:"spent_minor,omitempty"`
 	// Set if the request has by_day, such as 2026-04-15.
 	Date string `protobuf:"bytes,4,opt,name=date,proto3" json:"date,omitempty"`
-	// The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
+	// The tokens and costs that they have stated in the period, if any. It has no model, and no refund lowers it.
 	Usage         *ModelUsage `protobuf:"bytes,5,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -4437,7 +4456,7 @@ type StatementRow struct {
 	Kind StatementRowKind `protobuf:"varint,12,opt,name=kind,proto3,enum=coffer.v1.StatementRowKind" json:"kind,omitempty"`
 	// The wallet that the credits came from or went to, if any.
 	OtherWallet string `protobuf:"bytes,13,opt,name=other_wallet,json=otherWallet,proto3" json:"other_wallet,omitempty"`
-	// The job's model and the row's tokens, if the job has stated its usage.
+	// The row's model and tokens, if the job has stated its usage. A row with several models lists them, as in "large, small".
 	Usage         *ModelUsage `protobuf:"bytes,14,opt,name=usage,proto3" json:"usage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5829,7 +5848,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\rcarried_minor\x18\x04 \x01(\x03R\fcarriedMinor\x12#\n" +
 	"\roverage_minor\x18\x05 \x01(\x03R\foverageMinor\x12.\n" +
 	"\x13overage_price_minor\x18\x06 \x01(\x03R\x11overagePriceMinor\x12\x19\n" +
-	"\border_id\x18\a \x01(\tR\aorderId\"\xf9\x02\n" +
+	"\border_id\x18\a \x01(\tR\aorderId\"\xaa\x03\n" +
 	"\x10VoidGrantRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5844,7 +5863,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05up_to\x18\a \x01(\bR\x04upTo\x12\x18\n" +
 	"\aforgive\x18\b \x01(\bR\aforgive\x12-\n" +
 	"\vtotal_minor\x18\t \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\n" +
-	"totalMinor\x88\x01\x01B\x0f\n" +
+	"totalMinor\x88\x01\x01\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
 	"\r_amount_minorB\x0e\n" +
 	"\f_total_minor\"\xcb\x01\n" +
 	"\x11VoidGrantResponse\x12)\n" +
@@ -5852,7 +5872,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
 	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
 	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\x12%\n" +
-	"\x0eforgiven_minor\x18\x05 \x01(\x03R\rforgivenMinor\"\xe3\x01\n" +
+	"\x0eforgiven_minor\x18\x05 \x01(\x03R\rforgivenMinor\"\x94\x02\n" +
 	"\x0fUndoVoidRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5861,7 +5881,8 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05grant\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12/\n" +
 	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x13\n" +
-	"\x05up_to\x18\x05 \x01(\bR\x04upToB\x0f\n" +
+	"\x05up_to\x18\x05 \x01(\bR\x04upTo\x12/\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
 	"\r_amount_minor\"\xa5\x01\n" +
 	"\x10UndoVoidResponse\x12)\n" +
 	"\x06wallet\x18\x01 \x01(\v2\x11.coffer.v1.WalletR\x06wallet\x12\x1a\n" +

@@ -324,7 +324,10 @@ func (x *Limit) GetAlertOnSpend() bool {
 // LimitException overrides the maximum for one subject.
 type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The subject: a value for each attribute in the limit's "by" list.
+	// The subject: a value for each attribute in the limit's "by" list. One of several values may be "*", which matches any.
+	//
+	// Each subject that matches has this maximum and its own usage. A subject's own exception comes first, and then the
+	// lowest one with "*".
 	Attributes map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The subject's maximum. Required. A maximum of 0 blocks the subject.
 	Max *int64 `protobuf:"varint,2,opt,name=max,proto3,oneof" json:"max,omitempty"`

@@ -23,6 +23,66 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// CodeSalesKind says which orders a row of sales has.
+type CodeSalesKind int32
+
+const (
+	CodeSalesKind_CODE_SALES_KIND_UNSPECIFIED CodeSalesKind = 0
+	// Those with one shared code.
+	CodeSalesKind_CODE_SALES_KIND_SHARED_CODE CodeSalesKind = 1
+	// Those with the unique codes of one batch.
+	CodeSalesKind_CODE_SALES_KIND_BATCH CodeSalesKind = 2
+	// Those with a code that no other row has, such as one that was issued to a customer.
+	CodeSalesKind_CODE_SALES_KIND_OTHER_CODES CodeSalesKind = 3
+	// Those without a code, such as an automatic discount's.
+	CodeSalesKind_CODE_SALES_KIND_NO_CODE CodeSalesKind = 4
+)
+
+// Enum value maps for CodeSalesKind.
+var (
+	CodeSalesKind_name = map[int32]string{
+		0: "CODE_SALES_KIND_UNSPECIFIED",
+		1: "CODE_SALES_KIND_SHARED_CODE",
+		2: "CODE_SALES_KIND_BATCH",
+		3: "CODE_SALES_KIND_OTHER_CODES",
+		4: "CODE_SALES_KIND_NO_CODE",
+	}
+	CodeSalesKind_value = map[string]int32{
+		"CODE_SALES_KIND_UNSPECIFIED": 0,
+		"CODE_SALES_KIND_SHARED_CODE": 1,
+		"CODE_SALES_KIND_BATCH":       2,
+		"CODE_SALES_KIND_OTHER_CODES": 3,
+		"CODE_SALES_KIND_NO_CODE":     4,
+	}
+)
+
+func (x CodeSalesKind) Enum() *CodeSalesKind {
+	p := new(CodeSalesKind)
+	*p = x
+	return p
+}
+
+func (x CodeSalesKind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (CodeSalesKind) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_report_proto_enumTypes[0].Descriptor()
+}
+
+func (CodeSalesKind) Type() protoreflect.EnumType {
+	return &file_coffer_v1_report_proto_enumTypes[0]
+}
+
+func (x CodeSalesKind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use CodeSalesKind.Descriptor instead.
+func (CodeSalesKind) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{0}
+}
+
 // ExportDataset selects the rows of an export.
 type ExportDataset int32
 
@@ -117,11 +177,11 @@ func (x ExportDataset) String() string {
 }
 
 func (ExportDataset) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_report_proto_enumTypes[0].Descriptor()
+	return file_coffer_v1_report_proto_enumTypes[1].Descriptor()
 }
 
 func (ExportDataset) Type() protoreflect.EnumType {
-	return &file_coffer_v1_report_proto_enumTypes[0]
+	return &file_coffer_v1_report_proto_enumTypes[1]
 }
 
 func (x ExportDataset) Number() protoreflect.EnumNumber {
@@ -130,7 +190,7 @@ func (x ExportDataset) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExportDataset.Descriptor instead.
 func (ExportDataset) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{0}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{1}
 }
 
 // ExportFormat selects the file format. In CSV, text that would start a formula gets a leading apostrophe.
@@ -178,11 +238,11 @@ func (x ExportFormat) String() string {
 }
 
 func (ExportFormat) Descriptor() protoreflect.EnumDescriptor {
-	return file_coffer_v1_report_proto_enumTypes[1].Descriptor()
+	return file_coffer_v1_report_proto_enumTypes[2].Descriptor()
 }
 
 func (ExportFormat) Type() protoreflect.EnumType {
-	return &file_coffer_v1_report_proto_enumTypes[1]
+	return &file_coffer_v1_report_proto_enumTypes[2]
 }
 
 func (x ExportFormat) Number() protoreflect.EnumNumber {
@@ -191,7 +251,7 @@ func (x ExportFormat) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use ExportFormat.Descriptor instead.
 func (ExportFormat) EnumDescriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{1}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{2}
 }
 
 // ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
@@ -1456,6 +1516,259 @@ func (x *SalesRow) GetSharedSalesMinor() int64 {
 	return 0
 }
 
+type GetCodeSalesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The campaign.
+	Budget string `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	// The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+	PeriodStart string `protobuf:"bytes,2,opt,name=period_start,json=periodStart,proto3" json:"period_start,omitempty"`
+	PeriodEnd   string `protobuf:"bytes,3,opt,name=period_end,json=periodEnd,proto3" json:"period_end,omitempty"`
+	// The IANA time zone of the days. Defaults to UTC.
+	TimeZone      string `protobuf:"bytes,4,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetCodeSalesRequest) Reset() {
+	*x = GetCodeSalesRequest{}
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetCodeSalesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetCodeSalesRequest) ProtoMessage() {}
+
+func (x *GetCodeSalesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetCodeSalesRequest.ProtoReflect.Descriptor instead.
+func (*GetCodeSalesRequest) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *GetCodeSalesRequest) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *GetCodeSalesRequest) GetPeriodStart() string {
+	if x != nil {
+		return x.PeriodStart
+	}
+	return ""
+}
+
+func (x *GetCodeSalesRequest) GetPeriodEnd() string {
+	if x != nil {
+		return x.PeriodEnd
+	}
+	return ""
+}
+
+func (x *GetCodeSalesRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+type GetCodeSalesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The shared codes and batches with the 1,000 largest sales, largest first, then the other codes, and then the orders
+	// without a code. They add up to the totals of GetSales. Rows whose figures are all zero are omitted.
+	Rows []*CodeSalesRow `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
+	// The days that the response covers, such as 2026-04-15.
+	FirstDay      string `protobuf:"bytes,2,opt,name=first_day,json=firstDay,proto3" json:"first_day,omitempty"`
+	LastDay       string `protobuf:"bytes,3,opt,name=last_day,json=lastDay,proto3" json:"last_day,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetCodeSalesResponse) Reset() {
+	*x = GetCodeSalesResponse{}
+	mi := &file_coffer_v1_report_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetCodeSalesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetCodeSalesResponse) ProtoMessage() {}
+
+func (x *GetCodeSalesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetCodeSalesResponse.ProtoReflect.Descriptor instead.
+func (*GetCodeSalesResponse) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *GetCodeSalesResponse) GetRows() []*CodeSalesRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *GetCodeSalesResponse) GetFirstDay() string {
+	if x != nil {
+		return x.FirstDay
+	}
+	return ""
+}
+
+func (x *GetCodeSalesResponse) GetLastDay() string {
+	if x != nil {
+		return x.LastDay
+	}
+	return ""
+}
+
+// CodeSalesRow is what some codes of a campaign have sold in one currency. Its figures are those of SalesRow.
+type CodeSalesRow struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  CodeSalesKind          `protobuf:"varint,1,opt,name=kind,proto3,enum=coffer.v1.CodeSalesKind" json:"kind,omitempty"`
+	// Set for a shared code. If its text was reused, the row has all codes with that text, and the id of the latest.
+	Code   string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	CodeId string `protobuf:"bytes,3,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	// Set for a batch.
+	BatchId          string `protobuf:"bytes,4,opt,name=batch_id,json=batchId,proto3" json:"batch_id,omitempty"`
+	Currency         string `protobuf:"bytes,5,opt,name=currency,proto3" json:"currency,omitempty"`
+	Orders           int64  `protobuf:"varint,6,opt,name=orders,proto3" json:"orders,omitempty"`
+	SalesMinor       int64  `protobuf:"varint,7,opt,name=sales_minor,json=salesMinor,proto3" json:"sales_minor,omitempty"`
+	CostMinor        int64  `protobuf:"varint,8,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	SharedOrders     int64  `protobuf:"varint,9,opt,name=shared_orders,json=sharedOrders,proto3" json:"shared_orders,omitempty"`
+	SharedSalesMinor int64  `protobuf:"varint,10,opt,name=shared_sales_minor,json=sharedSalesMinor,proto3" json:"shared_sales_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *CodeSalesRow) Reset() {
+	*x = CodeSalesRow{}
+	mi := &file_coffer_v1_report_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeSalesRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeSalesRow) ProtoMessage() {}
+
+func (x *CodeSalesRow) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_report_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeSalesRow.ProtoReflect.Descriptor instead.
+func (*CodeSalesRow) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CodeSalesRow) GetKind() CodeSalesKind {
+	if x != nil {
+		return x.Kind
+	}
+	return CodeSalesKind_CODE_SALES_KIND_UNSPECIFIED
+}
+
+func (x *CodeSalesRow) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *CodeSalesRow) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
+	}
+	return ""
+}
+
+func (x *CodeSalesRow) GetBatchId() string {
+	if x != nil {
+		return x.BatchId
+	}
+	return ""
+}
+
+func (x *CodeSalesRow) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *CodeSalesRow) GetOrders() int64 {
+	if x != nil {
+		return x.Orders
+	}
+	return 0
+}
+
+func (x *CodeSalesRow) GetSalesMinor() int64 {
+	if x != nil {
+		return x.SalesMinor
+	}
+	return 0
+}
+
+func (x *CodeSalesRow) GetCostMinor() int64 {
+	if x != nil {
+		return x.CostMinor
+	}
+	return 0
+}
+
+func (x *CodeSalesRow) GetSharedOrders() int64 {
+	if x != nil {
+		return x.SharedOrders
+	}
+	return 0
+}
+
+func (x *CodeSalesRow) GetSharedSalesMinor() int64 {
+	if x != nil {
+		return x.SharedSalesMinor
+	}
+	return 0
+}
+
 type ExportRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Dataset ExportDataset          `protobuf:"varint,1,opt,name=dataset,proto3,enum=coffer.v1.ExportDataset" json:"dataset,omitempty"`
@@ -1478,7 +1791,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	mi := &file_coffer_v1_report_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1490,7 +1803,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[10]
+	mi := &file_coffer_v1_report_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1503,7 +1816,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ExportRequest) GetDataset() ExportDataset {
@@ -1579,7 +1892,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_coffer_v1_report_proto_msgTypes[11]
+	mi := &file_coffer_v1_report_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1904,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_report_proto_msgTypes[11]
+	mi := &file_coffer_v1_report_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1917,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_report_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_report_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ExportResponse) GetData() []byte {
@@ -1786,7 +2099,34 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\n" +
 	"cost_minor\x18\x06 \x01(\x03R\tcostMinor\x12#\n" +
 	"\rshared_orders\x18\a \x01(\x03R\fsharedOrders\x12,\n" +
-	"\x12shared_sales_minor\x18\b \x01(\x03R\x10sharedSalesMinor\"\xb8\x03\n" +
+	"\x12shared_sales_minor\x18\b \x01(\x03R\x10sharedSalesMinor\"\xb3\x01\n" +
+	"\x13GetCodeSalesRequest\x12\"\n" +
+	"\x06budget\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12*\n" +
+	"\fperiod_start\x18\x02 \x01(\tB\a\xbaH\x04r\x02(\n" +
+	"R\vperiodStart\x12&\n" +
+	"\n" +
+	"period_end\x18\x03 \x01(\tB\a\xbaH\x04r\x02(\n" +
+	"R\tperiodEnd\x12$\n" +
+	"\ttime_zone\x18\x04 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\"{\n" +
+	"\x14GetCodeSalesResponse\x12+\n" +
+	"\x04rows\x18\x01 \x03(\v2\x17.coffer.v1.CodeSalesRowR\x04rows\x12\x1b\n" +
+	"\tfirst_day\x18\x02 \x01(\tR\bfirstDay\x12\x19\n" +
+	"\blast_day\x18\x03 \x01(\tR\alastDay\"\xcb\x02\n" +
+	"\fCodeSalesRow\x12,\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x18.coffer.v1.CodeSalesKindR\x04kind\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x17\n" +
+	"\acode_id\x18\x03 \x01(\tR\x06codeId\x12\x19\n" +
+	"\bbatch_id\x18\x04 \x01(\tR\abatchId\x12\x1a\n" +
+	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06orders\x18\x06 \x01(\x03R\x06orders\x12\x1f\n" +
+	"\vsales_minor\x18\a \x01(\x03R\n" +
+	"salesMinor\x12\x1d\n" +
+	"\n" +
+	"cost_minor\x18\b \x01(\x03R\tcostMinor\x12#\n" +
+	"\rshared_orders\x18\t \x01(\x03R\fsharedOrders\x12,\n" +
+	"\x12shared_sales_minor\x18\n" +
+	" \x01(\x03R\x10sharedSalesMinor\"\xb8\x03\n" +
 	"\rExportRequest\x12<\n" +
 	"\adataset\x18\x01 \x01(\x0e2\x18.coffer.v1.ExportDatasetB\b\xbaH\x05\x82\x01\x02\x10\x01R\adataset\x129\n" +
 	"\x06format\x18\x02 \x01(\x0e2\x17.coffer.v1.ExportFormatB\b\xbaH\x05\x82\x01\x02\x10\x01R\x06format\x12,\n" +
@@ -1807,7 +2147,13 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\vcutoff_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"cutoffTime\x12\x12\n" +
 	"\x04done\x18\x05 \x01(\bR\x04done\x12\x12\n" +
-	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xf5\x03\n" +
+	"\x04rows\x18\x06 \x01(\x04R\x04rows*\xaa\x01\n" +
+	"\rCodeSalesKind\x12\x1f\n" +
+	"\x1bCODE_SALES_KIND_UNSPECIFIED\x10\x00\x12\x1f\n" +
+	"\x1bCODE_SALES_KIND_SHARED_CODE\x10\x01\x12\x19\n" +
+	"\x15CODE_SALES_KIND_BATCH\x10\x02\x12\x1f\n" +
+	"\x1bCODE_SALES_KIND_OTHER_CODES\x10\x03\x12\x1b\n" +
+	"\x17CODE_SALES_KIND_NO_CODE\x10\x04*\xf5\x03\n" +
 	"\rExportDataset\x12\x1e\n" +
 	"\x1aEXPORT_DATASET_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16EXPORT_DATASET_ENTRIES\x10\x01\x12\x19\n" +
@@ -1832,10 +2178,11 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\x11EXPORT_FORMAT_CSV\x10\x01\x12\x19\n" +
 	"\x15EXPORT_FORMAT_PARQUET\x10\x02\x12\x1d\n" +
 	"\x19EXPORT_FORMAT_SPREADSHEET\x10\x03\x12\x16\n" +
-	"\x12EXPORT_FORMAT_XERO\x10\x042\xe7\x01\n" +
+	"\x12EXPORT_FORMAT_XERO\x10\x042\xbd\x02\n" +
 	"\rReportService\x12K\n" +
 	"\tGetReport\x12\x1b.coffer.v1.GetReportRequest\x1a\x1c.coffer.v1.GetReportResponse\"\x03\x90\x02\x01\x12H\n" +
-	"\bGetSales\x12\x1a.coffer.v1.GetSalesRequest\x1a\x1b.coffer.v1.GetSalesResponse\"\x03\x90\x02\x01\x12?\n" +
+	"\bGetSales\x12\x1a.coffer.v1.GetSalesRequest\x1a\x1b.coffer.v1.GetSalesResponse\"\x03\x90\x02\x01\x12T\n" +
+	"\fGetCodeSales\x12\x1e.coffer.v1.GetCodeSalesRequest\x1a\x1f.coffer.v1.GetCodeSalesResponse\"\x03\x90\x02\x01\x12?\n" +
 	"\x06Export\x12\x18.coffer.v1.ExportRequest\x1a\x19.coffer.v1.ExportResponse0\x01B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
@@ -1850,62 +2197,70 @@ func file_coffer_v1_report_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_report_proto_rawDescData
 }
 
-var file_coffer_v1_report_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_coffer_v1_report_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_coffer_v1_report_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
 var file_coffer_v1_report_proto_goTypes = []any{
-	(ExportDataset)(0),            // 0: coffer.v1.ExportDataset
-	(ExportFormat)(0),             // 1: coffer.v1.ExportFormat
-	(*ReportScope)(nil),           // 2: coffer.v1.ReportScope
-	(*GetReportRequest)(nil),      // 3: coffer.v1.GetReportRequest
-	(*ReportRow)(nil),             // 4: coffer.v1.ReportRow
-	(*RevenueRow)(nil),            // 5: coffer.v1.RevenueRow
-	(*UnearnedRow)(nil),           // 6: coffer.v1.UnearnedRow
-	(*GetReportResponse)(nil),     // 7: coffer.v1.GetReportResponse
-	(*GetSalesRequest)(nil),       // 8: coffer.v1.GetSalesRequest
-	(*GetSalesResponse)(nil),      // 9: coffer.v1.GetSalesResponse
-	(*CreditsRow)(nil),            // 10: coffer.v1.CreditsRow
-	(*SalesRow)(nil),              // 11: coffer.v1.SalesRow
-	(*ExportRequest)(nil),         // 12: coffer.v1.ExportRequest
-	(*ExportResponse)(nil),        // 13: coffer.v1.ExportResponse
-	nil,                           // 14: coffer.v1.ExportRequest.AccountsEntry
-	(BudgetKind)(0),               // 15: coffer.v1.BudgetKind
-	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(CodeSalesKind)(0),            // 0: coffer.v1.CodeSalesKind
+	(ExportDataset)(0),            // 1: coffer.v1.ExportDataset
+	(ExportFormat)(0),             // 2: coffer.v1.ExportFormat
+	(*ReportScope)(nil),           // 3: coffer.v1.ReportScope
+	(*GetReportRequest)(nil),      // 4: coffer.v1.GetReportRequest
+	(*ReportRow)(nil),             // 5: coffer.v1.ReportRow
+	(*RevenueRow)(nil),            // 6: coffer.v1.RevenueRow
+	(*UnearnedRow)(nil),           // 7: coffer.v1.UnearnedRow
+	(*GetReportResponse)(nil),     // 8: coffer.v1.GetReportResponse
+	(*GetSalesRequest)(nil),       // 9: coffer.v1.GetSalesRequest
+	(*GetSalesResponse)(nil),      // 10: coffer.v1.GetSalesResponse
+	(*CreditsRow)(nil),            // 11: coffer.v1.CreditsRow
+	(*SalesRow)(nil),              // 12: coffer.v1.SalesRow
+	(*GetCodeSalesRequest)(nil),   // 13: coffer.v1.GetCodeSalesRequest
+	(*GetCodeSalesResponse)(nil),  // 14: coffer.v1.GetCodeSalesResponse
+	(*CodeSalesRow)(nil),          // 15: coffer.v1.CodeSalesRow
+	(*ExportRequest)(nil),         // 16: coffer.v1.ExportRequest
+	(*ExportResponse)(nil),        // 17: coffer.v1.ExportResponse
+	nil,                           // 18: coffer.v1.ExportRequest.AccountsEntry
+	(BudgetKind)(0),               // 19: coffer.v1.BudgetKind
+	(*timestamppb.Timestamp)(nil), // 20: google.protobuf.Timestamp
 }
 var file_coffer_v1_report_proto_depIdxs = []int32{
-	15, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
-	2,  // 1: coffer.v1.GetReportRequest.scope:type_name -> coffer.v1.ReportScope
-	16, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
-	16, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
-	16, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	4,  // 5: coffer.v1.GetReportResponse.budgets:type_name -> coffer.v1.ReportRow
-	4,  // 6: coffer.v1.GetReportResponse.funders:type_name -> coffer.v1.ReportRow
-	4,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
-	4,  // 8: coffer.v1.GetReportResponse.shares:type_name -> coffer.v1.ReportRow
-	4,  // 9: coffer.v1.GetReportResponse.origins:type_name -> coffer.v1.ReportRow
-	4,  // 10: coffer.v1.GetReportResponse.regions:type_name -> coffer.v1.ReportRow
-	4,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
-	5,  // 12: coffer.v1.GetReportResponse.revenue:type_name -> coffer.v1.RevenueRow
-	6,  // 13: coffer.v1.GetReportResponse.unearned:type_name -> coffer.v1.UnearnedRow
-	11, // 14: coffer.v1.GetSalesResponse.days:type_name -> coffer.v1.SalesRow
-	11, // 15: coffer.v1.GetSalesResponse.totals:type_name -> coffer.v1.SalesRow
-	11, // 16: coffer.v1.GetSalesResponse.lifetime:type_name -> coffer.v1.SalesRow
-	10, // 17: coffer.v1.GetSalesResponse.credits:type_name -> coffer.v1.CreditsRow
-	0,  // 18: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
-	1,  // 19: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
-	2,  // 20: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
-	14, // 21: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
-	16, // 22: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	3,  // 23: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
-	8,  // 24: coffer.v1.ReportService.GetSales:input_type -> coffer.v1.GetSalesRequest
-	12, // 25: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
-	7,  // 26: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
-	9,  // 27: coffer.v1.ReportService.GetSales:output_type -> coffer.v1.GetSalesResponse
-	13, // 28: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
-	26, // [26:29] is the sub-list for method output_type
-	23, // [23:26] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	19, // 0: coffer.v1.ReportScope.kind:type_name -> coffer.v1.BudgetKind
+	3,  // 1: coffer.v1.GetReportRequest.scope:type_name -> coffer.v1.ReportScope
+	20, // 2: coffer.v1.ReportRow.from_time:type_name -> google.protobuf.Timestamp
+	20, // 3: coffer.v1.ReportRow.cutoff_time:type_name -> google.protobuf.Timestamp
+	20, // 4: coffer.v1.GetReportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	5,  // 5: coffer.v1.GetReportResponse.budgets:type_name -> coffer.v1.ReportRow
+	5,  // 6: coffer.v1.GetReportResponse.funders:type_name -> coffer.v1.ReportRow
+	5,  // 7: coffer.v1.GetReportResponse.liabilities:type_name -> coffer.v1.ReportRow
+	5,  // 8: coffer.v1.GetReportResponse.shares:type_name -> coffer.v1.ReportRow
+	5,  // 9: coffer.v1.GetReportResponse.origins:type_name -> coffer.v1.ReportRow
+	5,  // 10: coffer.v1.GetReportResponse.regions:type_name -> coffer.v1.ReportRow
+	5,  // 11: coffer.v1.GetReportResponse.all_regions:type_name -> coffer.v1.ReportRow
+	6,  // 12: coffer.v1.GetReportResponse.revenue:type_name -> coffer.v1.RevenueRow
+	7,  // 13: coffer.v1.GetReportResponse.unearned:type_name -> coffer.v1.UnearnedRow
+	12, // 14: coffer.v1.GetSalesResponse.days:type_name -> coffer.v1.SalesRow
+	12, // 15: coffer.v1.GetSalesResponse.totals:type_name -> coffer.v1.SalesRow
+	12, // 16: coffer.v1.GetSalesResponse.lifetime:type_name -> coffer.v1.SalesRow
+	11, // 17: coffer.v1.GetSalesResponse.credits:type_name -> coffer.v1.CreditsRow
+	15, // 18: coffer.v1.GetCodeSalesResponse.rows:type_name -> coffer.v1.CodeSalesRow
+	0,  // 19: coffer.v1.CodeSalesRow.kind:type_name -> coffer.v1.CodeSalesKind
+	1,  // 20: coffer.v1.ExportRequest.dataset:type_name -> coffer.v1.ExportDataset
+	2,  // 21: coffer.v1.ExportRequest.format:type_name -> coffer.v1.ExportFormat
+	3,  // 22: coffer.v1.ExportRequest.scope:type_name -> coffer.v1.ReportScope
+	18, // 23: coffer.v1.ExportRequest.accounts:type_name -> coffer.v1.ExportRequest.AccountsEntry
+	20, // 24: coffer.v1.ExportResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	4,  // 25: coffer.v1.ReportService.GetReport:input_type -> coffer.v1.GetReportRequest
+	9,  // 26: coffer.v1.ReportService.GetSales:input_type -> coffer.v1.GetSalesRequest
+	13, // 27: coffer.v1.ReportService.GetCodeSales:input_type -> coffer.v1.GetCodeSalesRequest
+	16, // 28: coffer.v1.ReportService.Export:input_type -> coffer.v1.ExportRequest
+	8,  // 29: coffer.v1.ReportService.GetReport:output_type -> coffer.v1.GetReportResponse
+	10, // 30: coffer.v1.ReportService.GetSales:output_type -> coffer.v1.GetSalesResponse
+	14, // 31: coffer.v1.ReportService.GetCodeSales:output_type -> coffer.v1.GetCodeSalesResponse
+	17, // 32: coffer.v1.ReportService.Export:output_type -> coffer.v1.ExportResponse
+	29, // [29:33] is the sub-list for method output_type
+	25, // [25:29] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_report_proto_init() }
@@ -1920,8 +2275,8 @@ func file_coffer_v1_report_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_report_proto_rawDesc), len(file_coffer_v1_report_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   13,
+			NumEnums:      3,
+			NumMessages:   16,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

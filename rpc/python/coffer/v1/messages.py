@@ -13,7 +13,11 @@ Bytes = bytes  # an alias, because some messages have a field named "bytes"
 class LimitException(TypedDict, total=False):
     """LimitException overrides the maximum for one subject.
     """
-    #: The subject: a value for each attribute in the limit's "by" list.
+    #: The subject: a value for each attribute in the limit's "by" list. One of several values may be "*", which
+    #: matches any.
+    #:
+    #: Each subject that matches has this maximum and its own usage. A subject's own exception comes first, and then
+    #: the lowest one with "*".
     attributes: Dict[str, str]
     #: The subject's maximum. Required. A maximum of 0 blocks the subject.
     max: int
@@ -1096,7 +1100,9 @@ class ModelUsage(TypedDict, total=False):
     #: Up to 128 bytes. Defaults to the job's attribute "model". It is never erased, so keep personal data out of
     #: it.
     model: str
+    #: The input, without the tokens that were read from the cache or written to it.
     input_tokens: int
+    #: The output, with the tokens of reasoning.
     output_tokens: int
     cache_read_tokens: int
     cache_write_tokens: int
@@ -1127,7 +1133,8 @@ class StatementRow(TypedDict):
     kind: StatementRowKind
     #: The wallet that the credits came from or went to, if any.
     other_wallet: str
-    #: The job's model and the row's tokens, if the job has stated its usage.
+    #: The row's model and tokens, if the job has stated its usage. A row with several models lists them, as in
+    #: "large, small".
     usage: NotRequired[ModelUsage]
 
 
@@ -1136,13 +1143,13 @@ class StatementTotal(TypedDict):
     """
     #: Empty for those that lack the attribute.
     value: str
-    #: The number of rows that they have with by_job.
+    #: The number of rows that they have with by_job. A job with several models counts once for each.
     count: int
     #: What they cost in the period, less refunds.
     spent_minor: int
     #: Set if the request has by_day, such as 2026-04-15.
     date: str
-    #: The tokens that they have stated in the period, if any. It has no model, and no refund lowers it.
+    #: The tokens and costs that they have stated in the period, if any. It has no model, and no refund lowers it.
     usage: NotRequired[ModelUsage]
 
 
@@ -3250,7 +3257,8 @@ class GrantRequest(TypedDict, total=False):
     #: The campaign that pays for the credits, as for cashback or a referral. To take them back, refund the
     #: response's order.
     #:
-    #: It excludes free, a price, start_time, order_id and custom units.
+    #: It requires the role service, and excludes free, a price, start_time, order_id, replaces, overage and custom
+    #: units. After a rejection such as INSUFFICIENT_BUDGET, the same idempotency key can be tried again.
     campaign: str
     #: The attributes by which the campaign's limits are counted, such as customer: c-17. They require campaign.
     attributes: Dict[str, str]
@@ -3280,6 +3288,8 @@ class VoidGrantRequest(TypedDict, total=False):
     #: voids have taken, which may be nothing. It excludes amount_minor, and acts as into_debt unless forgive is
     #: set.
     total_minor: int
+    #: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+    correlation_id: str
 
 
 class UpdateGrantRequest(TypedDict, total=False):
@@ -3410,6 +3420,8 @@ class UndoVoidRequest(TypedDict, total=False):
     amount_minor: int
     #: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
     up_to: bool
+    #: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
+    correlation_id: str
 
 
 class CommandError(TypedDict):
@@ -5747,6 +5759,47 @@ class GetSalesResponse(TypedDict):
     unavailable: bool
     #: The figures of all wallets and gift cards, per day, kind and currency, oldest first.
     credits: List[CreditsRow]
+
+
+#: CodeSalesKind says which orders a row of sales has.
+CodeSalesKind = Literal[
+    "CODE_SALES_KIND_UNSPECIFIED",
+    # Those with one shared code.
+    "CODE_SALES_KIND_SHARED_CODE",
+    # Those with the unique codes of one batch.
+    "CODE_SALES_KIND_BATCH",
+    # Those with a code that no other row has, such as one that was issued to a customer.
+    "CODE_SALES_KIND_OTHER_CODES",
+    # Those without a code, such as an automatic discount's.
+    "CODE_SALES_KIND_NO_CODE",
+]
+
+
+class CodeSalesRow(TypedDict):
+    """CodeSalesRow is what some codes of a campaign have sold in one currency. Its figures are those of SalesRow.
+    """
+    kind: CodeSalesKind
+    #: Set for a shared code. If its text was reused, the row has all codes with that text, and the id of the
+    #: latest.
+    code: str
+    code_id: str
+    #: Set for a batch.
+    batch_id: str
+    currency: str
+    orders: int
+    sales_minor: int
+    cost_minor: int
+    shared_orders: int
+    shared_sales_minor: int
+
+
+class GetCodeSalesResponse(TypedDict):
+    #: The shared codes and batches with the 1,000 largest sales, largest first, then the other codes, and then the
+    #: orders without a code. They add up to the totals of GetSales. Rows whose figures are all zero are omitted.
+    rows: List[CodeSalesRow]
+    #: The days that the response covers, such as 2026-04-15.
+    first_day: str
+    last_day: str
 
 
 #: ExportDataset selects the rows of an export.

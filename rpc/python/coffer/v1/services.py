@@ -79,6 +79,7 @@ READ_ONLY: frozenset[str] = frozenset({
     "QueueService/ListDeadLetters",
     "ReportService/GetReport",
     "ReportService/GetSales",
+    "ReportService/GetCodeSales",
     "SagaService/GetSaga",
     "SagaService/ListSagas",
 })
@@ -829,7 +830,8 @@ class CreditService(Service):
         campaign: The campaign that pays for the credits, as for cashback or a referral. To take them back, refund
         the response's order.
 
-        It excludes free, a price, start_time, order_id and custom units.
+        It requires the role service, and excludes free, a price, start_time, order_id, replaces, overage and custom
+        units. After a rejection such as INSUFFICIENT_BUDGET, the same idempotency key can be tried again.
 
         attributes: The attributes by which the campaign's limits are counted, such as customer: c-17. They require
         campaign.
@@ -868,6 +870,7 @@ class CreditService(Service):
         up_to: bool | None = None,
         forgive: bool | None = None,
         total_minor: int | None = None,
+        correlation_id: str | None = None,
     ) -> messages.VoidGrantResponse:
         """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
         What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
@@ -900,6 +903,8 @@ class CreditService(Service):
         total_minor: How much of the grant shall be gone in all, from 1 to its amount. The call takes this total
         less what earlier voids have taken, which may be nothing. It excludes amount_minor, and acts as into_debt
         unless forgive is set.
+
+        correlation_id: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
         """
         return self._unary("CreditService/VoidGrant", messages.VoidGrantResponse, {
             "wallet": wallet,
@@ -911,6 +916,7 @@ class CreditService(Service):
             "up_to": up_to,
             "forgive": forgive,
             "total_minor": total_minor,
+            "correlation_id": correlation_id,
         })
 
     def undo_void(
@@ -921,6 +927,7 @@ class CreditService(Service):
         grant: str,
         amount_minor: int | None = None,
         up_to: bool | None = None,
+        correlation_id: str | None = None,
     ) -> messages.UndoVoidResponse:
         """UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the
         void's debt is cancelled, and credits that have repaid it return too. What would have expired in the
@@ -939,6 +946,8 @@ class CreditService(Service):
 
         up_to: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be
         nothing.
+
+        correlation_id: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
         """
         return self._unary("CreditService/UndoVoid", messages.UndoVoidResponse, {
             "wallet": wallet,
@@ -946,6 +955,7 @@ class CreditService(Service):
             "grant": grant,
             "amount_minor": amount_minor,
             "up_to": up_to,
+            "correlation_id": correlation_id,
         })
 
     def update_grant(
@@ -1354,7 +1364,8 @@ class CreditService(Service):
         of_customer: If true, wallet is a customer's id, and the response is the wallet that use_wallet spends for
         that customer. Another person's gift card of that name is then not found.
 
-        currency: Selects among a customer's wallets. Defaults to that of the customer's first wallet.
+        currency: Selects among a customer's wallets, and is not found if none has it. Defaults to that of the
+        customer's first wallet.
         """
         return self._unary("CreditService/GetWallet", messages.GetWalletResponse, {
             "wallet": wallet,
@@ -1411,8 +1422,8 @@ class CreditService(Service):
 
         total_by: The name of an attribute, such as "model". If set, the response has totals instead of rows, and
         its balances are those of by_job. One response visits up to 10 times page_size entries, by default 10,000.
-        If it has a next_page_token, add the totals of the following pages. For "model", the model of a job's usage
-        comes before its attribute.
+        If it has a next_page_token, add the totals of the following pages. For "model", each settlement counts for
+        the model of its usage, or else for the job's attribute, and a refund lowers the latest settlement first.
 
         newest_first: If true, the rows or days run from the newest backwards. A page costs the same however long
         the history is.
@@ -1431,7 +1442,7 @@ class CreditService(Service):
         requires by_day, and excludes total_by.
 
         where: If set, the totals count only the jobs and orders that have this value of one attribute, such as
-        member: ann. It requires total_by.
+        member: ann. It requires total_by. The call then reads every charge, so expect several pages.
         """
         return self._unary("CreditService/Statement", messages.StatementResponse, {
             "wallet": wallet,
@@ -5304,6 +5315,31 @@ class ReportService(Service):
             "credits": credits,
             "budgets": budgets,
             "omit_lifetime": omit_lifetime,
+        })
+
+    def get_code_sales(
+        self,
+        *,
+        budget: str,
+        period_start: str | None = None,
+        period_end: str | None = None,
+        time_zone: str | None = None,
+    ) -> messages.GetCodeSalesResponse:
+        """GetCodeSales divides what one campaign has sold and cost in this region by code. It reads the campaign's
+        entries of the period, so it takes longer than GetSales. Today's figures are not final.
+
+        budget: The campaign.
+
+        period_start: The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to
+        the last 30 days.
+
+        time_zone: The IANA time zone of the days. Defaults to UTC.
+        """
+        return self._unary("ReportService/GetCodeSales", messages.GetCodeSalesResponse, {
+            "budget": budget,
+            "period_start": period_start,
+            "period_end": period_end,
+            "time_zone": time_zone,
         })
 
     def export(

@@ -28,6 +28,8 @@ const (
 	ReportServiceGetReportProcedure = "/coffer.v1.ReportService/GetReport"
 	// ReportServiceGetSalesProcedure is the procedure name of the ReportService's GetSales RPC.
 	ReportServiceGetSalesProcedure = "/coffer.v1.ReportService/GetSales"
+	// ReportServiceGetCodeSalesProcedure is the procedure name of the ReportService's GetCodeSales RPC.
+	ReportServiceGetCodeSalesProcedure = "/coffer.v1.ReportService/GetCodeSales"
 	// ReportServiceExportProcedure is the procedure name of the ReportService's Export RPC.
 	ReportServiceExportProcedure = "/coffer.v1.ReportService/Export"
 )
@@ -49,6 +51,14 @@ var (
 			IdempotencyLevel: connect.IdempotencyNoSideEffects,
 		}
 	})
+	reportServiceGetCodeSalesSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType:       connect.StreamTypeUnary,
+			Schema:           v1.File_coffer_v1_report_proto.Services().ByName("ReportService").Methods().ByName("GetCodeSales"),
+			Procedure:        ReportServiceGetCodeSalesProcedure,
+			IdempotencyLevel: connect.IdempotencyNoSideEffects,
+		}
+	})
 	reportServiceExportSpec = sync.OnceValue(func() connect.Spec {
 		return connect.Spec{
 			StreamType: connect.StreamTypeServer,
@@ -65,6 +75,9 @@ type ReportServiceClient interface {
 	// GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are
 	// not final.
 	GetSales(context.Context, *v1.GetSalesRequest) (*v1.GetSalesResponse, error)
+	// GetCodeSales divides what one campaign has sold and cost in this region by code. It reads the campaign's entries of the
+	// period, so it takes longer than GetSales. Today's figures are not final.
+	GetCodeSales(context.Context, *v1.GetCodeSalesRequest) (*v1.GetCodeSalesResponse, error)
 	// Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 	Export(context.Context, *v1.ExportRequest) (ReportServiceExportClientStream, error)
 }
@@ -102,6 +115,9 @@ type ReportServiceHandler interface {
 	// GetSales returns what campaigns have sold and cost in this region, by day. It does not wait, so today's figures are
 	// not final.
 	GetSales(context.Context, *v1.GetSalesRequest) (*v1.GetSalesResponse, error)
+	// GetCodeSales divides what one campaign has sold and cost in this region by code. It reads the campaign's entries of the
+	// period, so it takes longer than GetSales. Today's figures are not final.
+	GetCodeSales(context.Context, *v1.GetCodeSalesRequest) (*v1.GetCodeSalesResponse, error)
 	// Export streams a CSV or Parquet file. The file is complete only if the last response has done set.
 	Export(context.Context, *v1.ExportRequest, ReportServiceExportServerStream) error
 }
@@ -113,6 +129,7 @@ func RegisterReportServiceHandler(server *connect.Server, svc ReportServiceHandl
 	server.Register(
 		connect.Method{Spec: reportServiceGetReportSpec(), Handler: adapter.getReport},
 		connect.Method{Spec: reportServiceGetSalesSpec(), Handler: adapter.getSales},
+		connect.Method{Spec: reportServiceGetCodeSalesSpec(), Handler: adapter.getCodeSales},
 		connect.Method{Spec: reportServiceExportSpec(), Handler: adapter.export},
 	)
 }
@@ -143,6 +160,10 @@ func (UnimplementedReportServiceHandler) GetSales(context.Context, *v1.GetSalesR
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.GetSales is not implemented")
 }
 
+func (UnimplementedReportServiceHandler) GetCodeSales(context.Context, *v1.GetCodeSalesRequest) (*v1.GetCodeSalesResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.GetCodeSales is not implemented")
+}
+
 func (UnimplementedReportServiceHandler) Export(context.Context, *v1.ExportRequest, ReportServiceExportServerStream) error {
 	return connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReportService.Export is not implemented")
 }
@@ -162,6 +183,14 @@ func (c *reportServiceClient) GetReport(ctx context.Context, req *v1.GetReportRe
 func (c *reportServiceClient) GetSales(ctx context.Context, req *v1.GetSalesRequest) (*v1.GetSalesResponse, error) {
 	var res v1.GetSalesResponse
 	if err := c.client.CallUnary(ctx, reportServiceGetSalesSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *reportServiceClient) GetCodeSales(ctx context.Context, req *v1.GetCodeSalesRequest) (*v1.GetCodeSalesResponse, error) {
+	var res v1.GetCodeSalesResponse
+	if err := c.client.CallUnary(ctx, reportServiceGetCodeSalesSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -195,6 +224,18 @@ func (h reportServiceHandler) getSales(ctx context.Context, _ connect.Spec, stre
 		return err
 	}
 	res, err := h.svc.GetSales(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h reportServiceHandler) getCodeSales(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.GetCodeSalesRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.GetCodeSales(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -190,7 +190,10 @@ export const LimitSchema: GenMessage<Limit> = /*@__PURE__*/
  */
 export type LimitException = Message<"coffer.v1.LimitException"> & {
   /**
-   * The subject: a value for each attribute in the limit's "by" list.
+   * The subject: a value for each attribute in the limit's "by" list. One of several values may be "*", which matches any.
+   *
+   * Each subject that matches has this maximum and its own usage. A subject's own exception comes first, and then the
+   * lowest one with "*".
    *
    * @generated from field: map<string, string> attributes = 1;
    */

@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/report.proto.
  */
 export const file_coffer_v1_report: GenFile = /*@__PURE__*/
-  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyKVAwoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAxIYCgtlbmRlZF9taW5vchgRIAEoA0gAiAEBQg4KDF9lbmRlZF9taW5vciKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3cilwEKD0dldFNhbGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMcGVyaW9kX3N0YXJ0GAIgASgJEhIKCnBlcmlvZF9lbmQYAyABKAkSEQoJdGltZV96b25lGAQgASgJEg8KB2NyZWRpdHMYBSABKAgSDwoHYnVkZ2V0cxgGIAMoCRIVCg1vbWl0X2xpZmV0aW1lGAcgASgIIuMBChBHZXRTYWxlc1Jlc3BvbnNlEiEKBGRheXMYASADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSIwoGdG90YWxzGAIgAygLMhMuY29mZmVyLnYxLlNhbGVzUm93EiUKCGxpZmV0aW1lGAMgAygLMhMuY29mZmVyLnYxLlNhbGVzUm93EhEKCWZpcnN0X2RheRgEIAEoCRIQCghsYXN0X2RheRgFIAEoCRITCgt1bmF2YWlsYWJsZRgGIAEoCBImCgdjcmVkaXRzGAcgAygLMhUuY29mZmVyLnYxLkNyZWRpdHNSb3ciwAEKCkNyZWRpdHNSb3cSCwoDZGF5GAEgASgJEgwKBGtpbmQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSFAoMZnVuZGVkX21pbm9yGAQgASgDEhIKCnVzZWRfbWlub3IYBSABKAMSGQoRb3V0c3RhbmRpbmdfbWlub3IYBiABKAMSEgoKc29sZF9taW5vchgHIAEoAxIUCgxlYXJuZWRfbWlub3IYCCABKAMSFgoOZGVmZXJyZWRfbWlub3IYCSABKAMipQEKCFNhbGVzUm93EgsKA2RheRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSDgoGb3JkZXJzGAQgASgDEhMKC3NhbGVzX21pbm9yGAUgASgDEhIKCmNvc3RfbWlub3IYBiABKAMSFQoNc2hhcmVkX29yZGVycxgHIAEoAxIaChJzaGFyZWRfc2FsZXNfbWlub3IYCCABKAMivQIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJEhIKCmFsbF9vcmRlcnMYByABKAgSEQoJYnlfd2FsbGV0GAggASgIGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQq9QMKDUV4cG9ydERhdGFzZXQSHgoaRVhQT1JUX0RBVEFTRVRfVU5TUEVDSUZJRUQQABIaChZFWFBPUlRfREFUQVNFVF9FTlRSSUVTEAESGQoVRVhQT1JUX0RBVEFTRVRfT1JERVJTEAISHQoZRVhQT1JUX0RBVEFTRVRfU1RBVEVNRU5UUxADEhkKFUVYUE9SVF9EQVRBU0VUX1JFUE9SVBAEEhgKFEVYUE9SVF9EQVRBU0VUX0NPREVTEAUSGwoXRVhQT1JUX0RBVEFTRVRfQUNUSVZJVFkQBhIaChZFWFBPUlRfREFUQVNFVF9XQUxMRVRTEAcSGAoURVhQT1JUX0RBVEFTRVRfVVNBR0UQCBIZChVFWFBPUlRfREFUQVNFVF9TSEFSRVMQCRIbChdFWFBPUlRfREFUQVNFVF9TUEVORElORxAKEhoKFkVYUE9SVF9EQVRBU0VUX0pPVVJOQUwQCxIbChdFWFBPUlRfREFUQVNFVF9CQUxBTkNFUxAMEhoKFkVYUE9SVF9EQVRBU0VUX1JFVkVOVUUQDRIbChdFWFBPUlRfREFUQVNFVF9QT1NUSU5HUxAOEhgKFEVYUE9SVF9EQVRBU0VUX1NBTEVTEA8SIgoeRVhQT1JUX0RBVEFTRVRfUkVWRU5VRV9ERVRBSUxTEBAqlgEKDEV4cG9ydEZvcm1hdBIdChlFWFBPUlRfRk9STUFUX1VOU1BFQ0lGSUVEEAASFQoRRVhQT1JUX0ZPUk1BVF9DU1YQARIZChVFWFBPUlRfRk9STUFUX1BBUlFVRVQQAhIdChlFWFBPUlRfRk9STUFUX1NQUkVBRFNIRUVUEAMSFgoSRVhQT1JUX0ZPUk1BVF9YRVJPEAQy5wEKDVJlcG9ydFNlcnZpY2USSwoJR2V0UmVwb3J0EhsuY29mZmVyLnYxLkdldFJlcG9ydFJlcXVlc3QaHC5jb2ZmZXIudjEuR2V0UmVwb3J0UmVzcG9uc2UiA5ACARJICghHZXRTYWxlcxIaLmNvZmZlci52MS5HZXRTYWxlc1JlcXVlc3QaGy5jb2ZmZXIudjEuR2V0U2FsZXNSZXNwb25zZSIDkAIBEj8KBkV4cG9ydBIYLmNvZmZlci52MS5FeHBvcnRSZXF1ZXN0GhkuY29mZmVyLnYxLkV4cG9ydFJlc3BvbnNlMAFCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
+  fileDesc("ChZjb2ZmZXIvdjEvcmVwb3J0LnByb3RvEgljb2ZmZXIudjEijwEKC1JlcG9ydFNjb3BlEhQKDHBlcmlvZF9zdGFydBgBIAEoCRISCgpwZXJpb2RfZW5kGAIgASgJEhEKCXRpbWVfem9uZRgDIAEoCRIOCgZidWRnZXQYBCABKAkSDgoGZnVuZGVyGAUgASgJEiMKBGtpbmQYBiABKA4yFS5jb2ZmZXIudjEuQnVkZ2V0S2luZCKAAQoQR2V0UmVwb3J0UmVxdWVzdBIlCgVzY29wZRgBIAEoCzIWLmNvZmZlci52MS5SZXBvcnRTY29wZRIOCgZzaGFyZXMYAiABKAgSDwoHb3JpZ2lucxgDIAEoCBITCgthbGxfcmVnaW9ucxgEIAEoCBIPCgdyZXZlbnVlGAUgASgIIvwDCglSZXBvcnRSb3cSDQoFbW9udGgYASABKAkSLQoJZnJvbV90aW1lGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIvCgtjdXRvZmZfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDgoGYnVkZ2V0GAQgASgJEg4KBmZ1bmRlchgFIAEoCRIMCgRraW5kGAYgASgJEhAKCGN1cnJlbmN5GAcgASgJEhAKCGRlY2ltYWxzGAggASgNEg0KBWNvdW50GAkgASgEEhUKDW9wZW5pbmdfbWlub3IYCiABKAMSFAoMZnVuZGVkX21pbm9yGAsgASgDEhMKC3NwZW50X21pbm9yGAwgASgDEhYKDnJlZnVuZGVkX21pbm9yGA0gASgDEhUKDWV4cGlyZWRfbWlub3IYDiABKAMSFQoNY2xvc2luZ19taW5vchgPIAEoAxIWCg5yZXNlcnZlZF9taW5vchgQIAEoAxIZChFvdXRzdGFuZGluZ19taW5vchgRIAEoAxISCgpkZWJ0X21pbm9yGBIgASgDEhYKDmltcG9ydGVkX21pbm9yGBMgASgDEg4KBm9yaWdpbhgUIAEoCRIOCgZyZWdpb24YFSABKAkSGAoQaW5fdHJhbnNpdF9taW5vchgWIAEoAyKVAwoKUmV2ZW51ZVJvdxINCgVtb250aBgBIAEoCRIMCgRraW5kGAIgASgJEhAKCGN1cnJlbmN5GAMgASgJEhAKCGRlY2ltYWxzGAQgASgNEhUKDW9wZW5pbmdfbWlub3IYBSABKAMSEgoKc29sZF9taW5vchgGIAEoAxIWCg5pbXBvcnRlZF9taW5vchgHIAEoAxIUCgxpc3N1ZWRfbWlub3IYCCABKAMSGQoRdHJhbnNmZXJyZWRfbWlub3IYCSABKAMSGAoQdGFrZW5fYmFja19taW5vchgKIAEoAxIVCg1yZXZlbnVlX21pbm9yGAsgASgDEhYKDnJlZGVlbWVkX21pbm9yGAwgASgDEhYKDmJyZWFrYWdlX21pbm9yGA0gASgDEhUKDWNsb3NpbmdfbWlub3IYDiABKAMSFgoOZGlzY291bnRfbWlub3IYDyABKAMSGAoQdW5yZWNvcmRlZF9taW5vchgQIAEoAxIYCgtlbmRlZF9taW5vchgRIAEoA0gAiAEBQg4KDF9lbmRlZF9taW5vciKCAQoLVW5lYXJuZWRSb3cSDQoFbW9udGgYASABKAkSEAoIY3VycmVuY3kYAiABKAkSEAoIZGVjaW1hbHMYAyABKA0SEgoKZnJlZV9taW5vchgEIAEoAxIWCg51bnByaWNlZF9taW5vchgFIAEoAxIUCgx1bnBhaWRfbWlub3IYBiABKAMi2gMKEUdldFJlcG9ydFJlc3BvbnNlEi8KC2N1dG9mZl90aW1lGAEgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIRCgl0aW1lX3pvbmUYAiABKAkSJQoHYnVkZ2V0cxgDIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHZnVuZGVycxgEIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLbGlhYmlsaXRpZXMYBSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EiQKBnNoYXJlcxgGIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHb3JpZ2lucxgHIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSJQoHcmVnaW9ucxgIIAMoCzIULmNvZmZlci52MS5SZXBvcnRSb3cSKQoLYWxsX3JlZ2lvbnMYCSADKAsyFC5jb2ZmZXIudjEuUmVwb3J0Um93EhcKD21pc3NpbmdfcmVnaW9ucxgKIAMoCRImCgdyZXZlbnVlGAsgAygLMhUuY29mZmVyLnYxLlJldmVudWVSb3cSKAoIdW5lYXJuZWQYDCADKAsyFi5jb2ZmZXIudjEuVW5lYXJuZWRSb3cilwEKD0dldFNhbGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMcGVyaW9kX3N0YXJ0GAIgASgJEhIKCnBlcmlvZF9lbmQYAyABKAkSEQoJdGltZV96b25lGAQgASgJEg8KB2NyZWRpdHMYBSABKAgSDwoHYnVkZ2V0cxgGIAMoCRIVCg1vbWl0X2xpZmV0aW1lGAcgASgIIuMBChBHZXRTYWxlc1Jlc3BvbnNlEiEKBGRheXMYASADKAsyEy5jb2ZmZXIudjEuU2FsZXNSb3cSIwoGdG90YWxzGAIgAygLMhMuY29mZmVyLnYxLlNhbGVzUm93EiUKCGxpZmV0aW1lGAMgAygLMhMuY29mZmVyLnYxLlNhbGVzUm93EhEKCWZpcnN0X2RheRgEIAEoCRIQCghsYXN0X2RheRgFIAEoCRITCgt1bmF2YWlsYWJsZRgGIAEoCBImCgdjcmVkaXRzGAcgAygLMhUuY29mZmVyLnYxLkNyZWRpdHNSb3ciwAEKCkNyZWRpdHNSb3cSCwoDZGF5GAEgASgJEgwKBGtpbmQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSFAoMZnVuZGVkX21pbm9yGAQgASgDEhIKCnVzZWRfbWlub3IYBSABKAMSGQoRb3V0c3RhbmRpbmdfbWlub3IYBiABKAMSEgoKc29sZF9taW5vchgHIAEoAxIUCgxlYXJuZWRfbWlub3IYCCABKAMSFgoOZGVmZXJyZWRfbWlub3IYCSABKAMipQEKCFNhbGVzUm93EgsKA2RheRgBIAEoCRIOCgZidWRnZXQYAiABKAkSEAoIY3VycmVuY3kYAyABKAkSDgoGb3JkZXJzGAQgASgDEhMKC3NhbGVzX21pbm9yGAUgASgDEhIKCmNvc3RfbWlub3IYBiABKAMSFQoNc2hhcmVkX29yZGVycxgHIAEoAxIaChJzaGFyZWRfc2FsZXNfbWlub3IYCCABKAMiYgoTR2V0Q29kZVNhbGVzUmVxdWVzdBIOCgZidWRnZXQYASABKAkSFAoMcGVyaW9kX3N0YXJ0GAIgASgJEhIKCnBlcmlvZF9lbmQYAyABKAkSEQoJdGltZV96b25lGAQgASgJImIKFEdldENvZGVTYWxlc1Jlc3BvbnNlEiUKBHJvd3MYASADKAsyFy5jb2ZmZXIudjEuQ29kZVNhbGVzUm93EhEKCWZpcnN0X2RheRgCIAEoCRIQCghsYXN0X2RheRgDIAEoCSLlAQoMQ29kZVNhbGVzUm93EiYKBGtpbmQYASABKA4yGC5jb2ZmZXIudjEuQ29kZVNhbGVzS2luZBIMCgRjb2RlGAIgASgJEg8KB2NvZGVfaWQYAyABKAkSEAoIYmF0Y2hfaWQYBCABKAkSEAoIY3VycmVuY3kYBSABKAkSDgoGb3JkZXJzGAYgASgDEhMKC3NhbGVzX21pbm9yGAcgASgDEhIKCmNvc3RfbWlub3IYCCABKAMSFQoNc2hhcmVkX29yZGVycxgJIAEoAxIaChJzaGFyZWRfc2FsZXNfbWlub3IYCiABKAMivQIKDUV4cG9ydFJlcXVlc3QSKQoHZGF0YXNldBgBIAEoDjIYLmNvZmZlci52MS5FeHBvcnREYXRhc2V0EicKBmZvcm1hdBgCIAEoDjIXLmNvZmZlci52MS5FeHBvcnRGb3JtYXQSJQoFc2NvcGUYAyABKAsyFi5jb2ZmZXIudjEuUmVwb3J0U2NvcGUSOAoIYWNjb3VudHMYBCADKAsyJi5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdC5BY2NvdW50c0VudHJ5Eg0KBWRhaWx5GAUgASgIEhAKCGN1cnJlbmN5GAYgASgJEhIKCmFsbF9vcmRlcnMYByABKAgSEQoJYnlfd2FsbGV0GAggASgIGi8KDUFjY291bnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgJOgI4ASKUAQoORXhwb3J0UmVzcG9uc2USDAoEZGF0YRgBIAEoDBIRCglmaWxlX25hbWUYAiABKAkSFAoMY29udGVudF90eXBlGAMgASgJEi8KC2N1dG9mZl90aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgRkb25lGAUgASgIEgwKBHJvd3MYBiABKAQqqgEKDUNvZGVTYWxlc0tpbmQSHwobQ09ERV9TQUxFU19LSU5EX1VOU1BFQ0lGSUVEEAASHwobQ09ERV9TQUxFU19LSU5EX1NIQVJFRF9DT0RFEAESGQoVQ09ERV9TQUxFU19LSU5EX0JBVENIEAISHwobQ09ERV9TQUxFU19LSU5EX09USEVSX0NPREVTEAMSGwoXQ09ERV9TQUxFU19LSU5EX05PX0NPREUQBCr1AwoNRXhwb3J0RGF0YXNldBIeChpFWFBPUlRfREFUQVNFVF9VTlNQRUNJRklFRBAAEhoKFkVYUE9SVF9EQVRBU0VUX0VOVFJJRVMQARIZChVFWFBPUlRfREFUQVNFVF9PUkRFUlMQAhIdChlFWFBPUlRfREFUQVNFVF9TVEFURU1FTlRTEAMSGQoVRVhQT1JUX0RBVEFTRVRfUkVQT1JUEAQSGAoURVhQT1JUX0RBVEFTRVRfQ09ERVMQBRIbChdFWFBPUlRfREFUQVNFVF9BQ1RJVklUWRAGEhoKFkVYUE9SVF9EQVRBU0VUX1dBTExFVFMQBxIYChRFWFBPUlRfREFUQVNFVF9VU0FHRRAIEhkKFUVYUE9SVF9EQVRBU0VUX1NIQVJFUxAJEhsKF0VYUE9SVF9EQVRBU0VUX1NQRU5ESU5HEAoSGgoWRVhQT1JUX0RBVEFTRVRfSk9VUk5BTBALEhsKF0VYUE9SVF9EQVRBU0VUX0JBTEFOQ0VTEAwSGgoWRVhQT1JUX0RBVEFTRVRfUkVWRU5VRRANEhsKF0VYUE9SVF9EQVRBU0VUX1BPU1RJTkdTEA4SGAoURVhQT1JUX0RBVEFTRVRfU0FMRVMQDxIiCh5FWFBPUlRfREFUQVNFVF9SRVZFTlVFX0RFVEFJTFMQECqWAQoMRXhwb3J0Rm9ybWF0Eh0KGUVYUE9SVF9GT1JNQVRfVU5TUEVDSUZJRUQQABIVChFFWFBPUlRfRk9STUFUX0NTVhABEhkKFUVYUE9SVF9GT1JNQVRfUEFSUVVFVBACEh0KGUVYUE9SVF9GT1JNQVRfU1BSRUFEU0hFRVQQAxIWChJFWFBPUlRfRk9STUFUX1hFUk8QBDK9AgoNUmVwb3J0U2VydmljZRJLCglHZXRSZXBvcnQSGy5jb2ZmZXIudjEuR2V0UmVwb3J0UmVxdWVzdBocLmNvZmZlci52MS5HZXRSZXBvcnRSZXNwb25zZSIDkAIBEkgKCEdldFNhbGVzEhouY29mZmVyLnYxLkdldFNhbGVzUmVxdWVzdBobLmNvZmZlci52MS5HZXRTYWxlc1Jlc3BvbnNlIgOQAgESVAoMR2V0Q29kZVNhbGVzEh4uY29mZmVyLnYxLkdldENvZGVTYWxlc1JlcXVlc3QaHy5jb2ZmZXIudjEuR2V0Q29kZVNhbGVzUmVzcG9uc2UiA5ACARI/CgZFeHBvcnQSGC5jb2ZmZXIudjEuRXhwb3J0UmVxdWVzdBoZLmNvZmZlci52MS5FeHBvcnRSZXNwb25zZTABQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_budget, file_google_protobuf_timestamp]);
 
 /**
  * ReportScope selects a period and the budgets to include. By default it includes all budgets and wallets.
@@ -827,6 +827,144 @@ export const SalesRowSchema: GenMessage<SalesRow> = /*@__PURE__*/
   messageDesc(file_coffer_v1_report, 9);
 
 /**
+ * @generated from message coffer.v1.GetCodeSalesRequest
+ */
+export type GetCodeSalesRequest = Message<"coffer.v1.GetCodeSalesRequest"> & {
+  /**
+   * The campaign.
+   *
+   * @generated from field: string budget = 1;
+   */
+  budget: string;
+
+  /**
+   * The first and the last month (2026-04) or day (2026-04-15), for up to 366 days. Defaults to the last 30 days.
+   *
+   * @generated from field: string period_start = 2;
+   */
+  periodStart: string;
+
+  /**
+   * @generated from field: string period_end = 3;
+   */
+  periodEnd: string;
+
+  /**
+   * The IANA time zone of the days. Defaults to UTC.
+   *
+   * @generated from field: string time_zone = 4;
+   */
+  timeZone: string;
+};
+
+/**
+ * Describes the message coffer.v1.GetCodeSalesRequest.
+ * Use `create(GetCodeSalesRequestSchema)` to create a new message.
+ */
+export const GetCodeSalesRequestSchema: GenMessage<GetCodeSalesRequest> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 10);
+
+/**
+ * @generated from message coffer.v1.GetCodeSalesResponse
+ */
+export type GetCodeSalesResponse = Message<"coffer.v1.GetCodeSalesResponse"> & {
+  /**
+   * The shared codes and batches with the 1,000 largest sales, largest first, then the other codes, and then the orders
+   * without a code. They add up to the totals of GetSales. Rows whose figures are all zero are omitted.
+   *
+   * @generated from field: repeated coffer.v1.CodeSalesRow rows = 1;
+   */
+  rows: CodeSalesRow[];
+
+  /**
+   * The days that the response covers, such as 2026-04-15.
+   *
+   * @generated from field: string first_day = 2;
+   */
+  firstDay: string;
+
+  /**
+   * @generated from field: string last_day = 3;
+   */
+  lastDay: string;
+};
+
+/**
+ * Describes the message coffer.v1.GetCodeSalesResponse.
+ * Use `create(GetCodeSalesResponseSchema)` to create a new message.
+ */
+export const GetCodeSalesResponseSchema: GenMessage<GetCodeSalesResponse> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 11);
+
+/**
+ * CodeSalesRow is what some codes of a campaign have sold in one currency. Its figures are those of SalesRow.
+ *
+ * @generated from message coffer.v1.CodeSalesRow
+ */
+export type CodeSalesRow = Message<"coffer.v1.CodeSalesRow"> & {
+  /**
+   * @generated from field: coffer.v1.CodeSalesKind kind = 1;
+   */
+  kind: CodeSalesKind;
+
+  /**
+   * Set for a shared code. If its text was reused, the row has all codes with that text, and the id of the latest.
+   *
+   * @generated from field: string code = 2;
+   */
+  code: string;
+
+  /**
+   * @generated from field: string code_id = 3;
+   */
+  codeId: string;
+
+  /**
+   * Set for a batch.
+   *
+   * @generated from field: string batch_id = 4;
+   */
+  batchId: string;
+
+  /**
+   * @generated from field: string currency = 5;
+   */
+  currency: string;
+
+  /**
+   * @generated from field: int64 orders = 6;
+   */
+  orders: bigint;
+
+  /**
+   * @generated from field: int64 sales_minor = 7;
+   */
+  salesMinor: bigint;
+
+  /**
+   * @generated from field: int64 cost_minor = 8;
+   */
+  costMinor: bigint;
+
+  /**
+   * @generated from field: int64 shared_orders = 9;
+   */
+  sharedOrders: bigint;
+
+  /**
+   * @generated from field: int64 shared_sales_minor = 10;
+   */
+  sharedSalesMinor: bigint;
+};
+
+/**
+ * Describes the message coffer.v1.CodeSalesRow.
+ * Use `create(CodeSalesRowSchema)` to create a new message.
+ */
+export const CodeSalesRowSchema: GenMessage<CodeSalesRow> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_report, 12);
+
+/**
  * @generated from message coffer.v1.ExportRequest
  */
 export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
@@ -887,7 +1025,7 @@ export type ExportRequest = Message<"coffer.v1.ExportRequest"> & {
  * Use `create(ExportRequestSchema)` to create a new message.
  */
 export const ExportRequestSchema: GenMessage<ExportRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 10);
+  messageDesc(file_coffer_v1_report, 13);
 
 /**
  * @generated from message coffer.v1.ExportResponse
@@ -935,7 +1073,53 @@ export type ExportResponse = Message<"coffer.v1.ExportResponse"> & {
  * Use `create(ExportResponseSchema)` to create a new message.
  */
 export const ExportResponseSchema: GenMessage<ExportResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_report, 11);
+  messageDesc(file_coffer_v1_report, 14);
+
+/**
+ * CodeSalesKind says which orders a row of sales has.
+ *
+ * @generated from enum coffer.v1.CodeSalesKind
+ */
+export enum CodeSalesKind {
+  /**
+   * @generated from enum value: CODE_SALES_KIND_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * Those with one shared code.
+   *
+   * @generated from enum value: CODE_SALES_KIND_SHARED_CODE = 1;
+   */
+  SHARED_CODE = 1,
+
+  /**
+   * Those with the unique codes of one batch.
+   *
+   * @generated from enum value: CODE_SALES_KIND_BATCH = 2;
+   */
+  BATCH = 2,
+
+  /**
+   * Those with a code that no other row has, such as one that was issued to a customer.
+   *
+   * @generated from enum value: CODE_SALES_KIND_OTHER_CODES = 3;
+   */
+  OTHER_CODES = 3,
+
+  /**
+   * Those without a code, such as an automatic discount's.
+   *
+   * @generated from enum value: CODE_SALES_KIND_NO_CODE = 4;
+   */
+  NO_CODE = 4,
+}
+
+/**
+ * Describes the enum coffer.v1.CodeSalesKind.
+ */
+export const CodeSalesKindSchema: GenEnum<CodeSalesKind> = /*@__PURE__*/
+  enumDesc(file_coffer_v1_report, 0);
 
 /**
  * ExportDataset selects the rows of an export.
@@ -1068,7 +1252,7 @@ export enum ExportDataset {
  * Describes the enum coffer.v1.ExportDataset.
  */
 export const ExportDatasetSchema: GenEnum<ExportDataset> = /*@__PURE__*/
-  enumDesc(file_coffer_v1_report, 0);
+  enumDesc(file_coffer_v1_report, 1);
 
 /**
  * ExportFormat selects the file format. In CSV, text that would start a formula gets a leading apostrophe.
@@ -1115,7 +1299,7 @@ export enum ExportFormat {
  * Describes the enum coffer.v1.ExportFormat.
  */
 export const ExportFormatSchema: GenEnum<ExportFormat> = /*@__PURE__*/
-  enumDesc(file_coffer_v1_report, 1);
+  enumDesc(file_coffer_v1_report, 2);
 
 /**
  * ReportService produces reports and data files for a period, from the store and the archive. All figures of one call
@@ -1144,6 +1328,17 @@ export const ReportService: GenService<{
     methodKind: "unary";
     input: typeof GetSalesRequestSchema;
     output: typeof GetSalesResponseSchema;
+  },
+  /**
+   * GetCodeSales divides what one campaign has sold and cost in this region by code. It reads the campaign's entries of the
+   * period, so it takes longer than GetSales. Today's figures are not final.
+   *
+   * @generated from rpc coffer.v1.ReportService.GetCodeSales
+   */
+  getCodeSales: {
+    methodKind: "unary";
+    input: typeof GetCodeSalesRequestSchema;
+    output: typeof GetCodeSalesResponseSchema;
   },
   /**
    * Export streams a CSV or Parquet file. The file is complete only if the last response has done set.

@@ -200,11 +200,15 @@ export type ModelUsage = Message<"coffer.v1.ModelUsage"> & {
   model: string;
 
   /**
+   * The input, without the tokens that were read from the cache or written to it.
+   *
    * @generated from field: int64 input_tokens = 2;
    */
   inputTokens: bigint;
 
   /**
+   * The output, with the tokens of reasoning.
+   *
    * @generated from field: int64 output_tokens = 3;
    */
   outputTokens: bigint;
