@@ -23,6 +23,7 @@ const (
 	CodeNeedsCustomer CodeReason = "CUSTOMER_REQUIRED"
 	CodeUsedUp        CodeReason = "USED_UP"
 	CodeCustomerLimit CodeReason = "CUSTOMER_LIMIT"
+	CodeExcluded      CodeReason = "CUSTOMER_EXCLUDED"
 	CodeRepeated      CodeReason = "REPEATED"
 	CodePaused        CodeReason = "PAUSED"
 )
@@ -37,6 +38,7 @@ var codeReasons = map[CodeReason]string{
 	CodeNeedsCustomer: "requires the attribute " + CustomerAttribute,
 	CodeUsedUp:        "has no uses left",
 	CodeCustomerLimit: "has no uses left for this customer",
+	CodeExcluded:      "has an exception of 0 uses for this customer",
 	CodeRepeated:      "is already another benefit of the order",
 	CodePaused:        "is paused",
 }
@@ -50,7 +52,7 @@ func (r CodeReason) Describe(code string) string { return "code " + code + " " +
 // Recorded reports whether a rejection for this reason is stored with the attempt. It is stored if the reason can go
 // away, because a delayed duplicate could otherwise redeem the code after the caller has seen a rejection.
 func (r CodeReason) Recorded() bool {
-	return r == CodeUsedUp || r == CodeCustomerLimit || r == CodeNotStarted || r == CodePaused
+	return r == CodeUsedUp || r == CodeCustomerLimit || r == CodeExcluded || r == CodeNotStarted || r == CodePaused
 }
 
 // RefuseCode returns the rejection for a coupon code. The message is the same for every reason, so that shoppers cannot

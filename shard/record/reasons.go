@@ -27,6 +27,7 @@ var codeClauses = map[ledger.CodeReason]string{
 	ledger.CodeNeedsCustomer: notLoggedIn,
 	ledger.CodeUsedUp:        "it is used up, or other carts hold its last uses",
 	ledger.CodeCustomerLimit: alreadyUsed,
+	ledger.CodeExcluded:      "it has an exception that keeps this customer from using it",
 	ledger.CodeRepeated:      "the order already has it",
 	ledger.CodePaused:        "it is paused",
 }

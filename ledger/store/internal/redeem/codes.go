@@ -230,6 +230,8 @@ func (s *Codes) exhaustedCounter(c *ledger.Command, code *coupon.Code, uses []le
 		case err != nil:
 			return "", err
 		case left > 0:
+		case u.Of != 0 && s.limit.MaxOf(u.Subject(c.Attributes)) == 0:
+			return ledger.CodeExcluded, nil
 		case u.Of != 0:
 			return ledger.CodeCustomerLimit, nil
 		default:

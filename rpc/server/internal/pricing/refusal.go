@@ -27,6 +27,7 @@ var messages = map[cofferv1.RefusalReason]string{
 const (
 	alreadyUsed      = "You have already used this code, or it is in another of your carts."
 	saleAlreadyUsed  = "You have already had this discount, or it is in another of your carts."
+	notForCustomer   = "This code is for other customers, and cannot be used with your account."
 	cardIsHeld       = "Another cart holds the balance of this gift card. It is available again soon, unless that cart is paid."
 	saleNeedsLogin   = "Log in to get this discount."
 	anonymousGuesses = "Too many codes were not valid in carts without a customer and an address. Log in, or try again later."
@@ -202,6 +203,8 @@ func (r *refusal) sentence() string {
 		return cardIsHeld
 	case r.automatic && r.reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
 		return saleNeedsLogin
+	case r.cause.CodeReason == ledger.CodeExcluded:
+		return notForCustomer
 	case r.automatic && r.isUsedByCustomer():
 		return saleAlreadyUsed
 	case r.Code != "" && r.isUsedByCustomer():
