@@ -227,7 +227,9 @@ func newAttempt(v *View, c *Command, a *Attempt) Attempt {
 // recordRejection rejects a command that opens an attempt. If the rejection's code has [CodeInfo.Recorded] set, it also
 // stores the rejection in the row. It writes no entry or event.
 func recordRejection(v *View, c *Command, a *Attempt, r *Rejection) Decision {
-	if !r.Code.Info().Recorded {
+	// A reward's key is usually the ID of the order that has earned it. If the campaign has 3.00 for a cashback of 5.00, that
+	// key must work after a top-up. A delayed duplicate does no harm, since it grants what is owed.
+	if !r.Code.Info().Recorded || c.IsReward() {
 		return reject(r)
 	}
 

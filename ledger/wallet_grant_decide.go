@@ -90,7 +90,7 @@ func checkPaid(v *BudgetView, c *Command) *Rejection {
 
 	return &Rejection{
 		Code: GrantIllegalState, Field: "order_id", Value: order.Order, Message: "was to pay for these credits, and has been refunded or archived",
-		Instead: "redeem the code again with another key",
+		Instead: "grant the credits or redeem the code again with another key",
 	}
 }
 

@@ -3,6 +3,9 @@ package ledger
 // A redemption is an order with which a campaign pays for a grant. A refund of the order takes back as many credits.
 // Callers may also void the grant, before or after the refund, so the wallet loses the larger of the two amounts.
 
+// IsReward reports whether c is a redemption without a code, such as cashback.
+func (c *Command) IsReward() bool { return c.Op == OpReserve && c.Grant != nil && !c.HasCode() }
+
 // RedeemedGrant names the grant that a redemption has paid for.
 type RedeemedGrant struct {
 	Wallet BudgetID

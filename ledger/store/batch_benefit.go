@@ -285,7 +285,7 @@ func (b *batch) finalizeDecision(c *ledger.Command, v *ledger.View, d *ledger.De
 	// A campaign must not pay 10 for a code whose credits the wallet then refuses.
 	takesEffect := d.Rejection == nil && !d.Result.Replayed
 	if c.Grant != nil && takesEffect {
-		if err := b.checkGrant(c.Grant, v.Budget); err != nil {
+		if err := b.checkGrant(c, v.Budget); err != nil {
 			return err
 		}
 	}

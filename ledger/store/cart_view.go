@@ -37,7 +37,7 @@ func (v *CartView) Expect(ctx context.Context, hold ledger.Command) {
 }
 
 // CustomerWallet is like [views.Views.CustomerWallet]. The quick trials of TryHold use the same rows.
-func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer string) (wallet *views.Budget, err error) {
+func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer, currency string) (wallet *views.Budget, err error) {
 	var shared *recalled
 	if v.expected != nil {
 		if shared, err = v.s.recallFor(ctx, v.expected); err != nil {
@@ -54,7 +54,7 @@ func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer string) 
 			}
 		}
 
-		wallet, rejection = v.s.ReadCustomerWallet(reads, tenant, customer)
+		wallet, rejection = v.s.ReadCustomerWallet(reads, tenant, customer, currency)
 		if _, rejected := errors.AsType[*ledger.Rejection](rejection); !rejected && rejection != nil {
 			return rejection
 		}

@@ -18,18 +18,40 @@ import (
 // money and the use return. A refusal of the code is recorded like that of any reserve. After any other rejection nothing
 // is spent.
 func (s *Store) Redemption(code string, attributes []ledger.Attribute, fund ledger.Command) (ledger.Command, *ledger.Rejection) {
+	reserve := reserveFor(fund, attributes)
+	reserve.Code = code
+	reserve = reserve.Normalize()
+	return reserve, cmp.Or(reserve.Validate(), s.checkGuesser(reserve))
+}
+
+// Reward returns a [Store.Redemption] without a code, as for cashback. A rejection is not recorded, so the same key works
+// once the campaign has funds again.
+//
+// The grant's price is its amount, because the campaign has paid that. Free credits would count twice: 5.00 as the
+// campaign's cost now, and 5.00 as a discount when they are spent.
+func Reward(campaign ledger.BudgetID, attributes []ledger.Attribute, fund ledger.Command) (ledger.Command, *ledger.Rejection) {
+	fund.Price = ledger.Price{Amount: fund.Amount, Currency: fund.Currency}
+
+	reserve := reserveFor(fund, attributes)
+	reserve.Budget = campaign
+	reserve = reserve.Normalize()
+
+	// The grant's rejections come first, because they name the fields of the caller's request.
+	return reserve, cmp.Or(reserve.Grant.Validate(), reserve.Validate())
+}
+
+// reserveFor returns the reserve that pays for a grant, still without its code or budget.
+func reserveFor(fund ledger.Command, attributes []ledger.Attribute) ledger.Command {
 	terms := *cmp.Or(fund.Terms, &ledger.Terms{})
 	terms.PaidBy = redemptionOrder(fund.ID)
 	fund.Terms = &terms
 	fund = fund.Normalize()
 
 	order, _ := fund.PayingOrder()
-	reserve := ledger.Command{
-		Op: ledger.OpReserve, Key: order, Code: code, Amount: fund.Amount, Currency: fund.Currency, TTL: time.Second,
+	return ledger.Command{
+		Op: ledger.OpReserve, Key: order, Amount: fund.Amount, Currency: fund.Currency, TTL: time.Second,
 		Attributes: attributes, By: fund.By, Grant: &fund,
-	}.Normalize()
-
-	return reserve, cmp.Or(reserve.Validate(), s.checkGuesser(reserve))
+	}
 }
 
 // redemptionPrefix begins the ID of each order that pays for a grant.
@@ -140,7 +162,7 @@ func (b *batch) runRedemption(c *ledger.Command, out *Applied) error {
 	case err != nil:
 		return err
 	case awaitsApproval(granted.Err):
-		rejectionOf(&granted.Reply).Message += "; the code's budget has paid with order " + c.Key.Order
+		rejectionOf(&granted.Reply).Message += "; the campaign has paid with order " + c.Key.Order
 		b.owesGrant = false
 	case granted.Err == nil:
 		out.Result = paid
@@ -149,9 +171,16 @@ func (b *batch) runRedemption(c *ledger.Command, out *Applied) error {
 	return granted.Err
 }
 
-// checkGrant rejects a redemption whose code is good, but whose grant would fail. Finding that out after the budget has
+// checkGrant rejects a redemption c that could be paid, but whose grant would fail. Finding that out after the budget has
 // paid would abort the whole batch.
-func (b *batch) checkGrant(grant *ledger.Command, payer *ledger.Budget) error {
+func (b *batch) checkGrant(c *ledger.Command, payer *ledger.Budget) error {
+	grant := c.Grant
+	if payer.Kind == ledger.KindWallet && c.IsReward() {
+		return &ledger.Rejection{
+			Code: ledger.BudgetKindMismatch, Field: "campaign", Value: payer.ID.String(), Message: "is a wallet",
+			Instead: "transfer its credits (coffer wallet transfer)",
+		}
+	}
 	if payer.Kind == ledger.KindWallet {
 		return &ledger.Rejection{
 			Code: ledger.BudgetKindMismatch, Field: "code", Message: "is a gift card", Instead: "merge the card's wallet (coffer wallet merge)",

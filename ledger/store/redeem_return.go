@@ -151,7 +151,7 @@ func (b *batch) undoesAbandoned(c *ledger.Command) bool {
 func neverGranted(grant *ledger.RedeemedGrant) error {
 	return &ledger.Rejection{
 		Code: ledger.GrantIllegalState, Field: "grant", Value: ledger.Excerpt(grant.Key),
-		Message: "was never made, because its request for approval has ended", Instead: "leave the refund, and redeem the code with a new key",
+		Message: "was never made, because its request for approval has ended", Instead: "leave the refund, and grant the credits or redeem the code with a new key",
 	}
 }
 

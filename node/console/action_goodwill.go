@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"slices"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -12,9 +13,10 @@ const (
 	namedByCustomer = "The customer's ID"
 )
 
-// customerWallet returns the wallet that checkout spends for the customer of the parameter id, or nil if there is none yet.
-func (v *visit) customerWallet() (*cofferv1.Wallet, error) {
-	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: v.arg("id"), OfCustomer: true})
+// customerWallet returns the wallet that checkout spends in a currency for the customer of the parameter id, or nil if there
+// is none yet. Without a currency, it returns the customer's first wallet.
+func (v *visit) customerWallet(currency string) (*cofferv1.Wallet, error) {
+	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: v.arg("id"), OfCustomer: true, Currency: currency})
 	if detailOf(err).GetReason() == "BUDGET_NOT_FOUND" {
 		return nil, nil
 	}
@@ -31,8 +33,17 @@ func (v *visit) checkNewWallet(naming string) error {
 		"Choose a random wallet name if the form offers one, or give the customer a gift card instead.")
 }
 
-// previewNewWallet checks the first wallet of a customer, and adds to form what may keep the credit from reaching them.
-func (v *visit) previewNewWallet(form *confirmation) error {
+// previewNewWallet checks a new wallet of a customer, and adds to form what may keep the credit from reaching them.
+func (v *visit) previewNewWallet(form *confirmation, currency string) error {
+	first, err := v.customerWallet("")
+	if first != nil {
+		form.Notes = append(form.Notes, "This customer has a wallet in "+first.GetCurrency()+", and gets another in "+currency+
+			". Only orders in "+currency+" can spend this credit.")
+	}
+	if first != nil || err != nil {
+		return err
+	}
+
 	naming, err := v.naming()
 	if err = cmp.Or(err, v.checkNewWallet(naming)); err != nil {
 		return err
@@ -59,10 +70,10 @@ func (v *visit) warnOfUnknownCustomer(form *confirmation) error {
 	return nil
 }
 
-// assignedWallet returns the random name of a customer's goodwill wallet, or "".
-func (v *visit) assignedWallet(customer string) (string, error) {
-	name, err := v.server.Privacy().AssignedWallet(v.ctx, v.Tenant, customer)
-	return name, v.storeError(err)
+// assignedWallets returns the random names of a customer's wallets.
+func (v *visit) assignedWallets(customer string) ([]string, error) {
+	names, err := v.server.Privacy().AssignedWallets(v.ctx, v.Tenant, customer)
+	return names, v.storeError(err)
 }
 
 // naming returns how a new goodwill wallet is named. A shop that began with an earlier release may charge it by the
@@ -75,22 +86,34 @@ func (v *visit) naming() (string, error) {
 	return cmp.Or(v.arg("naming"), namedAtRandom), v.storeError(err)
 }
 
-// usualCurrency returns the currency of most campaigns, or else that of the first wallet. It is only a form's default, so
-// a failure leaves it empty.
-func (v *visit) usualCurrency() string {
-	if f, _ := v.currencyField(); f.Value != "" {
-		return f.Value
+// goodwillCurrency returns the field for the currency of goodwill. It proposes that of the customer's last order, or else of
+// their first wallet, which may be nil, or else the shop's usual one. These are only defaults, so it ignores failures.
+func (v *visit) goodwillCurrency(first *cofferv1.Wallet) field {
+	var ofLastOrder string
+	paid, _ := v.reservations.ListOrders(v.ctx, &cofferv1.ListOrdersRequest{Customer: v.arg("id"), PageSize: 1})
+	if orders := paid.GetOrders(); len(orders) > 0 {
+		ofLastOrder = orders[0].GetCurrency()
 	}
 
-	res, _ := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: 1})
-	if len(res.GetWallets()) == 0 {
-		return ""
+	f, _ := v.currencyField()
+	f.Value = cmp.Or(v.arg("currency"), ofLastOrder, first.GetCurrency(), f.Value)
+	if f.Value == "" {
+		res, _ := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: 1})
+		if wallets := res.GetWallets(); len(wallets) > 0 {
+			f.Value = wallets[0].GetCurrency()
+		}
 	}
-	return res.GetWallets()[0].GetCurrency()
+
+	for _, currency := range []string{ofLastOrder, first.GetCurrency()} {
+		if currency != "" && !slices.Contains(f.Suggestions, currency) {
+			f.Suggestions = append(f.Suggestions, currency)
+		}
+	}
+	return f
 }
 
 func (v *visit) confirmGoodwill() (*confirmation, error) {
-	w, err := v.customerWallet()
+	first, err := v.customerWallet("")
 	if err != nil {
 		return nil, err
 	}
@@ -98,27 +121,18 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 	id := v.arg("id")
 	form := &confirmation{
 		Title: "Give goodwill credit to " + id, Area: "Customers", Button: "Give credit", Back: v.To("customer", "id", id),
-		Text: "The credit counts as free, and goes to ", Fields: creditFields(v),
+		Text: "The credit counts as free, and goes to the customer's wallet in its currency.", Fields: creditFields(v),
 	}
+	form.Fields[1] = v.goodwillCurrency(first)
 	rare := []field{noticeField(v)}
 
-	wallet := id
-	switch {
-	case w != nil:
-		wallet = w.GetWallet()
-		form.Text += "the wallet " + wallet + "."
-		if v.Card(wallet) != nil {
-			form.Text = "The credit counts as free, and goes to " + v.NameOf(wallet) + "."
-		}
-		form.Fields[1].Options, form.Fields[1].Hint = []string{w.GetCurrency()}, ""
-	default:
+	if first == nil {
 		naming, err := v.naming()
-		if err != nil {
+		if err = cmp.Or(err, v.warnOfUnknownCustomer(form)); err != nil {
 			return nil, err
 		}
 
-		wallet = "WALLET"
-		form.Text += "a new wallet."
+		form.Text = "The credit counts as free, and goes to a new wallet."
 		rare = append(rare, field{
 			Name: "naming", Label: "Wallet name", Value: naming, Options: []string{namedAtRandom, namedByCustomer},
 			Hint: "The name can never be erased. Choose the ID only if your checkout charges wallets by customer ID",
@@ -127,25 +141,28 @@ func (v *visit) confirmGoodwill() (*confirmation, error) {
 	form.Fields = append(form.Fields, reasonField(v, "Shown in the wallet's statement"))
 	form.Fields = append(form.Fields, folded("More options", rare...)...)
 
+	return v.withTwoSteps(form, func() error { return v.previewGoodwill(form) }), nil
+}
+
+func (v *visit) previewGoodwill(form *confirmation) error {
+	g, err := v.newCredits()
+	if err != nil {
+		return err
+	}
+	w, err := v.customerWallet(g.GetCurrency())
+	if err != nil {
+		return err
+	}
 	if w == nil {
-		form.Fields[1].Value = cmp.Or(v.arg("currency"), v.usualCurrency())
-		if err := v.warnOfUnknownCustomer(form); err != nil {
-			return nil, err
-		}
+		return v.previewNewWallet(form, g.GetCurrency())
 	}
 
-	return v.withTwoSteps(form, func() error {
-		g, err := v.newCredits()
-		if err != nil {
-			return err
-		}
-		if w == nil {
-			return v.previewNewWallet(form)
-		}
-
-		g.Wallet, g.Free = wallet, true
-		return v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: g}})
-	}), nil
+	g.Wallet, g.Free = w.GetWallet(), true
+	form.Text = "The credit counts as free, and goes to the wallet " + g.GetWallet() + "."
+	if v.Card(g.GetWallet()) != nil {
+		form.Text = "The credit counts as free, and goes to " + v.NameOf(g.GetWallet()) + "."
+	}
+	return v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Grant{Grant: g}})
 }
 
 func (v *visit) goodwill() (string, error) {
@@ -163,26 +180,24 @@ func (v *visit) goodwill() (string, error) {
 	return v.successURL(err, "customer", "id", v.arg("id"))
 }
 
-// goodwillWallet returns the name of the customer's wallet, which it creates if there is none.
+// goodwillWallet returns the name of the customer's wallet in a currency, which it creates if there is none.
 func (v *visit) goodwillWallet(currency string) (string, error) {
-	w, err := v.customerWallet()
-	if err != nil || w != nil {
-		return w.GetWallet(), err
+	first, err := v.customerWallet("")
+	if err != nil {
+		return "", err
 	}
 
-	naming, err := v.naming()
+	// Only the first wallet can have the customer's ID as its name.
+	naming := namedAtRandom
+	if first == nil {
+		naming, err = v.naming()
+	}
 	if err = cmp.Or(err, v.checkNewWallet(naming)); err != nil {
 		return "", err
 	}
 
-	name := v.arg("id")
-	if naming != namedByCustomer {
-		name, err = v.server.Privacy().AssignWallet(v.ctx, v.Tenant, name)
-		if err != nil {
-			return "", v.storeError(err)
-		}
-	}
-
-	_, err = v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{Wallet: name, Currency: currency})
-	return name, err
+	res, err := v.credits.CreateWallet(v.ctx, &cofferv1.CreateWalletRequest{
+		Wallet: v.arg("id"), Currency: currency, OfCustomer: naming != namedByCustomer,
+	})
+	return res.GetWallet().GetWallet(), err
 }

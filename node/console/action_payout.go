@@ -107,15 +107,15 @@ func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
 		return formError("The order owes only " + money.Text(owed, currency) + ".")
 	}
 
-	w, err := v.customerWallet()
+	w, err := v.customerWallet(currency)
 	if err != nil {
 		return err
 	}
 
 	form.Changes = []change{{"Owed to the customer", money.Text(owed, currency), money.Text(owed-g.GetAmountMinor(), currency)}}
 	if w == nil {
-		form.Text += " This customer has no wallet yet, so check the spelling. A new wallet will be created."
-		return cmp.Or(v.warnOfUnknownCustomer(form), v.previewNewWallet(form))
+		form.Text += " This customer has no wallet in " + currency + " yet, so check the spelling. A new wallet will be created."
+		return cmp.Or(v.warnOfUnknownCustomer(form), v.previewNewWallet(form, currency))
 	}
 
 	g.Wallet = w.GetWallet()

@@ -28,8 +28,6 @@ type customerData struct {
 	Carts   []string
 	Coupons []*cofferv1.Coupon
 	Wallets []*cofferv1.Wallet
-	// Goodwill is the random name of the customer's goodwill wallet, or "".
-	Goodwill string
 	// Limits lists the limits that the customer has used, has an exception to, or was refused by. Unused lists the
 	// other per-customer limits.
 	Limits, Unused []allowance
@@ -42,7 +40,12 @@ type customerData struct {
 
 	// charged lists the wallets that the orders charged.
 	charged []string
+	// goodwill lists the random names of the customer's own wallets.
+	goodwill []string
 }
+
+// IsGoodwill reports whether a wallet is the customer's, and has a random name.
+func (d *customerData) IsGoodwill(wallet string) bool { return slices.Contains(d.goodwill, wallet) }
 
 // allowance is a limit together with one customer's usage of it.
 type allowance struct {
@@ -116,8 +119,8 @@ var refusalLabels = map[string]string{
 	"BUDGET_NOT_STARTED": "Campaign not started", "BUDGET_ENDED": "Campaign ended", "TOO_MANY_GUESSES": "Too many invalid codes",
 	"UNKNOWN": "Unknown code", "REVOKED": "Code revoked", "EXPIRED": "Code expired", "NOT_STARTED": "Code not valid yet", "USED_UP": "Code used up",
 	"OTHER_HOLDER": "Another customer's code", "OTHER_BUDGET": "Another campaign's code", "CUSTOMER_REQUIRED": "No customer ID",
-	"CUSTOMER_LIMIT": "Code used up by the customer",
-	"PAUSED":         "Code paused", "REPEATED": "Code entered twice", "PAYMENT_IN_PROGRESS": "Payment in progress",
+	"CUSTOMER_LIMIT": "Code used up by the customer", "CUSTOMER_EXCLUDED": "Customer excluded from the code",
+	"PAUSED": "Code paused", "REPEATED": "Code entered twice", "PAYMENT_IN_PROGRESS": "Payment in progress",
 	"BELOW_MINIMUM": "Cart below the minimum", "NOT_APPLICABLE": "Code not for this cart", "OTHER_COUPON": "Cart has another discount",
 	"UNKNOWN_TERMS": "Code has no usable discount", "TTL_TOO_LONG": "Hold too long",
 }
@@ -257,22 +260,21 @@ func (v *visit) loadAllowances(d *customerData) error {
 	return err
 }
 
-// loadWallets reads the customer's wallets: the one with the same ID as the customer, the one for goodwill, the
+// loadWallets reads the customer's wallets: the one with the same ID as the customer, those with random names, the
 // customer's gift cards, and any that the customer's orders charged.
 func (v *visit) loadWallets(d *customerData) error {
-	goodwill, err := v.assignedWallet(d.ID)
+	goodwill, err := v.assignedWallets(d.ID)
 	if err != nil {
 		return err
 	}
-	d.Goodwill = goodwill
+	d.goodwill = goodwill
 
-	ids := []string{d.ID}
+	ids := append([]string{d.ID}, goodwill...)
 	add := func(id string) {
-		if id != "" && len(ids) < maxCustomerWallets && !slices.Contains(ids, id) {
+		if id != "" && len(ids) < maxCustomerWallets+len(goodwill) && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}
-	add(goodwill)
 	for _, id := range d.charged {
 		add(id)
 	}

@@ -201,7 +201,7 @@ func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartReques
 		return nil, nil
 	}
 
-	wallet, err = s.wallets.findBudget(ctx, source, m.GetCustomer())
+	wallet, err = s.wallets.findBudget(ctx, source, m.GetCustomer(), m.GetCurrency())
 	namesCampaign := errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
 	if isFailure(err) && !namesCampaign {
 		return nil, err

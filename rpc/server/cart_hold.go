@@ -23,8 +23,8 @@ type heldCart struct{ s *cartService }
 
 func (heldCart) expect(context.Context, *cofferv1.HoldCartRequest, *pricing.Cart) {}
 
-func (c heldCart) CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error) {
-	return c.s.store.CustomerWallet(ctx, tenant, customer)
+func (c heldCart) CustomerWallet(ctx context.Context, tenant, customer, currency string) (*views.Budget, error) {
+	return c.s.store.CustomerWallet(ctx, tenant, customer, currency)
 }
 
 func (c heldCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result, error) {

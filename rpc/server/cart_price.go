@@ -50,8 +50,8 @@ func (c triedCart) expect(ctx context.Context, m *cofferv1.HoldCartRequest, cart
 	}
 }
 
-func (c triedCart) CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error) {
-	return c.view.CustomerWallet(ctx, tenant, customer)
+func (c triedCart) CustomerWallet(ctx context.Context, tenant, customer, currency string) (*views.Budget, error) {
+	return c.view.CustomerWallet(ctx, tenant, customer, currency)
 }
 
 func (c triedCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result, error) {

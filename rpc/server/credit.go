@@ -87,6 +87,10 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 	if r != nil {
 		return nil, r
 	}
+	if m.GetOfCustomer() {
+		return s.createCustomerWallet(ctx, m.GetWallet(), c)
+	}
+
 	w, res, err := s.runWalletCommand(ctx, c)
 	if err != nil {
 		return nil, err
@@ -95,12 +99,7 @@ func (s *creditService) CreateWallet(ctx context.Context, m *cofferv1.CreateWall
 }
 
 func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequest) (*cofferv1.GetWalletResponse, error) {
-	find := s.wallets.findWallet
-	if m.GetOfCustomer() {
-		find = s.wallets.findStoreCredit
-	}
-
-	v, err := find(ctx, m.GetWallet())
+	v, err := s.wallets.findRequested(ctx, m)
 	if err != nil {
 		return nil, err
 	}

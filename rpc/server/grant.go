@@ -41,6 +41,10 @@ func (s *creditService) checkIsWallet(ctx context.Context, id ledger.BudgetID) e
 }
 
 func (s *creditService) Grant(ctx context.Context, m *cofferv1.GrantRequest) (*cofferv1.GrantResponse, error) {
+	if asksForReward(m) {
+		return s.grantReward(ctx, m)
+	}
+
 	w, res, err := changeWallet(ctx, s, m, convert.GrantOf)
 	if err != nil {
 		return nil, err
@@ -158,21 +162,14 @@ func (s *creditService) RedeemCode(ctx context.Context, m *cofferv1.RedeemCodeRe
 	if r = cmp.Or(r, checkBudget(fund.Budget), fund.AcceptCallerKey()); r != nil {
 		return nil, r
 	}
-	if err := s.checkIsWallet(ctx, fund.Budget); err != nil {
-		return nil, err
-	}
 
 	fund.By = callerFrom(ctx).Caller
 	redemption, r := s.store.Redemption(m.GetCode(), convert.AttributesOf(m.GetAttributes()), fund)
 	if r != nil {
 		return nil, r
 	}
-	paid, err := execute(ctx, s.exec, redemption)
-	if err != nil {
-		return nil, err
-	}
 
-	w, err := s.walletAfter(ctx, fund.Budget)
+	w, paid, err := s.redeem(ctx, redemption)
 	if err != nil {
 		return nil, err
 	}

@@ -130,6 +130,12 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		if f.FullName() == "coffer.v1.GrantRequest.order_id" {
 			return keyDenied(k, "may not settle what an order owes")
 		}
+		if f.FullName() == "coffer.v1.GrantRequest.campaign" {
+			return keyDenied(k, "may not have a campaign pay for a grant")
+		}
+		if f.FullName() == "coffer.v1.CreateWalletRequest.of_customer" {
+			return keyDenied(k, "may not create a wallet under a random name")
+		}
 		if f.FullName() == "coffer.v1.Discount.automatic" {
 			return keyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
 		}

@@ -38,6 +38,10 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 		return s.proposedCommand(ctx, id)
 	}
 
+	if asksForReward(m.GetGrant()) {
+		return rewardOf(ctx, s.store, m.GetGrant())
+	}
+
 	by := callerFrom(ctx)
 	c, r := convert.PreviewOf(by.tenant, m)
 	if r != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
 // walletFinder finds the wallet that a caller names. If no budget has the name, it is the ID of a customer, whose goodwill
@@ -26,27 +27,51 @@ func (f walletFinder) findWallet(ctx context.Context, name string) (*views.Budge
 		return wallet, notFound
 	}
 
-	goodwill, err := f.store.Privacy.AssignedWallet(ctx, tenantOf(ctx), name)
-	if err != nil || goodwill == "" {
+	assigned, err := f.store.Privacy.AssignedWallets(ctx, tenantOf(ctx), name)
+	if err != nil || len(assigned) == 0 {
 		return nil, cmp.Or(err, notFound)
 	}
-	return f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), goodwill))
+	return f.store.Wallet(ctx, ledger.ParseBudget(tenantOf(ctx), assigned[0]))
+}
+
+// findRequested returns the wallet that a GetWallet asks for.
+func (f walletFinder) findRequested(ctx context.Context, m *cofferv1.GetWalletRequest) (*views.Budget, error) {
+	name, currency := m.GetWallet(), m.GetCurrency()
+	if r := ledger.CheckUnit("currency", currency); r != nil && currency != "" {
+		return nil, r
+	}
+
+	if !m.GetOfCustomer() {
+		wallet, err := f.findWallet(ctx, name)
+		if err != nil || currency == "" || wallet.Currency == currency {
+			return wallet, err
+		}
+	}
+
+	wallet, err := f.findStoreCredit(ctx, name, currency)
+	if err == nil && currency != "" && wallet.Currency != currency {
+		return nil, &ledger.Rejection{
+			Code: ledger.BudgetNotFound, Field: "wallet", Value: name, Message: "has a wallet in " + wallet.Currency + ", but none in " + currency,
+			Instead: "create one (coffer wallet create --of-customer)",
+		}
+	}
+	return wallet, err
 }
 
 // customerWallets is the store, or a view of a cart in it.
 type customerWallets interface {
-	CustomerWallet(ctx context.Context, tenant, customer string) (*views.Budget, error)
+	CustomerWallet(ctx context.Context, tenant, customer, currency string) (*views.Budget, error)
 }
 
 // findBudget is like findWallet for a customer's store credit. It takes fewer reads and round trips, and skips a gift card
-// that only has the customer's name. The result lacks some grants, and may be a campaign or nil.
-func (f walletFinder) findBudget(ctx context.Context, source customerWallets, name string) (*views.Budget, error) {
+// that only has the customer's name. The result lacks some grants. It may be nil, or have another currency.
+func (f walletFinder) findBudget(ctx context.Context, source customerWallets, name, currency string) (*views.Budget, error) {
 	id := ledger.ParseBudget(tenantOf(ctx), name)
 	if r := checkBudget(id); r != nil {
 		return nil, r
 	}
 
-	wallet, err := source.CustomerWallet(ctx, tenantOf(ctx), name)
+	wallet, err := source.CustomerWallet(ctx, tenantOf(ctx), name, currency)
 	if isGoodwill := err == nil && wallet.ID != id; isGoodwill && !f.findsGoodwill(ctx) {
 		return nil, nil
 	}
@@ -54,8 +79,8 @@ func (f walletFinder) findBudget(ctx context.Context, source customerWallets, na
 }
 
 // findStoreCredit returns the wallet that findBudget chooses, with all of its grants.
-func (f walletFinder) findStoreCredit(ctx context.Context, customer string) (*views.Budget, error) {
-	wallet, err := f.findBudget(ctx, f.store, customer)
+func (f walletFinder) findStoreCredit(ctx context.Context, customer, currency string) (*views.Budget, error) {
+	wallet, err := f.findBudget(ctx, f.store, customer, currency)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package privacy
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -19,14 +20,33 @@ import (
 // walletNameRemains is what an erasure lists if a wallet is named after the customer. It is stored.
 const walletNameRemains = "the name of a wallet, which is the customer's ID"
 
-// AssignWallet returns the random name of a customer's goodwill wallet, which it chooses on the first call. It does not
+// AssignWallet returns the random name of a customer's first wallet, which it chooses on the first call. It does not
 // create the wallet.
-func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (name string, err error) {
+func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (string, error) {
+	return s.assignName(ctx, customer, s.keys.GoodwillWallet(tenant, customer))
+}
+
+// AssignWalletIn is like AssignWallet for a further wallet of the customer. It requires store format 10.
+func (s *Store) AssignWalletIn(ctx context.Context, tenant, customer, currency string) (string, error) {
+	if r := ledger.CheckUnit("currency", currency); r != nil {
+		return "", r
+	}
+
+	// A node of the last release would neither spend that wallet nor erase its link.
+	err := s.db.Read(ctx, func(r kv.Reader) error {
+		return s.db.Require(r, schema.Format10, "a customer's wallet in a second currency")
+	})
+	if err != nil {
+		return "", err
+	}
+	return s.assignName(ctx, customer, s.keys.GoodwillWalletIn(tenant, customer, currency))
+}
+
+func (s *Store) assignName(ctx context.Context, customer string, key schema.Key) (name string, err error) {
 	if r := ledger.CheckID("customer", customer); r != nil {
 		return "", r
 	}
 
-	key := s.keys.GoodwillWallet(tenant, customer)
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
 		stored, exists, err := tx.Get(key).Wait()
 		name = string(stored)
@@ -39,14 +59,25 @@ func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (name
 	return name, err
 }
 
-// AssignedWallet returns the name that AssignWallet has chosen, or "".
-func (s *Store) AssignedWallet(ctx context.Context, tenant, customer string) (name string, err error) {
+// AssignedWallets returns the names that AssignWallet and AssignWalletIn have chosen, in that order.
+func (s *Store) AssignedWallets(ctx context.Context, tenant, customer string) (names []string, err error) {
+	links, err := s.readLinks(ctx, tenant, customer)
+	for _, link := range links {
+		names = append(names, string(link.Value))
+	}
+	return names, err
+}
+
+func (s *Store) readLinks(ctx context.Context, tenant, customer string) (links []kv.KeyValue, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		stored, _, err := r.Get(s.keys.GoodwillWallet(tenant, customer)).Wait()
-		name = string(stored)
+		rows, _, err := r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{}).Wait()
+		links = nil
+		for _, row := range rows {
+			links = append(links, kv.KeyValue{Key: bytes.Clone(row.Key), Value: bytes.Clone(row.Value)})
+		}
 		return err
 	})
-	return name, err
+	return links, err
 }
 
 // PredatesAssignedWallets reports whether the store was raised from a format in which goodwill wallets had their
@@ -67,23 +98,31 @@ func (r *run) unassignWallets(ctx context.Context) error {
 
 	var keys [][]byte
 	for _, id := range r.customers() {
-		keys = append(keys, r.keys.GoodwillWallet(r.task.Tenant, id))
+		links, err := r.readLinks(ctx, r.task.Tenant, id)
+		if err != nil {
+			return err
+		}
+		for _, link := range links {
+			keys = append(keys, link.Key)
+		}
 	}
 	return r.apply(ctx, stage{visit: func(_ *run, row kv.KeyValue) (*change, error) {
 		return &change{write: func(tx kv.Tx) { tx.Clear(row.Key) }}, nil
 	}}, keys)
 }
 
-// checkWallets looks for money in the subject's wallets: the one with the customer's ID, the one for goodwill, the gift
+// checkWallets looks for money in the subject's wallets: the one with the customer's ID, those with random names, the gift
 // cards that the customer holds, and those that paid for an order.
 func (r *run) checkWallets(ctx context.Context) error {
 	for _, id := range r.customers() {
-		goodwill, err := r.AssignedWallet(ctx, r.task.Tenant, id)
+		assigned, err := r.AssignedWallets(ctx, r.task.Tenant, id)
 		if err != nil {
 			return err
 		}
 		r.learnWallet(id)
-		r.learnWallet(goodwill)
+		for _, name := range assigned {
+			r.learnWallet(name)
+		}
 	}
 	if err := r.eachHeldCode(ctx, func(c *coupon.Code) { r.learnWallet(c.Budget.String()) }); err != nil {
 		return err

@@ -143,9 +143,20 @@ func Anonymized(o *archive.Order, keep []string) (*archive.Order, error) {
 	return &archive.Order{Row: row, More: o.More, Reservation: res}, nil
 }
 
-// GoodwillWallet returns the key of the row that holds the random name of a customer's wallet.
+// GoodwillWallet returns the key of the row that holds the random name of a customer's first wallet.
 func (s *Keys) GoodwillWallet(tenant, customer string) Key {
 	return s.Table(TableErasure).Uint(goodwillWallets).Str(tenant).Str(customer)
+}
+
+// GoodwillWalletIn is like [Keys.GoodwillWallet] for a further wallet of the customer, in one currency (format 10).
+func (s *Keys) GoodwillWalletIn(tenant, customer, currency string) Key {
+	return s.GoodwillWallet(tenant, customer).Str(currency)
+}
+
+// GoodwillWallets returns the range of both kinds of rows of a customer.
+func (s *Keys) GoodwillWallets(tenant, customer string) kv.Range {
+	first := s.GoodwillWallet(tenant, customer)
+	return kv.Range{Begin: first, End: first.All().End}
 }
 
 // ErasureTraces returns ranges of which one has a row if the store has erased a customer or swept old attributes.

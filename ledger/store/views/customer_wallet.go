@@ -1,7 +1,7 @@
 package views
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -15,37 +15,66 @@ import (
 // maxCardCodes is the most codes of a gift card that are searched for its holder.
 const maxCardCodes = 128
 
-// CustomerWallet returns the wallet that has a customer's ID as its name, with the grants of [Views.Budget]. If no budget
-// has that name, it returns the customer's goodwill wallet. Most customers have neither, which one round of reads shows.
-func (s *Views) CustomerWallet(ctx context.Context, tenant, customer string) (wallet *Budget, err error) {
+// CustomerWallet returns a customer's wallet in a currency, with the grants of [Views.Budget]. If there is none, or currency
+// is empty, it returns the customer's first wallet: the one that has the customer's ID as its name, or else the first with
+// a random name. Most customers have no wallet, which one round of reads shows.
+func (s *Views) CustomerWallet(ctx context.Context, tenant, customer, currency string) (wallet *Budget, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		wallet, err = s.customerWallet(r, tenant, customer, r.Get(s.keys.GoodwillWallet(tenant, customer)))
+		wallet, err = s.customerWallet(r, tenant, customer, currency, s.readLinks(r, tenant, customer))
 		return err
 	})
 	return wallet, err
 }
 
-// ReadCustomerWallet is like CustomerWallet within a transaction. It looks for a goodwill wallet only if the customer has no
-// other, which saves a read or else costs a round trip.
-func (s *Views) ReadCustomerWallet(r kv.Reader, tenant, customer string) (*Budget, error) {
-	return s.customerWallet(r, tenant, customer, nil)
+// ReadCustomerWallet is like CustomerWallet within a transaction. It looks for random names only if the customer's ID names
+// no wallet in the currency, which saves a read or else costs a round trip.
+func (s *Views) ReadCustomerWallet(r kv.Reader, tenant, customer, currency string) (*Budget, error) {
+	return s.customerWallet(r, tenant, customer, currency, nil)
 }
 
-// customerWallet implements CustomerWallet. goodwill is the read of the goodwill wallet's name, or nil if none is issued.
-func (s *Views) customerWallet(r kv.Reader, tenant, customer string, goodwill kv.Value) (*Budget, error) {
-	wallet, notFound := s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
-	if !errors.Is(notFound, &ledger.Rejection{Code: ledger.BudgetNotFound}) {
-		return wallet, notFound
+// readLinks starts reading the random names of a customer's wallets.
+func (s *Views) readLinks(r kv.Reader, tenant, customer string) kv.Rows {
+	return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{})
+}
+
+// customerWallet implements CustomerWallet. linksRead is the result of readLinks, or nil if that is not issued yet.
+func (s *Views) customerWallet(r kv.Reader, tenant, customer, currency string, linksRead kv.Rows) (*Budget, error) {
+	fits := func(w *Budget) bool { return currency == "" || w.Currency == currency }
+
+	first, noWallet := s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
+	if noWallet == nil && fits(first) || noWallet != nil && !NamesNoWallet(noWallet) {
+		return first, noWallet
 	}
 
-	if goodwill == nil {
-		goodwill = r.Get(s.keys.GoodwillWallet(tenant, customer))
+	if linksRead == nil {
+		linksRead = s.readLinks(r, tenant, customer)
 	}
-	name, assigned, err := goodwill.Wait()
-	if err != nil || !assigned {
-		return nil, cmp.Or(err, notFound)
+	links, _, err := linksRead.Wait()
+	if err != nil {
+		return nil, err
 	}
-	return s.currentWallet(r, ledger.ParseBudget(tenant, string(name)))
+
+	// A wallet gets the link of its currency only if no other has that currency, so this link can come first.
+	for _, key := range [...]schema.Key{s.keys.GoodwillWalletIn(tenant, customer, currency), s.keys.GoodwillWallet(tenant, customer)} {
+		i := slices.IndexFunc(links, func(link kv.KeyValue) bool { return bytes.Equal(link.Key, key) })
+		if i < 0 {
+			continue
+		}
+
+		switch linked, err := s.currentWallet(r, ledger.ParseBudget(tenant, string(links[i].Value))); {
+		case NamesNoWallet(err): // its creation has not followed
+		case err != nil:
+			return nil, err
+		case fits(linked) || first == nil:
+			return linked, nil
+		}
+	}
+	return first, noWallet
+}
+
+// NamesNoWallet reports whether err says that no budget has a name, or only a campaign.
+func NamesNoWallet(err error) bool {
+	return errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) || errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
 }
 
 // ownWallet returns the wallet that has a customer's name, unless it is somebody else's gift card. A shop numbers both its

@@ -16,11 +16,15 @@ func grantMessage(c *ledger.Command) *cofferv1.GrantRequest {
 	}
 
 	terms := cmp.Or(c.Terms, &ledger.Terms{})
-	return &cofferv1.GrantRequest{
+	m := &cofferv1.GrantRequest{
 		Wallet: c.Budget.String(), IdempotencyKey: cmp.Or(c.CallerKey, c.ID), AmountMinor: c.Amount, Currency: c.Currency,
 		Priority: uint32(c.Priority), Kinds: c.Kinds, ExpiresIn: durationpb.New(c.TTL),
 		StartTime: Timestamp(terms.Starts), ExpireTime: Timestamp(terms.Ends), Free: terms.Free, Notice: durationpb.New(terms.Notice),
 	}
+	if c.Price.Stated() {
+		m.PriceMinor, m.PriceCurrency = new(c.Price.Amount), c.Price.Currency
+	}
+	return m
 }
 
 // readGrant adds the grant that grantMessage encoded to its reserve.

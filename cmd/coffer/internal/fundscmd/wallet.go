@@ -38,6 +38,7 @@ type Wallet struct {
 type walletCreate struct {
 	Wallet      string        `arg:"" help:"Name: KEY or FUNDER/KEY."`
 	Currency    string        `help:"ISO 4217 code, or a custom unit such as CREDIT. Append a slash and 0 to 9 for a unit with decimals, such as USD/6." required:"" placeholder:"CREDIT"`
+	OfCustomer  bool          `help:"Take the name for a customer's ID. Unless that customer has a wallet in the currency, create one with a random name."`
 	Overdraft   string        `help:"How far below zero new charges and holds may go, in major units (default: 0)." type:"decimal" placeholder:"10" range:"0 or more"`
 	DebtCap     string        `help:"How far below zero the cost of finished work may go, in major units (default: the overdraft in a currency, and no cap in a custom unit)." type:"decimal" placeholder:"100" range:"0 or more"`
 	OverPercent *int32        `help:"Percent by which a settlement may exceed its hold (default: no bound)." placeholder:"10" range:"0 to 1000"`
@@ -88,17 +89,18 @@ func (w *walletCreate) Run(c *cli.Context) error {
 	}
 
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.CreateWalletResponse, error) {
-		return s.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: w.Wallet, Currency: w.Currency, Policy: p, Limits: w.Limit})
+		return s.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: w.Wallet, Currency: w.Currency, Policy: p, Limits: w.Limit, OfCustomer: w.OfCustomer})
 	})
 	if err != nil {
 		return err
 	}
 	return c.Show(res, func() {
+		name := res.GetWallet().GetWallet()
 		if res.Replayed { // print no balances: a replayed response has those from the time of creation
-			c.Hintf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", w.Wallet, w.Wallet)
+			c.Hintf("wallet %s created\nalready done; \"coffer wallet get %s\" shows its current balance\n", name, name)
 			return
 		}
-		c.Printf("wallet %s created\n\n", w.Wallet)
+		c.Printf("wallet %s created\n\n", name)
 		walletTable(c, res.Wallet)
 	})
 }
@@ -108,6 +110,7 @@ type walletGrant struct {
 	cli.RequiredAmount `embed:""`
 	Currency           string `help:"Currency; must match the wallet's (default: the wallet's)." placeholder:"CREDIT"`
 	Order              string `help:"Order whose debt for a return the grant pays, as store credit." placeholder:"ID"`
+	rewardFlags        `embed:""`
 	priceFlags         `embed:""`
 	grantTerms         `embed:""`
 	billingFlags       `embed:""`
@@ -122,11 +125,15 @@ With --free, an expiry, a priority or a job kind, the credits form a separate gr
 before the wallet's other credits, refunds return to it, and any remainder at expiry is
 booked as BREAKAGE.
 
+With --campaign, that campaign pays for the credits in the same transaction. To take them back,
+refund the order that the command prints.
+
 Examples:
   coffer wallet grant acme --amount 500 --price 5.00 --price-currency USD --key invoice-2026-05
   coffer wallet grant acme --amount 100 --key welcome --expires-in 720h --priority 10 --for gpu
   coffer wallet grant acme --amount 2000 --key june --expires-in 840h --replaces may --carry 1000
-  coffer wallet grant acme --amount 100000 --price 1000.00 --price-currency USD --key may-overage --overage`
+  coffer wallet grant acme --amount 100000 --price 1000.00 --price-currency USD --key may-overage --overage
+  coffer wallet grant c-17 --of-customer --currency USD --amount 5.00 --campaign BACK --key cashback-o-1`
 }
 
 // Check rejects an empty order, such as an unset shell variable, with which the customer would be paid twice.
@@ -134,7 +141,7 @@ func (w *walletGrant) Check(given map[string]bool) error {
 	if given["order"] && w.Order == "" {
 		return errors.New("--order is empty")
 	}
-	return w.RequiredAmount.Check(given)
+	return cmp.Or(w.rewardFlags.check(given), w.RequiredAmount.Check(given))
 }
 
 func (w *walletGrant) Run(c *cli.Context) error {
@@ -162,6 +169,9 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		if err := w.addBilling(req); err != nil {
 			return err
 		}
+		if err := w.address(ctx, s, req, w.DryRun); err != nil {
+			return err
+		}
 
 		if w.DryRun {
 			return display.Preview(ctx, c, s, req)
@@ -175,6 +185,9 @@ func (w *walletGrant) Run(c *cli.Context) error {
 		return c.Show(res, func() {
 			if res.Replayed {
 				c.Printf("already done; this is the original response\n")
+			}
+			if order := res.GetOrderId(); order != "" {
+				c.Printf("campaign %s paid with order %s\n", w.Campaign, order)
 			}
 			c.Printf("%s\n\n", grantHeading(req, res))
 			walletTable(c, res.Wallet)
@@ -209,7 +222,8 @@ func (w *walletList) Run(c *cli.Context) error {
 }
 
 type walletGet struct {
-	Wallet        string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Wallet        string `arg:"" help:"Name of the wallet, or a customer's ID."`
+	Currency      string `help:"Currency of the customer's wallet (default: that of the first)." placeholder:"EUR"`
 	cli.WatchFlag `embed:""`
 }
 
@@ -217,7 +231,7 @@ func (walletGet) Help() string { return "Example:\n  coffer wallet get acme" }
 
 func (w *walletGet) Run(c *cli.Context) error {
 	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Wallet, error) {
-		got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.Wallet})
+		got, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.Wallet, Currency: w.Currency})
 		return got.GetWallet(), err
 	})
 	if err != nil {
