@@ -114,7 +114,7 @@ func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
 
 	form.Changes = []change{{"Owed to the customer", money.Text(owed, currency), money.Text(owed-g.GetAmountMinor(), currency)}}
 	if w == nil {
-		form.Text += " This customer has no wallet in " + currency + " yet, so check the spelling. A new wallet will be created."
+		form.Text += " This customer has no wallet yet in " + currency + ", so check the spelling. A new wallet will be created."
 		return cmp.Or(v.warnOfUnknownCustomer(form), v.previewNewWallet(form, currency))
 	}
 

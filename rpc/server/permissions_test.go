@@ -34,6 +34,7 @@ ReservationService ListOwingOrders service auditor approver proposer
 ReservationService ListOrdersToCollect service auditor approver proposer
 ReservationService ListOrders service auditor approver proposer
 ReportService GetSales service auditor approver proposer
+ReportService GetCodeSales service auditor approver proposer
 ReservationService Reserve service
 ReservationService Commit service proposer
 ReservationService Extend service
@@ -171,7 +172,7 @@ checkout PaymentService StartPayment ReportPayment RefundPayment GetPayment
 checkout FactService SubmitFacts GetFact
 limiter LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 marketing BudgetService GetBudget ListBudgets GetSpending GetShares CreateBudget FundBudget
-marketing ReportService GetSales
+marketing ReportService GetSales GetCodeSales
 marketing BudgetService DefundBudget FreezeBudget UnfreezeBudget CloseBudget UpdateBudget ListBudgetChanges
 marketing LimitService GetLimit ListLimits GetLimitUsage CreateLimit UpdateLimit DeleteLimit
 marketing CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches CreateCode
@@ -182,7 +183,7 @@ marketing LedgerService ListRefusals
 marketing ReservationService Preview
 marketing ReportService Export
 support BudgetService GetBudget ListBudgets GetSpending GetShares
-support ReportService GetSales
+support ReportService GetSales GetCodeSales
 support LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage UpdateLimit
 support CouponService UpdateCode FindGiftCards GetCodeRedemptions
 support CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
@@ -199,7 +200,7 @@ support CouponService RevokeCode
 support PaymentService GetPayment ListPayments
 support FactService GetFact
 finance BudgetService GetBudget ListBudgets GetSpending GetShares ListBudgetChanges GetBuckets
-finance ReportService GetSales
+finance ReportService GetSales GetCodeSales
 finance LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage
 finance CouponService GetCodeRedemptions
 finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes

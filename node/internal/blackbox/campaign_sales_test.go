@@ -60,6 +60,9 @@ func TestCampaignKnowsWhatItHasSold(t *testing.T) {
 		one := d.sales(&cofferv1.GetSalesRequest{Budget: "vip", PeriodStart: today, PeriodEnd: today})
 		d.expect("one day "+when, sold(one.GetTotals()), "[vip 1 150 6]")
 		d.expect("the lifetime "+when, sold(one.GetLifetime()), "[vip 2 250 16]")
+
+		byCode := d.codeSales(&cofferv1.GetCodeSalesRequest{Budget: "spring", PeriodEnd: today})
+		d.expect("the sales by code "+when, soldByCode(byCode), "[NO_CODE 2 200 46]")
 		d.Audit()
 	}
 

@@ -67,6 +67,7 @@ var operations = []operation{
 	{call, "ListOrders", `"customer":"c-7"`},
 	{call, "GetSales", ``},
 	{call, "GetSales", `"credits":true`},
+	{fullScan, "GetCodeSales", `"budget":"summer"`},
 	{call, "ListKeys", ``},
 	{call, "ListImportTargets", `"page_size":10`},
 	{call, "ListEntries", `"budget":"summer","page_size":10`},

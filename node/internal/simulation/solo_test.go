@@ -56,6 +56,7 @@ var solos = map[string]func(*solo){
 	"shared credits":         redeemAndShare,
 	"refunded redemptions":   refundRedemption,
 	"withdrawn redemptions":  withdrawRedemption,
+	"rewards that run out":   runOutOfRewards,
 	"held work":              holdForWork,
 	"work beyond a balance":  settleBeyondBalance,
 	"work left unpaid":       settleUnpaidWork,
