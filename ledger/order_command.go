@@ -269,7 +269,7 @@ func (q *Quote) size() int {
 	}
 	n := len(q.ID)
 	for i := range q.Lines {
-		n += len(q.Lines[i].ID) + 16
+		n += QuoteLineBytes(q.Lines[i].ID)
 	}
 	for i := range q.Funders {
 		n += len(q.Funders[i].ID) + 16

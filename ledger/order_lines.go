@@ -96,11 +96,9 @@ func (l PricedLine) check(seen map[string]bool) *Rejection {
 
 // CheckSize rejects a cart whose priced lines are too large to be stored with the shares of so many benefits.
 func (c *OrderCommand) CheckSize(benefits int) *Rejection {
-	const lineBytes, shareBytes = 16, 8
-
 	size := 0
 	for _, l := range c.Lines {
-		size += len(l.ID) + lineBytes + benefits*shareBytes
+		size += PricedLineBytes(l.ID, benefits)
 	}
 	for _, b := range c.Benefits {
 		size += b.Quote.size()
@@ -116,6 +114,15 @@ func (c *OrderCommand) CheckSize(benefits int) *Rejection {
 	r.Instead = "use shorter line IDs, or fewer lines, benefits or quotes"
 	return r
 }
+
+// PricedLineBytes returns what a priced line counts towards MaxCartQuoteBytes, in a cart with that many benefits.
+func PricedLineBytes(id string, benefits int) int {
+	const shareBytes = 8
+	return QuoteLineBytes(id) + benefits*shareBytes
+}
+
+// QuoteLineBytes returns what a line of a quote counts towards MaxCartQuoteBytes.
+func QuoteLineBytes(id string) int { return len(id) + 16 }
 
 // checkNamedLines checks the priced lines that a benefit refers to.
 func (c *OrderCommand) checkNamedLines(b *CartBenefit) *Rejection {

@@ -32,23 +32,26 @@ func Apportion(total int64, weights []int64) []int64 {
 		shares[i], remainders[i] = int64(q), r
 		leftover -= shares[i]
 	}
-	byRemainder := make([]int, len(weights))
-	for i := range byRemainder {
-		byRemainder[i] = i
+	if leftover == 0 {
+		return shares
 	}
-	slices.SortStableFunc(byRemainder, func(a, b int) int {
-		switch {
-		case remainders[a] > remainders[b]:
-			return -1
-		case remainders[a] < remainders[b]:
-			return 1
-		default:
-			return 0
-		}
-	})
+
 	// The leftover units are fewer than the nonzero remainders, so no share that was exact is increased.
-	for i := range leftover {
-		shares[byRemainder[i]]++
+	sorted := slices.Clone(remainders)
+	slices.Sort(sorted)
+	least := sorted[len(sorted)-int(leftover)]
+
+	for i, r := range remainders {
+		if r > least {
+			shares[i]++
+			leftover--
+		}
+	}
+	for i, r := range remainders {
+		if r == least && leftover > 0 {
+			shares[i]++
+			leftover--
+		}
 	}
 	return shares
 }

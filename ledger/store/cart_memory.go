@@ -51,13 +51,14 @@ type memory struct {
 	// locks is for a tenant.
 	locks redeem.Locks
 
-	// The other fields are for a campaign. room is the largest amount of which ampleCarts would fit.
+	// The other fields are for a campaign. funds is what it has for any order, and room is the largest amount of which
+	// ampleCarts would fit.
 	campaign *ledger.Budget
 	limits   ledger.ActiveLimits
 	code     *coupon.Code // nil unless the key names one
 	// totals has those of their maximums that apply to all shoppers together.
-	totals []ledger.LimitView
-	room   int64
+	totals      []ledger.LimitView
+	funds, room int64
 }
 
 // recalled is what a quick trial takes from memory.
@@ -175,8 +176,7 @@ func (s *Store) readMemory(ctx context.Context, key memoryKey, m *memory) (err e
 		}
 
 		m.totals = totalsOf(m.code, m.limits)
-		m.room, err = b.readRoom(reads, m.campaign, m.totals)
-		return err
+		return b.readRoom(reads, m)
 	})
 }
 
@@ -211,10 +211,11 @@ func totalsOf(code *coupon.Code, limits ledger.ActiveLimits) (totals []ledger.Li
 	return totals
 }
 
-// readRoom reads the funds and the totals of a campaign, and returns the largest amount of which ampleCarts would fit.
-func (b *batch) readRoom(reads *sharedReads, campaign *ledger.Budget, totals []ledger.LimitView) (int64, error) {
+// readRoom reads the funds and the totals of a campaign, and sets the funds and the room of its memory.
+func (b *batch) readRoom(reads *sharedReads, m *memory) (err error) {
+	campaign := m.campaign
 	isUnlimited := func(total ledger.LimitView) bool { return total.Limit.Max == ledger.MaxSum }
-	totals = slices.DeleteFunc(slices.Clone(totals), isUnlimited)
+	totals := slices.DeleteFunc(slices.Clone(m.totals), isUnlimited)
 
 	buckets := make([]ledger.BucketID, campaign.Buckets())
 	for i := range buckets {
@@ -229,23 +230,25 @@ func (b *batch) readRoom(reads *sharedReads, campaign *ledger.Budget, totals []l
 		}
 	}
 
-	money, err := b.fundsForAnyOrder(campaign, buckets)
-	if err != nil {
-		return 0, err
+	if m.funds, err = b.fundsForAnyOrder(campaign, buckets); err != nil {
+		return err
 	}
 
+	money := m.funds
 	for i := range totals {
 		left, err := b.usage.Remaining(&totals[i], usage.Claim{Bucket: buckets[0], Amount: math.MaxInt64})
 		switch {
 		case err != nil:
-			return 0, err
+			return err
 		case totals[i].Use.Money:
 			money = min(money, left)
 		case left < ampleCarts:
 			money = 0
 		}
 	}
-	return money / ampleCarts, nil
+
+	m.room = money / ampleCarts
+	return nil
 }
 
 // fundsForAnyOrder returns what a campaign has for an order, whichever of the buckets serves it.

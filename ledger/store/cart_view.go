@@ -96,6 +96,29 @@ func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledg
 	return reply
 }
 
+// FundsForAnyone returns what each of some campaigns had within the last second, if it was open and no limit could keep its
+// funds from a shopper.
+func (v *CartView) FundsForAnyone(ctx context.Context, tenant string, campaigns []string) (map[string]int64, error) {
+	now := v.s.db.Now()
+
+	// The reads of all memories run at once.
+	memories := make([]*memory, len(campaigns))
+	for i, name := range campaigns {
+		memories[i] = v.s.recall(ctx, memoryKey{tenant: tenant, campaign: ledger.ParseBudget(tenant, name)}, now)
+	}
+
+	funds := map[string]int64{}
+	for i, m := range memories {
+		if err := m.await(ctx); err != nil {
+			return nil, err
+		}
+		if m.campaign != nil && m.campaign.State == ledger.BudgetOpen && len(m.limits) == 0 {
+			funds[campaigns[i]] = m.funds
+		}
+	}
+	return funds, nil
+}
+
 // prepare does what the executors do with a command before its batch.
 func (v *CartView) prepare(ctx context.Context, hold *ledger.Command) error {
 	*hold = hold.Normalize()

@@ -123,7 +123,14 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 		return nil, err
 	}
 
-	form.Summary = slices.Concat(form.Summary, overrideSummary(overrides, b.GetCurrency()), []labeledText{{"Reason", v.arg("reason")}})
+	changed := proto.CloneOf(b)
+	changed.Discount = m.GetDiscount()
+	rivals, err := v.rivalSummary(changed)
+	if err != nil {
+		return nil, err
+	}
+
+	form.Summary = slices.Concat(form.Summary, rivals, overrideSummary(overrides, b.GetCurrency()), []labeledText{{"Reason", v.arg("reason")}})
 	form.Notes = append(form.Notes, checkoutNotes(m.GetDiscount())...)
 	if removes {
 		form.Notes = append(form.Notes, "HoldCart will refuse the codes that have no discount of their own. A checkout can still price them and call HoldOrder.")

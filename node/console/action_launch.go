@@ -99,8 +99,16 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 
 	return v.withTwoSteps(form, func() error {
 		c, err := v.parseCampaign()
+		if err != nil {
+			return err
+		}
+
+		m := c.Budget
+		rivals, err := v.rivalSummary(&cofferv1.Budget{
+			Budget: m.GetBudget(), Currency: m.GetCurrency(), Discount: m.GetDiscount(), StartTime: m.GetStartTime(), EndTime: m.GetEndTime(),
+		})
 		if err == nil {
-			form.Text, form.Summary, form.Notes = launchSentence(c), v.campaignSummary(c), launchNotes(c)
+			form.Text, form.Summary, form.Notes = launchSentence(c), append(v.campaignSummary(c), rivals...), launchNotes(c)
 		}
 		return err
 	}), nil
@@ -110,7 +118,7 @@ func (v *visit) launchFields(kind string) ([]field, error) {
 	currency, err := v.currencyField()
 	general := []field{
 		{Group: "Campaign", Name: "id", Label: "ID", Hint: "Used by checkout and in reports, such as SPRING. It cannot be changed", Max: 100},
-		{Name: "name", Label: "Name", Optional: true, Max: maxIDBytes},
+		{Name: "name", Label: "Name", Hint: "Shoppers see the name of an automatic campaign", Optional: true, Max: maxIDBytes},
 		{Name: "amount", Label: "Budget", Hint: "The most that the campaign may cost, such as 5000", Max: 30},
 		currency,
 	}
@@ -283,7 +291,6 @@ func (v *visit) campaignSummary(c *launch.Launch) []labeledText {
 		{"Limits", cmp.Or(strings.Join(limits, ", "), "none besides the budget")},
 		{"Codes", cmp.Or(codesText(c.Codes), "none")},
 		{"Discount data", c.Codes.Payload},
-		{"Other discounts", combiningText(c.Budget.GetDiscount())},
 		{"Starts", cmp.Or(displayTime(c.Budget.GetStartTime(), zone), "now")},
 		{"Ends", cmp.Or(displayTime(c.Budget.GetEndTime(), zone), "never")},
 	}
@@ -291,16 +298,6 @@ func (v *visit) campaignSummary(c *launch.Launch) []labeledText {
 		summary = append(summary, labeledText{"Checkout must send", "the customer's ID, as the attribute " + customerAttribute})
 	}
 	return summary
-}
-
-func combiningText(d *cofferv1.Discount) string {
-	switch {
-	case d == nil:
-		return ""
-	case d.GetCombines():
-		return "it combines with all of them"
-	}
-	return "a cart gets only one discount that does not combine, even on different goods"
 }
 
 func (v *visit) launchCampaign() (string, error) {

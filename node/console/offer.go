@@ -34,8 +34,8 @@ func offerTraits(d *cofferv1.Discount) string {
 
 // checkoutNotes says what the checkout must send for a discount to work. d may be nil.
 func checkoutNotes(d *cofferv1.Discount) (notes []string) {
-	if d.GetAutomatic() {
-		notes = append(notes, "Your checkout must opt in to automatic campaigns, by setting automatic in HoldCart. Until it does, no cart gets this discount.")
+	if tags := d.GetGiftTags(); len(tags) > 0 {
+		notes = append(notes, "Your checkout must tag the gift with “"+strings.Join(tags, "” or “")+"”, and send its normal price. Coffer adds nothing to a cart.")
 	}
 	if tags := d.GetOnly(); len(tags) > 0 {
 		notes = append(notes, "Your checkout must tag the goods with “"+strings.Join(tags, "” or “")+"”. Without tags, no goods get this discount.")

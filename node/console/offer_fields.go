@@ -14,16 +14,22 @@ import (
 const (
 	offerPercent  = "percent"
 	offerAmount   = "amount"
+	offerPerUnit  = "unit"
+	offerTiers    = "tiers"
 	offerShipping = "shipping"
 	offerBundle   = "bundle"
+	offerGift     = "gift"
 	offerByShop   = "shop"
 )
 
 var offerKinds = []choice{
 	{offerPercent, "A percentage", "Such as 10% off everything, or off one category"},
 	{offerAmount, "An amount", "Such as 10.00 off a first order"},
+	{offerPerUnit, "An amount for each unit", "Such as 100.00 off each TV"},
+	{offerTiers, "Tiers", "Such as 10.00 off from 100.00, and 30.00 off from 200.00"},
 	{offerShipping, "Free shipping", "Always, or from a minimum purchase"},
 	{offerBundle, "A bundle", "Such as three for two, or the second at half price"},
+	{offerGift, "A gift", "Such as a free mug from 75.00, or a cap at half price with each shirt"},
 	{offerByShop, "Priced by the shop", "Your checkout computes the discount, and Coffer keeps the budget"},
 }
 
@@ -39,8 +45,14 @@ func offerKindOf(d *cofferv1.Discount) string {
 	switch {
 	case d == nil:
 		return ""
+	case discount.IsGift(d):
+		return offerGift
 	case discount.IsBundle(d):
 		return offerBundle
+	case len(d.GetTiers()) > 0:
+		return offerTiers
+	case d.GetPerUnit():
+		return offerPerUnit
 	case d.GetPercent() > 0:
 		return offerPercent
 	case d.GetAmountMinor() > 0:
@@ -55,23 +67,29 @@ func offerFields(kind string, d *cofferv1.Discount, currency string) []field {
 		return nil
 	}
 
-	minimum := amountInput("minimum", "Minimum purchase", "The least that the goods must cost", d.GetMinimumMinor(), currency)
-	fields := append(benefitFields(kind, d, currency), minimum)
+	fields := benefitFields(kind, d, currency)
+	if kind != offerTiers { // each step has its own
+		fields = append(fields, amountInput("minimum", "Minimum purchase", "The least that the goods must cost", d.GetMinimumMinor(), currency))
+	}
 	fields[0].Group = "Discount"
 
-	tags := func(name, label, hint string, values []string) field {
-		return field{Name: name, Label: label, Hint: hint, Value: strings.Join(values, ", "), Optional: true, Max: 1100}
-	}
 	conditions := folded("Only some goods or customers",
-		tags("only", "Only goods tagged", "Such as shoes, boots. Any one of the tags is enough", d.GetOnly()),
-		tags("except", "Except goods tagged", "Such as sale, tobacco", d.GetExcept()),
-		tags("requires", "Only carts tagged", "Such as first-order. The cart needs all of the tags", d.GetRequires()))
+		tagsInput("only", "Only goods tagged", "Such as shoes, boots. Any one of the tags is enough", d.GetOnly()),
+		tagsInput("except", "Except goods tagged", "Such as sale, tobacco", d.GetExcept()),
+		tagsInput("requires", "Only carts tagged", "Such as first-order. The cart needs all of the tags", d.GetRequires()))
 
 	return slices.Concat(fields, conditions, rareOfferFields(kind, d, currency))
 }
 
+func tagsInput(name, label, hint string, tags []string) field {
+	return field{Name: name, Label: label, Hint: hint, Value: strings.Join(tags, ", "), Optional: true, Max: 1100}
+}
+
 // benefitFields returns the fields that say how much a kind of discount takes off.
 func benefitFields(kind string, d *cofferv1.Discount, currency string) []field {
+	if kind == offerTiers {
+		return tierFields(d, currency)
+	}
 	if offerKindOf(d) != kind { // 10% off the cart must not become a bundle's 10% off one unit
 		d = nil
 	}
@@ -83,6 +101,19 @@ func benefitFields(kind string, d *cofferv1.Discount, currency string) []field {
 		off := amountInput("off", "Amount off", "Such as 10.00", d.GetAmountMinor(), currency)
 		off.Optional = false
 		return []field{off}
+	case offerPerUnit:
+		off := amountInput("off", "Amount off each unit", "Such as 100.00. A cheaper unit becomes free", d.GetAmountMinor(), currency)
+		off.Optional = false
+		return []field{off}
+	case offerGift:
+		gift := tagsInput("gift", "The gift is tagged", "Such as mug. The shopper puts it into the cart", d.GetGiftTags())
+		gift.Optional = false
+		return []field{
+			gift,
+			{Name: "get", Label: "Number of gifts", Hint: "The cheapest are taken", Value: numberInput(max(d.GetGet(), 1)), Kind: "number"},
+			{Name: "buy", Label: "For every … units bought", Hint: "Empty: once for each cart", Value: numberInput(d.GetBuy()), Kind: "number", Optional: true},
+			{Name: "percent", Label: "Percent off the gift", Hint: "50 for half price. Empty: free", Value: numberInput(d.GetPercent()), Optional: true, Max: 30},
+		}
 	case offerBundle:
 		return []field{
 			{Name: "buy", Label: "Buy", Hint: "The units to pay for. Three for two is buy 2, get 1", Value: numberInput(d.GetBuy()), Kind: "number"},
@@ -96,7 +127,7 @@ func benefitFields(kind string, d *cofferv1.Discount, currency string) []field {
 func rareOfferFields(kind string, d *cofferv1.Discount, currency string) []field {
 	limit := amountInput("cap", "Cap", "The most that is taken off one cart", d.GetCapMinor(), currency)
 	shipping := checkbox("shipping", "Also free shipping", "Beside the discount on the goods", d.GetFreeShipping() && discount.LowersGoods(d))
-	combines := checkbox("combines", "Combines with other discounts", "A cart gets at most one discount that does not combine", d.GetCombines())
+	combines := checkbox("combines", "Combines with other discounts", "Applies on top of them. Otherwise an item gets only one discount", d.GetCombines())
 
 	switch kind {
 	case offerAmount:
@@ -128,11 +159,21 @@ func (v *visit) offerArg(kind, currency string) (*cofferv1.Discount, error) {
 		Percent: percent, AmountMinor: off, Buy: uint32(buy), Get: uint32(get), MinimumMinor: minimum, CapMinor: limit,
 		FreeShipping: kind == offerShipping || v.checked("shipping"), Combines: v.checked("combines"),
 		Only: tags("only"), Except: tags("except"), Requires: tags("requires"),
+		GiftTags: tags("gift"), PerUnit: kind == offerPerUnit,
 	}
 	for _, f := range benefitFields(kind, nil, currency) {
 		if !f.Optional && v.arg(f.Name) == "" {
 			return nil, formError(fmt.Sprintf("Fill in the field %q.", f.Label))
 		}
+	}
+
+	switch {
+	case kind == offerTiers:
+		if err := v.readTiers(d, currency); err != nil {
+			return nil, err
+		}
+	case kind == offerGift && !discount.IsGift(d):
+		return nil, formError("Enter the tag of the gift, such as mug.")
 	}
 	return d, checkOffer(d)
 }
@@ -141,6 +182,7 @@ func (v *visit) offerArg(kind, currency string) (*cofferv1.Discount, error) {
 var termNames = map[string]string{
 	"discount.percent": "The percentage", "discount.amount_minor": "An amount off", "discount.cap_minor": "A cap",
 	"discount.only": "The tag", "discount.except": "The tag", "discount.requires": "The tag",
+	"discount.gift_tags": "The gift's tag", "discount.tiers": "The discount's",
 }
 
 func checkOffer(d *cofferv1.Discount) error {

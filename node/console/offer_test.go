@@ -70,7 +70,7 @@ func TestLaunchEachKind(t *testing.T) {
 		{
 			"shipping", "automatic",
 			[]string{"minimum", "100", "combines", "yes"},
-			"Free shipping, from 100.00 BRL, automatically and without a code.", "must opt in to automatic campaigns",
+			"Free shipping, from 100.00 BRL, automatically and without a code.", "it applies on top of them",
 			[]string{"percent", "off", "shipping"},
 			10000,
 		},
@@ -78,6 +78,34 @@ func TestLaunchEachKind(t *testing.T) {
 			"bundle", "shared",
 			[]string{"buy", "2", "get", "1", "code", "SAVE"},
 			"Buy 2, get 1 free, with the code SAVE.", "only one discount that does not combine",
+			[]string{"off"},
+			10000,
+		},
+		{
+			"unit", "automatic",
+			[]string{"off", "2", "only", "sale", "cap", "7"},
+			"2.00 BRL off each unit of goods tagged sale, up to 7.00 BRL, automatically and without a code.", "no other campaign",
+			[]string{"percent", "buy"},
+			9800,
+		},
+		{
+			"tiers", "automatic",
+			[]string{"from1", "50", "off1", "5", "from2", "100", "off2", "12"},
+			"5.00 BRL off from 50.00 BRL, or 12.00 BRL off from 100.00 BRL, automatically and without a code.", "do not count towards this one",
+			[]string{"percent", "minimum"},
+			9300,
+		},
+		{
+			"tiers", "shared",
+			[]string{"steps", "a percentage", "off1", "5", "from2", "101", "off2", "12", "code", "SAVE"},
+			"5% off, or 12% off from 101.00 BRL, with the code SAVE.", "only one code that does not combine",
+			[]string{"off"},
+			10000,
+		},
+		{
+			"gift", "automatic",
+			[]string{"gift", "sale", "minimum", "75"},
+			"A free gift tagged sale with a purchase, from 75.00 BRL, automatically and without a code.", "must tag the gift with “sale”",
 			[]string{"off"},
 			10000,
 		},
@@ -120,6 +148,53 @@ func TestLaunchEachKind(t *testing.T) {
 	}
 }
 
+func TestPreviewNamesTheCampaignsThatCompete(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	for id, fields := range map[string]string{
+		"SHOES":  `"currency":"BRL","discount":{"percent":20,"only":["shoes"],"automatic":true}`,
+		"BOOKS":  `"currency":"BRL","discount":{"percent":30,"only":["books"],"automatic":true}`,
+		"FLYER":  `"currency":"BRL","discount":{"percent":10}`,
+		"POST":   `"currency":"BRL","discount":{"free_shipping":true,"automatic":true}`,
+		"ON-TOP": `"currency":"BRL","discount":{"percent":5,"combines":true,"automatic":true}`,
+		"EURO":   `"currency":"EUR","discount":{"percent":50,"automatic":true}`,
+		"LATER":  `"currency":"BRL","discount":{"percent":50,"automatic":true},"start_time":"2100-01-01T00:00:00Z"`,
+	} {
+		o.do("operator", fmt.Sprintf(`BudgetService/CreateBudget {"budget":%q,%s}`, id, fields))
+	}
+	b := o.browserOf(t, "marketing")
+
+	shoes := b.open(newSpring + "offer=percent&via=automatic&percent=15&only=Shoes&until=2099-01-01T00:00")
+	shoes.has(t, "Competes for goods with", "SHOES (20% off goods tagged shoes (automatic)); FLYER (10% off)")
+	shoes.lacks(t, "BOOKS", "POST (", "ON-TOP", "EURO", "LATER", "Competes for shipping")
+
+	post := b.open(newSpring + "offer=shipping&via=automatic&minimum=30")
+	post.has(t, "Competes for shipping with", "POST (free shipping (automatic))")
+	post.lacks(t, "Competes for goods")
+
+	b.open("change-discount?id=BOOKS&offer=percent&percent=35&only=books&reason=more&version=0").has(t, "LATER (", "FLYER (")
+}
+
+func TestFormKeepsEveryTermThatItDoesNotChange(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ terms, sentence string }{
+		"tiers for each unit": {
+			`{"amount_minor":100,"per_unit":true,"tiers":[{"minimum_minor":1,"amount_minor":200},{"minimum_minor":2,"amount_minor":300},{"minimum_minor":3,"amount_minor":400}]}`,
+			"1.00 BRL off each unit, or 2.00 BRL off each unit from 0.01 BRL, or 3.00 BRL off each unit from 0.02 BRL, or 4.00 BRL off each unit from 0.03 BRL",
+		},
+		"a gift": {`{"buy":2,"get":3,"gift_tags":["cap","hat"],"only":["shirt"],"percent":50}`, "3 gifts at 50% off tagged cap or hat with every 2 units of goods tagged shirt"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := newOffice(t)
+			o.do("operator", `BudgetService/CreateBudget {"budget":"SALE","currency":"BRL","discount":`+c.terms+`}`)
+			b := o.browserOf(t, "marketing")
+
+			b.fill(b.open("change-discount?id=SALE"), "cap", "9", "reason", "a cap").has(t, c.sentence+", up to 9.00 BRL")
+		})
+	}
+}
+
 func TestLaunchNeedsADiscount(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)
@@ -128,17 +203,23 @@ func TestLaunchNeedsADiscount(t *testing.T) {
 	before := len(o.rows())
 
 	for query, want := range map[string]string{
-		"offer=&code=SAVE":                                `Choose a discount, or "Priced by the shop"`,
-		"via=single-use&codes=5":                          `Choose a discount, or "Priced by the shop"`,
-		"offer=other&code=SAVE":                           `Choose a discount, or "Priced by the shop"`,
-		"offer=shop&via=automatic":                        "if the shop prices it",
-		"offer=percent&code=SAVE&shipping=yes":            `Fill in the field "Percent off"`,
-		"offer=bundle&code=SAVE&buy=2":                    `Fill in the field "Get"`,
-		"offer=bundle&code=SAVE&buy=1001&get=1":           "from 1 to 1000",
-		"offer=shipping&via=shared":                       "Enter the shared code",
-		"offer=shipping&via=single-use":                   "Enter the number of single-use codes",
-		"offer=shipping&only=a&except=A":                  `The tag "a" would select nothing`,
-		"offer=shipping&only=" + strings.Repeat("a,", 17): "16",
+		"offer=&code=SAVE":                                 `Choose a discount, or "Priced by the shop"`,
+		"via=single-use&codes=5":                           `Choose a discount, or "Priced by the shop"`,
+		"offer=other&code=SAVE":                            `Choose a discount, or "Priced by the shop"`,
+		"offer=tiers&via=automatic&off1=5":                 "at least two steps",
+		"offer=tiers&via=automatic&off1=5&off2=9":          "both fields of step 2",
+		"offer=tiers&via=automatic&off1=5&from3=50&off3=9": "step 2 before step 3",
+		"offer=tiers&via=automatic&off1=5&from2=50&off2=4": "step 2 gives no more than the step before it",
+		"offer=gift&via=automatic&get=1&gift=,":            "the tag of the gift",
+		"offer=gift&via=automatic&get=1&gift=mug&only=Mug": "cannot both earn a gift and be one",
+		"offer=shop&via=automatic":                         "if the shop prices it",
+		"offer=percent&code=SAVE&shipping=yes":             `Fill in the field "Percent off"`,
+		"offer=bundle&code=SAVE&buy=2":                     `Fill in the field "Get"`,
+		"offer=bundle&code=SAVE&buy=1001&get=1":            "from 1 to 1000",
+		"offer=shipping&via=shared":                        "Enter the shared code",
+		"offer=shipping&via=single-use":                    "Enter the number of single-use codes",
+		"offer=shipping&only=a&except=A":                   `The tag "a" would select nothing`,
+		"offer=shipping&only=" + strings.Repeat("a,", 17):  "16",
 	} {
 		p := b.send(newSpring+query, "form", token)
 		if p.has(t, want); p.status != http.StatusBadRequest {

@@ -17,37 +17,93 @@ func Describe(d *cofferv1.Discount, currency string) string {
 	}
 
 	clauses := []string{describeBenefit(d, currency)}
+
+	var minimum []string
+	if d.GetMinimumMinor() > 0 {
+		minimum = []string{"from " + money.Text(d.GetMinimumMinor(), currency)}
+	}
+
+	// The steps stand together, because the cap and the shipping belong to all of them.
+	if len(d.GetTiers()) > 0 {
+		clauses[0] = strings.Join(append(clauses, minimum...), " ")
+		minimum = nil
+	}
+	for _, tier := range d.GetTiers() {
+		clauses = append(clauses, "or "+DescribeTier(d, tier, currency)+" from "+money.Text(tier.GetMinimumMinor(), currency))
+	}
+
 	if d.GetCapMinor() > 0 {
 		clauses = append(clauses, "up to "+money.Text(d.GetCapMinor(), currency))
 	}
 	if d.GetFreeShipping() && LowersGoods(d) {
 		clauses = append(clauses, "and free shipping")
 	}
-	if d.GetMinimumMinor() > 0 {
-		clauses = append(clauses, "from "+money.Text(d.GetMinimumMinor(), currency))
-	}
+	clauses = append(clauses, minimum...)
 	if len(d.GetRequires()) > 0 {
 		clauses = append(clauses, "for carts tagged "+strings.Join(d.GetRequires(), " and "))
 	}
 	return strings.Join(clauses, ", ")
 }
 
-func describeBenefit(d *cofferv1.Discount, currency string) string {
-	percent := strconv.FormatFloat(d.GetPercent(), 'f', -1, 64) + "% off"
+// DescribeTier returns what one step of a discount gives, such as "30.00 USD off". It names no tag.
+func DescribeTier(d *cofferv1.Discount, tier *cofferv1.DiscountTier, currency string) string {
+	percent := strconv.FormatFloat(tier.GetPercent(), 'f', -1, 64) + "% off"
 	bundle := fmt.Sprintf("buy %d, get %d ", d.GetBuy(), d.GetGet())
 
 	switch {
-	case IsBundle(d) && d.GetPercent() > 0:
-		return bundle + "at " + percent + describeGoods(d, " among")
+	case IsGift(d) && tier.GetPercent() > 0:
+		return count(d.GetGet(), "gift") + " at " + percent
+	case IsGift(d):
+		return count(d.GetGet(), "free gift")
+	case IsBundle(d) && tier.GetPercent() > 0:
+		return bundle + "at " + percent
 	case IsBundle(d):
-		return bundle + "free" + describeGoods(d, " among")
-	case d.GetPercent() > 0:
-		return percent + describeGoods(d, "")
-	case d.GetAmountMinor() > 0:
-		return money.Text(d.GetAmountMinor(), currency) + " off" + describeGoods(d, "")
+		return bundle + "free"
+	case tier.GetPercent() > 0:
+		return percent
+	case d.GetPerUnit():
+		return money.Text(tier.GetAmountMinor(), currency) + " off each unit"
+	case tier.GetAmountMinor() > 0:
+		return money.Text(tier.GetAmountMinor(), currency) + " off"
 	default:
-		return "free shipping" + describeGoods(d, " with")
+		return "free shipping"
 	}
+}
+
+func describeBenefit(d *cofferv1.Discount, currency string) string {
+	benefit := DescribeTier(d, Tiers(d)[0], currency)
+
+	switch {
+	case IsGift(d):
+		return benefit + " tagged " + strings.Join(d.GetGiftTags(), " or ") + describePurchase(d) + describeGoods(d, " of")
+	case IsBundle(d):
+		return benefit + describeGoods(d, " among")
+	case d.GetPerUnit():
+		return benefit + describeGoods(d, " of")
+	case LowersGoods(d):
+		return benefit + describeGoods(d, "")
+	default:
+		return benefit + describeGoods(d, " with")
+	}
+}
+
+// describePurchase says what earns a gift.
+func describePurchase(d *cofferv1.Discount) string {
+	switch d.GetBuy() {
+	case 0:
+		return " with a purchase"
+	case 1:
+		return " with each unit"
+	default:
+		return fmt.Sprintf(" with every %d units", d.GetBuy())
+	}
+}
+
+func count(n uint32, noun string) string {
+	if n == 1 {
+		return "a " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // describeGoods names the selected goods after a preposition, or returns "" if all goods are selected.

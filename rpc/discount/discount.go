@@ -6,12 +6,9 @@
 package discount
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
-	"unicode"
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
@@ -38,6 +35,17 @@ type stored struct {
 	Except       []string `json:"except,omitempty"`
 	Requires     []string `json:"requires,omitempty"`
 	Combines     bool     `json:"combines,omitempty"`
+
+	// These terms require store format 10.
+	Tiers    []storedTier `json:"tiers,omitempty"`
+	GiftTags []string     `json:"gift_tags,omitempty"`
+	PerUnit  bool         `json:"per_unit,omitempty"`
+}
+
+type storedTier struct {
+	Minimum int64   `json:"minimum_minor"`
+	Percent float64 `json:"percent,omitempty"`
+	Amount  int64   `json:"amount_minor,omitempty"`
 }
 
 // IsEmpty reports whether d is nil, or sets no field.
@@ -46,59 +54,23 @@ func IsEmpty(d *cofferv1.Discount) bool { return proto.Size(d) == 0 }
 // IsBundle reports whether d gives units away.
 func IsBundle(d *cofferv1.Discount) bool { return d.GetBuy() > 0 || d.GetGet() > 0 }
 
+// IsGift reports whether d is a bundle that lowers other goods than those which earn it.
+func IsGift(d *cofferv1.Discount) bool { return len(d.GetGiftTags()) > 0 }
+
+// NeedsFormat10 reports whether d has a term for which a node of release 0.9.0 would drop the whole discount.
+func NeedsFormat10(d *cofferv1.Discount) bool {
+	return len(d.GetTiers()) > 0 || IsGift(d) || d.GetPerUnit()
+}
+
+// Tiers returns the steps of a discount, of which its own terms are the first.
+func Tiers(d *cofferv1.Discount) []*cofferv1.DiscountTier {
+	first := &cofferv1.DiscountTier{MinimumMinor: d.GetMinimumMinor(), Percent: d.GetPercent(), AmountMinor: d.GetAmountMinor()}
+	return append([]*cofferv1.DiscountTier{first}, d.GetTiers()...)
+}
+
 // LowersGoods reports whether d is more than free shipping.
 func LowersGoods(d *cofferv1.Discount) bool {
 	return d.GetPercent() != 0 || d.GetAmountMinor() != 0 || IsBundle(d)
-}
-
-// Check rejects terms that a campaign cannot have.
-func Check(d *cofferv1.Discount) *ledger.Rejection {
-	return cmp.Or(checkTerms(d), checkSelection(d))
-}
-
-// checkSelection rejects a tag that both selects and excludes goods.
-func checkSelection(d *cofferv1.Discount) *ledger.Rejection {
-	for _, tag := range d.GetOnly() {
-		isSame := func(excluded string) bool { return FoldTag(excluded) == FoldTag(tag) }
-		if slices.ContainsFunc(d.GetExcept(), isSame) {
-			return ledger.Invalid("discount.only", ledger.Excerpt(tag), "a tag that is not in except", "would select nothing")
-		}
-	}
-	return nil
-}
-
-// checkTerms rejects terms that cannot be priced.
-func checkTerms(d *cofferv1.Discount) *ledger.Rejection {
-	rate, inRange := coupon.PartsPerMillion(d.GetPercent())
-	validPercent := inRange && (rate > 0 || d.GetPercent() == 0)
-	hasAmount := d.GetAmountMinor() != 0
-
-	switch {
-	case !LowersGoods(d) && !d.GetFreeShipping():
-		return ledger.Invalid("discount", "without a benefit", "a percentage, an amount, a bundle or free shipping", "takes nothing off")
-	case !validPercent:
-		return ledger.Invalid("discount.percent", fmt.Sprint(d.GetPercent()), "0 to 100, with up to four decimals", "is out of range")
-	case min(d.GetAmountMinor(), d.GetMinimumMinor(), d.GetCapMinor()) < 0:
-		return ledger.Invalid("discount", "negative", "amounts of 0 or more", "has a negative amount")
-	case hasAmount && (d.GetPercent() != 0 || IsBundle(d)):
-		return ledger.Invalid("discount.amount_minor", fmt.Sprint(d.GetAmountMinor()), "0", "cannot be combined with a percentage or a bundle")
-	case hasAmount && d.GetCapMinor() != 0:
-		return ledger.Invalid("discount.cap_minor", fmt.Sprint(d.GetCapMinor()), "0", "cannot be combined with a fixed amount")
-	case IsBundle(d) && min(d.GetBuy(), d.GetGet()) == 0:
-		return ledger.Invalid("discount", fmt.Sprintf("buy %d, get %d", d.GetBuy(), d.GetGet()), "1 or more of each", "is not a bundle")
-	}
-
-	return cmp.Or(checkTags("discount.only", d.GetOnly()), checkTags("discount.except", d.GetExcept()), checkTags("discount.requires", d.GetRequires()))
-}
-
-// checkTags rejects the tags of a campaign that would look like others, or like none.
-func checkTags(field string, tags []string) *ledger.Rejection {
-	for _, tag := range tags {
-		if tag == "" || tag != strings.TrimSpace(tag) || strings.ContainsFunc(tag, unicode.IsControl) {
-			return ledger.Invalid(field, fmt.Sprintf("%.70q", tag), "a word such as sale", "is empty, or has surrounding spaces or control characters")
-		}
-	}
-	return CheckTagSizes(field, tags)
 }
 
 // CleanTags returns tags as a person has typed them, without surrounding spaces and without the empty ones.
@@ -134,10 +106,16 @@ func Text(d *cofferv1.Discount) string {
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
 
-	_ = encoder.Encode(stored{ // Check has rejected the numbers that JSON lacks
+	s := stored{
 		Percent: d.GetPercent(), Amount: d.GetAmountMinor(), FreeShipping: d.GetFreeShipping(), Minimum: d.GetMinimumMinor(), Cap: d.GetCapMinor(),
 		Buy: d.GetBuy(), Get: d.GetGet(), Only: d.GetOnly(), Except: d.GetExcept(), Requires: d.GetRequires(), Combines: d.GetCombines(),
-	})
+		GiftTags: d.GetGiftTags(), PerUnit: d.GetPerUnit(),
+	}
+	for _, t := range d.GetTiers() {
+		s.Tiers = append(s.Tiers, storedTier{t.GetMinimumMinor(), t.GetPercent(), t.GetAmountMinor()})
+	}
+
+	_ = encoder.Encode(s) // Check has rejected the numbers that JSON lacks
 	return strings.TrimSuffix(text.String(), "\n")
 }
 
@@ -157,6 +135,10 @@ func Parse(text string) *cofferv1.Discount {
 	d := &cofferv1.Discount{
 		Percent: s.Percent, AmountMinor: s.Amount, FreeShipping: s.FreeShipping, MinimumMinor: s.Minimum, CapMinor: s.Cap,
 		Buy: s.Buy, Get: s.Get, Only: s.Only, Except: s.Except, Requires: s.Requires, Combines: s.Combines,
+		GiftTags: s.GiftTags, PerUnit: s.PerUnit,
+	}
+	for _, t := range s.Tiers {
+		d.Tiers = append(d.Tiers, &cofferv1.DiscountTier{MinimumMinor: t.Minimum, Percent: t.Percent, AmountMinor: t.Amount})
 	}
 
 	// A stored discount may have two spellings of one tag in only and except. It still applies to its other goods.

@@ -6,7 +6,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -47,6 +50,9 @@ func (s *budgetService) CreateBudget(ctx context.Context, m *cofferv1.CreateBudg
 	if r != nil {
 		return nil, r
 	}
+	if err := gateDiscount(ctx, s.store, m.GetDiscount()); err != nil {
+		return nil, err
+	}
 	if m.GetPolicy().GetLateCommit() == cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED {
 		if err := defaultLateCommit(ctx, s.store, &c); err != nil {
 			return nil, err
@@ -73,7 +79,7 @@ func (s *budgetService) GetBudget(ctx context.Context, m *cofferv1.GetBudgetRequ
 }
 
 func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgetsRequest) (*cofferv1.ListBudgetsResponse, error) {
-	views, next, err := listBudgets(ctx, s.store, ledger.KindPromotion, db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
+	views, next, err := s.listCampaigns(ctx, m)
 	if err != nil {
 		return nil, err
 	}
@@ -82,6 +88,27 @@ func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgets
 		res.Budgets[i] = convert.BudgetOf(&views[i].Budget, views[i].Total)
 	}
 	return res, nil
+}
+
+func (s *budgetService) listCampaigns(ctx context.Context, m *cofferv1.ListBudgetsRequest) (_ []views.Budget, next string, _ error) {
+	page := db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()}
+	if !m.GetAutomatic() {
+		return listBudgets(ctx, s.store, ledger.KindPromotion, page)
+	}
+
+	by := callerFrom(ctx)
+	campaigns, err := s.store.AutomaticCampaigns(ctx, by.tenant)
+
+	var visible []ledger.BudgetID
+	for _, c := range campaigns {
+		if !by.key.Restricted() || by.key.Covers(c.ID) {
+			visible = append(visible, c.ID)
+		}
+	}
+	if err != nil || len(visible) == 0 {
+		return nil, "", err
+	}
+	return s.store.BudgetsAmong(ctx, visible, ledger.KindPromotion, page)
 }
 
 func (s *budgetService) FundBudget(ctx context.Context, m *cofferv1.FundBudgetRequest) (*cofferv1.FundBudgetResponse, error) {
@@ -141,6 +168,10 @@ func (s *budgetService) UpdateBudget(ctx context.Context, m *cofferv1.UpdateBudg
 	if r != nil {
 		return nil, r
 	}
+	if err := gateDiscount(ctx, s.store, m.GetDiscount()); err != nil {
+		return nil, err
+	}
+
 	b, replayed, err := s.runExternal(ctx, c)
 	if err != nil {
 		return nil, err
@@ -162,4 +193,12 @@ func (s *budgetService) ListBudgetChanges(ctx context.Context, m *cofferv1.ListB
 		res.Changes[i] = convert.ChangeOf(&changes[i])
 	}
 	return res, nil
+}
+
+// gateDiscount rejects the terms for which a node of the last release would drop a campaign's whole discount. d may be nil.
+func gateDiscount(ctx context.Context, st *store.Store, d *cofferv1.Discount) error {
+	if !discount.NeedsFormat10(d) {
+		return nil
+	}
+	return st.Cluster.Require(ctx, schema.Format10, "a discount with tiers, a gift or an amount for each unit")
 }

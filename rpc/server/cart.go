@@ -52,9 +52,11 @@ type cartHolder interface {
 	// hold runs a HoldOrder, or tries it.
 	hold(ctx context.Context, hold ledger.Command) (ledger.Result, error)
 	// noteSoldOut says that an automatic campaign has rejected an amount which it would reject in every cart.
-	noteSoldOut(ctx context.Context, campaign string, ceiling int64)
+	noteSoldOut(ctx context.Context, campaign string, shortage pricing.Shortage)
 	// recordRefusal tells support of a benefit that the cart has left out, given as a reserve.
 	recordRefusal(reserve *ledger.Command, r *ledger.Rejection)
+	// nearMisses lists what an accepted cart would get with a little more.
+	nearMisses(ctx context.Context, priced *pricing.Priced) ([]*cofferv1.NearMiss, error)
 }
 
 // admitCart checks a cart, and serves it once its gate lets it in.
@@ -162,12 +164,18 @@ func (s *cartService) holdWhatFits(
 		result, err := holder.hold(ctx, hold)
 		if err == nil {
 			refusals.recordLeftOut(&hold, priced)
-			return respondToCart(priced, convert.OrderOf(&result))
+
+			res, err := respondToCart(priced, convert.OrderOf(&result))
+			if err != nil {
+				return nil, err
+			}
+			res.NearMisses, err = holder.nearMisses(ctx, priced)
+			return res, err
 		}
 
 		rejection := convert.RejectionOf(err)
-		if campaign, ceiling := priced.SoldOut(rejection); campaign != "" {
-			holder.noteSoldOut(ctx, campaign, ceiling)
+		if campaign, shortage := priced.SoldOut(rejection); campaign != "" {
+			holder.noteSoldOut(ctx, campaign, shortage)
 		}
 
 		// Goods of 100 have a coupon of 10, whose campaign has run out. The next round prices them without it, so that a

@@ -23,15 +23,15 @@ const (
 
 // offer is an automatic campaign. Its funds, its limits and a freeze are decided in the hold.
 type offer struct {
-	id           ledger.BudgetID
+	pricing.Offer
 	currency     string
 	starts, ends time.Time
-	terms        *cofferv1.Discount
 
-	// ceiling, if not 0, is an amount that the campaign has rejected at the time rejected.
-	ceiling  int64
+	// rejected is the time of the offer's shortage.
 	rejected time.Time
 }
+
+func (o *offer) isShort() bool { return o.Shortage.Ceiling != 0 }
 
 // takesOffers reports whether automatic campaigns apply to a cart.
 //
@@ -54,15 +54,15 @@ func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartReques
 	if err != nil {
 		return nil, err
 	}
-	offers = slices.DeleteFunc(offers, func(o offer) bool { return o.currency != m.GetCurrency() || !cart.Admits(o.id.String(), o.terms) })
+	offers = slices.DeleteFunc(offers, func(o offer) bool { return o.currency != m.GetCurrency() })
 
-	if !slices.ContainsFunc(offers, func(o offer) bool { return o.ceiling != 0 }) {
+	if !slices.ContainsFunc(offers, func(o offer) bool { return o.isShort() && cart.Admits(o.Terms) }) {
 		return offers, nil
 	}
 	return offers, s.exemptHolder(ctx, m.GetOrderId(), offers)
 }
 
-// exemptHolder removes the ceiling of each campaign that the order holds. A campaign of 20.74 looks sold out because this
+// exemptHolder removes the shortage of each campaign that the order holds. A campaign of 20.74 looks sold out because this
 // order holds 20.00 of it, and a reload must not cost the shopper those 20.00.
 func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers []offer) error {
 	summary, err := s.store.OrderSummary(ctx, tenantOf(ctx), orderID)
@@ -74,9 +74,11 @@ func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers [
 	}
 
 	for i := range offers {
-		holds := func(b ledger.OrderBenefit) bool { return b.Leg.Held > 0 && b.Leg.Bucket.Budget == offers[i].id }
+		holds := func(b ledger.OrderBenefit) bool {
+			return b.Leg.Held > 0 && b.Leg.Bucket.Budget.String() == offers[i].Campaign
+		}
 		if slices.ContainsFunc(summary.Order.Benefits, holds) {
-			offers[i].ceiling = 0
+			offers[i].Shortage = pricing.Shortage{}
 		}
 	}
 	return nil
@@ -84,7 +86,7 @@ func (s *cartService) exemptHolder(ctx context.Context, orderID string, offers [
 
 func addOffers(cart *pricing.Cart, offers []offer) {
 	for _, o := range offers {
-		cart.AddAutomatic(o.id.String(), o.terms, o.ceiling)
+		cart.AddAutomatic(o.Offer)
 	}
 }
 
@@ -100,7 +102,7 @@ type offerMemory struct {
 type offerRead struct {
 	began   time.Time
 	changes uint64
-	// done is closed once offers or err is set. The memory's lock guards the ceilings.
+	// done is closed once offers or err is set. The memory's lock guards the shortages.
 	done   chan struct{}
 	offers []offer
 	err    error
@@ -132,7 +134,7 @@ func (s *offerMemory) running(ctx context.Context, tenant string) (running []off
 
 	for _, o := range read.offers {
 		if !isRecent(o.rejected, now) {
-			o.ceiling = 0
+			o.Shortage = pricing.Shortage{}
 		}
 		if !now.Before(o.starts) && (o.ends.IsZero() || now.Before(o.ends)) {
 			running = append(running, o)
@@ -170,7 +172,7 @@ func (s *offerMemory) recentRead(ctx context.Context, tenant string, now time.Ti
 
 	// New funds on this node end a suspension, but the passing of a read does not.
 	if last != nil && last.changes == changes {
-		keepCeilings(read.offers, last.offers)
+		keepShortages(read.offers, last.offers)
 	}
 	return read
 }
@@ -178,24 +180,25 @@ func (s *offerMemory) recentRead(ctx context.Context, tenant string, now time.Ti
 func offersOf(campaigns []*ledger.Budget) (offers []offer) {
 	for _, c := range campaigns {
 		if terms := discount.OfCampaign(&c.Policy); terms != nil {
-			offers = append(offers, offer{id: c.ID, currency: c.Currency, starts: c.Policy.Starts, ends: c.Policy.Ends, terms: terms})
+			priced := pricing.Offer{Campaign: c.ID.String(), Name: c.Policy.DisplayName, Terms: terms}
+			offers = append(offers, offer{Offer: priced, currency: c.Currency, starts: c.Policy.Starts, ends: c.Policy.Ends})
 		}
 	}
 	return offers
 }
 
-func keepCeilings(offers, earlier []offer) {
+func keepShortages(offers, earlier []offer) {
 	for i := range offers {
-		if n := slices.IndexFunc(earlier, func(o offer) bool { return o.id == offers[i].id }); n >= 0 {
-			offers[i].ceiling, offers[i].rejected = earlier[n].ceiling, earlier[n].rejected
+		if n := slices.IndexFunc(earlier, func(o offer) bool { return o.Campaign == offers[i].Campaign }); n >= 0 {
+			offers[i].Shortage, offers[i].rejected = earlier[n].Shortage, earlier[n].rejected
 		}
 	}
 }
 
 // suspend stops offering an amount of a campaign, or more, for a second. Otherwise a campaign with 0.74 left would cost each
 // cart a rejected hold. The next rejection after that second still tells other regions of the demand.
-func (s *offerMemory) suspend(tenant, campaign string, ceiling int64) {
-	now, id := s.store.Now(), ledger.ParseBudget(tenant, campaign)
+func (s *offerMemory) suspend(tenant, campaign string, shortage pricing.Shortage) {
+	now := s.store.Now()
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,9 +210,9 @@ func (s *offerMemory) suspend(tenant, campaign string, ceiling int64) {
 
 	for i := range read.offers {
 		o := &read.offers[i]
-		isSuspended := o.ceiling != 0 && o.ceiling <= ceiling && isRecent(o.rejected, now)
-		if o.id == id && !isSuspended {
-			o.ceiling, o.rejected = ceiling, now
+		isSuspended := o.isShort() && o.Shortage.Ceiling <= shortage.Ceiling && isRecent(o.rejected, now)
+		if o.Campaign == campaign && !isSuspended {
+			o.Shortage, o.rejected = shortage, now
 		}
 	}
 }

@@ -31,8 +31,13 @@ func (c heldCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result,
 	return execute(ctx, c.s.ungated, hold)
 }
 
-func (c heldCart) noteSoldOut(ctx context.Context, campaign string, ceiling int64) {
-	c.s.offers.suspend(tenantOf(ctx), campaign, ceiling)
+func (c heldCart) noteSoldOut(ctx context.Context, campaign string, shortage pricing.Shortage) {
+	c.s.offers.suspend(tenantOf(ctx), campaign, shortage)
+}
+
+// nearMisses lists none, because the shopper has gone to pay.
+func (heldCart) nearMisses(context.Context, *pricing.Priced) ([]*cofferv1.NearMiss, error) {
+	return nil, nil
 }
 
 func (c heldCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {

@@ -61,7 +61,15 @@ func (c triedCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result
 }
 
 // noteSoldOut does nothing, so that no view changes what a HoldCart gets.
-func (triedCart) noteSoldOut(context.Context, string, int64) {}
+func (triedCart) noteSoldOut(context.Context, string, pricing.Shortage) {}
+
+func (c triedCart) nearMisses(ctx context.Context, priced *pricing.Priced) ([]*cofferv1.NearMiss, error) {
+	funds, err := c.view.FundsForAnyone(ctx, tenantOf(ctx), priced.NearCampaigns())
+	if err != nil {
+		return nil, err
+	}
+	return priced.NearMisses(funds), nil
+}
 
 // recordRefusal keeps only the codes of named orders. Everyone who looks at a sale that is sold out would leave a row.
 func (c triedCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {

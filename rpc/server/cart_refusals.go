@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -50,17 +51,23 @@ func benefitIndex(hold *ledger.Command, key string) int {
 
 // recordLeftOut records what is missing from the hold that the order has accepted.
 func (f *cartRefusals) recordLeftOut(hold *ledger.Command, priced *pricing.Priced) {
-	for _, code := range priced.RefusedCodes() {
-		f.record(f.reserveOf(hold, &code), rejectionOfCode(&code))
+	refused := priced.Refused()
+	for i := range refused {
+		f.record(f.reserveOf(hold, &refused[i]), rejectionOfRefused(&refused[i]))
 	}
 
-	// Discounts and store credit. One that has only moved on to its next key was not refused.
+	// The shop's own discounts and store credit. One that has only moved on to its next key was not refused.
 	for _, b := range f.rejected {
+		isRecorded := slices.ContainsFunc(refused, func(r pricing.Refused) bool { return isReserveOf(&b.reserve, &r) })
 		isLeftOut := benefitIndex(hold, b.reserve.Key.Benefit) < 0 && b.cause.Code != ledger.OperationLimit
-		if b.reserve.Code == "" && isLeftOut {
+		if b.reserve.Code == "" && isLeftOut && !isRecorded {
 			f.record(&b.reserve, b.cause)
 		}
 	}
+}
+
+func isReserveOf(reserve *ledger.Command, r *pricing.Refused) bool {
+	return reserve.Code == r.Code && (r.Code != "" || reserve.Budget.String() == r.Budget)
 }
 
 // recordFailure records the benefits that have made the whole call fail, unless their rejection will pass.
@@ -77,32 +84,41 @@ func (f *cartRefusals) recordFailure(hold *ledger.Command, r *ledger.Rejection) 
 	}
 }
 
-// reserveOf returns a refused code as it was sent in a hold, or else as a reserve without an amount.
-func (f *cartRefusals) reserveOf(hold *ledger.Command, code *pricing.RefusedCode) *ledger.Command {
+// reserveOf returns a refused benefit as it was sent in a hold, or else as it would have been sent.
+func (f *cartRefusals) reserveOf(hold *ledger.Command, r *pricing.Refused) *ledger.Command {
 	for i := range f.rejected {
-		if reserve := &f.rejected[i].reserve; reserve.Code == code.Code {
+		if reserve := &f.rejected[i].reserve; isReserveOf(reserve, r) {
 			return reserve
 		}
 	}
 
-	unheld := ledger.CartBenefit{Key: unheldCodeKey, Code: code.Code}
-	if code.Budget != "" {
-		unheld.Budget = ledger.ParseBudget(hold.Key.Tenant, code.Budget)
+	unheld := ledger.CartBenefit{Key: cmp.Or(r.Key, unheldCodeKey), Code: r.Code}
+	if r.Budget != "" {
+		unheld.Budget = ledger.ParseBudget(hold.Key.Tenant, r.Budget)
+	}
+	if r.Amount != 0 {
+		unheld.Amount, unheld.Currency = r.Amount, hold.Order.Currency
 	}
 	return new(unheld.Reserve(hold))
 }
 
-// rejectionOfCode gives the refusals of pricing the form of the ledger's, whose exact reasons only staff may read.
-func rejectionOfCode(code *pricing.RefusedCode) *ledger.Rejection {
+// rejectionOfRefused gives the refusals of pricing the form of the ledger's, whose exact reasons only staff may read.
+func rejectionOfRefused(r *pricing.Refused) *ledger.Rejection {
+	isCode := r.Code != ""
+
 	switch {
-	case code.Reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
+	case isCode && r.Reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
 		return ledger.RefuseCode(ledger.CodeNeedsCustomer)
-	case code.Cause != nil:
-		return code.Cause
-	case code.Reason == cofferv1.RefusalReason_REFUSAL_REASON_INVALID:
+	case isCode && r.Cause != nil:
+		return r.Cause
+	case r.Cause != nil: // a campaign may have rejected another cart
+		own := *r.Cause
+		own.Requested = r.Amount
+		return &own
+	case r.Reason == cofferv1.RefusalReason_REFUSAL_REASON_INVALID:
 		return ledger.RefuseCode(ledger.CodeUnknown)
 	}
 
-	reason := strings.TrimPrefix(code.Reason.String(), "REFUSAL_REASON_")
-	return &ledger.Rejection{Code: ledger.CodeRefused, CodeReason: ledger.CodeReason(reason), Message: code.Why}
+	reason := strings.TrimPrefix(r.Reason.String(), "REFUSAL_REASON_")
+	return &ledger.Rejection{Code: ledger.CodeRefused, CodeReason: ledger.CodeReason(reason), Message: r.Why}
 }

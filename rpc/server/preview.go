@@ -60,6 +60,9 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 			return c, r
 		}
 	}
+	if err := gateDiscount(ctx, s.store, m.GetUpdate().GetDiscount()); err != nil {
+		return c, err
+	}
 	gateAmendment(s.store, &c)
 	markOmittedInCommand(ctx, s.store, m.GetCommand(), &c)
 

@@ -138,6 +138,8 @@ func explainRefusal(c *ledger.Command, rej *ledger.Rejection) string {
 	switch {
 	case len(rej.Limits) > 0:
 		return calls.DescribeLimits(rej.Limits)
+	case rej.CodeReason != "" && c.Code == "" && codeClauses[rej.CodeReason] == "": // pricing has left an automatic campaign out
+		return rej.Message
 	case rej.CodeReason != "" && codeClauses[rej.CodeReason] == "": // pricing has refused the code
 		return "code " + coupon.Mask(c.Code) + " was refused: " + rej.Message
 	case rej.CodeReason != "":

@@ -823,7 +823,7 @@ components:
           type: boolean
         get:
           type: integer
-        get_only:
+        gift_tags:
           description: |-
             Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
 

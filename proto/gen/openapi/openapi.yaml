@@ -2609,7 +2609,7 @@ components:
           type: boolean
         get:
           type: integer
-        get_only:
+        gift_tags:
           description: |-
             Makes a bundle a gift: it lowers the cheapest get units that have one of these tags, for every buy units of the other selected goods, or once if buy is 0. The shopper must put the gift into the cart.
 
@@ -5617,6 +5617,9 @@ components:
       type: object
     ListBudgetsRequest:
       properties:
+        automatic:
+          description: If true, lists only the automatic campaigns that are not closed and have not ended.
+          type: boolean
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer

@@ -41,4 +41,7 @@ func printReceipt(c *cli.Context, cart *cofferv1.HoldCartResponse) {
 	for _, b := range cart.GetRefused() {
 		c.Printf("left out %q: %s\n", b.GetLabel(), b.GetMessage())
 	}
+	for _, miss := range cart.GetNearMisses() {
+		c.Printf("near %q: %s\n", miss.GetLabel(), miss.GetMessage())
+	}
 }

@@ -65,6 +65,7 @@ Examples:
   coffer campaign create SPRING --currency BRL --funds 50000.00 --code SPRING10 --percent 10
   coffer campaign create POST --currency BRL --funds 900.00 --code POST --free-shipping --per-customer 1
   coffer campaign create SALE --currency BRL --funds 9000.00 --automatic --percent 20 --except new
+  coffer campaign create MORE --currency BRL --funds 9000.00 --automatic --percent 10 --minimum 100.00 --tier 200.00=20%
   coffer campaign create AUTUMN --currency BRL --late-commit case`
 }
 

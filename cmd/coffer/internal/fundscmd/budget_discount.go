@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -24,15 +25,18 @@ const maxNamedOverrides = 10
 type discountFlags struct {
 	Percent      float64  `help:"Percentage off the goods, or off the units that a bundle would give away." placeholder:"12.5" range:"0 to 100"`
 	AmountOff    string   `help:"Fixed amount off the goods." type:"decimal" placeholder:"10.00" range:"more than 0"`
+	PerUnit      bool     `help:"Take the amount off each selected unit."`
+	Tier         []string `help:"A further step, such as 200.00=30.00 or 200.00=20%, which applies from that minimum; repeatable." placeholder:"MINIMUM=OFF"`
 	Buy          uint32   `help:"A bundle: the number of units to pay for. Three for two is --buy 2 --get 1." placeholder:"2" range:"0 to 1000"`
 	Get          uint32   `help:"A bundle: the number of units that are free. They are the cheapest." placeholder:"1" range:"0 to 1000"`
+	GiftTag      []string `help:"Give away a unit that has one of these tags, once or for every --buy units of the other goods; repeatable." placeholder:"TAG"`
 	FreeShipping bool     `help:"Pay for the shipping, alone or beside a discount on the goods."`
 	Minimum      string   `help:"The least that the selected goods must cost." type:"decimal" placeholder:"50.00" range:"0 or more"`
-	Cap          string   `help:"The most that a percentage, a bundle or free shipping takes off." type:"decimal" placeholder:"30.00" range:"0 or more"`
+	Cap          string   `help:"The most that the discount takes off. A fixed amount has no cap, unless it is for each unit." type:"decimal" placeholder:"30.00" range:"0 or more"`
 	Only         []string `help:"Select the goods that have one of these tags; repeatable." placeholder:"TAG"`
 	Except       []string `help:"Exclude the lines that have one of these tags; repeatable." placeholder:"TAG"`
 	Requires     []string `help:"Apply only to carts that have all of these tags; repeatable." placeholder:"TAG"`
-	Combines     bool     `help:"Apply beside other discounts. A cart gets at most one that does not combine."`
+	Combines     bool     `help:"Apply on top of other discounts. A line gets at most one that does not combine."`
 	Automatic    bool     `help:"Apply without a code, to every cart that fits."`
 
 	// given has the names of the command's flags that were given.
@@ -45,7 +49,7 @@ func (f *discountFlags) givesAny(flags ...string) bool {
 
 // namesGoodsDiscount reports whether the flags say how the goods are lowered.
 func (f *discountFlags) namesGoodsDiscount() bool {
-	return f.givesAny("percent", "amount-off", "buy", "get")
+	return f.givesAny("percent", "amount-off", "buy", "get", "gift-tag")
 }
 
 func (f *discountFlags) isGiven() bool {
@@ -53,11 +57,11 @@ func (f *discountFlags) isGiven() bool {
 }
 
 func (f *discountFlags) givesConditions() bool {
-	return f.givesAny("minimum", "cap", "only", "except", "requires")
+	return f.givesAny("minimum", "cap", "only", "except", "requires", "tier", "per-unit")
 }
 
 func (f *discountFlags) takesSomethingOff() bool {
-	return f.Percent != 0 || f.AmountOff != "" || f.Buy != 0 || f.Get != 0 || f.FreeShipping
+	return f.Percent != 0 || f.AmountOff != "" || f.Buy != 0 || f.Get != 0 || len(f.GiftTag) > 0 || f.FreeShipping
 }
 
 // applyTo returns a copy of a discount, which may be nil, with the terms that the flags name.
@@ -72,13 +76,15 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 		return amount
 	}
 
-	// A bundle keeps its other terms, or --percent 40 for its third unit would take 40 % off everything.
-	staysBundle := discount.IsBundle(current) && !f.given["amount-off"]
-	if f.namesGoodsDiscount() && !staysBundle {
-		d.Percent, d.AmountMinor, d.Buy, d.Get = 0, minor("--amount-off", f.AmountOff), 0, 0
+	if f.changesKind(current) {
+		d.Percent, d.AmountMinor, d.PerUnit, d.Tiers = 0, 0, false, nil
+		d.Buy, d.Get, d.GiftTags = 0, 0, nil
 	}
-	if f.givesAny("cap", "amount-off") { // a fixed amount has no cap
-		d.CapMinor = minor("--cap", f.Cap)
+
+	setIf(f.given["amount-off"], &d.AmountMinor, minor("--amount-off", f.AmountOff))
+	setIf(f.given["per-unit"], &d.PerUnit, f.PerUnit)
+	if isFixedAmount := d.GetAmountMinor() != 0 && !d.GetPerUnit(); isFixedAmount || f.given["cap"] {
+		d.CapMinor = minor("--cap", f.Cap) // a fixed amount loses the cap of the discount that it replaces
 	}
 
 	setIf(f.given["percent"], &d.Percent, f.Percent)
@@ -91,11 +97,55 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 	setIf(f.given["requires"], &d.Requires, discount.CleanTags(f.Requires))
 	setIf(f.given["combines"], &d.Combines, f.Combines)
 	setIf(f.given["automatic"], &d.Automatic, f.Automatic)
+	setIf(f.given["gift-tag"], &d.GiftTags, discount.CleanTags(f.GiftTag))
+	setIf(discount.IsGift(d) && d.GetGet() == 0 && !f.given["get"], &d.Get, 1)
 
-	if err := cmp.Or(invalid, launch.CheckDiscount(d)); err != nil {
+	tiers, tiersErr := parseTiers(f.Tier, currency)
+	setIf(f.given["tier"], &d.Tiers, tiers)
+
+	if err := cmp.Or(invalid, tiersErr, launch.CheckDiscount(d)); err != nil {
 		return nil, cli.Usage(err)
 	}
 	return d, nil
+}
+
+// changesKind reports whether the flags replace the way in which a discount lowers the goods.
+func (f *discountFlags) changesKind(current *cofferv1.Discount) bool {
+	switch {
+	case f.given["amount-off"]:
+		return current.GetAmountMinor() == 0
+	case f.givesAny("buy", "get", "gift-tag"):
+		return !discount.IsBundle(current)
+	case f.given["percent"]: // --percent 40 for the third unit of a bundle must not take 40 % off everything
+		return current.GetAmountMinor() != 0
+	}
+	return false
+}
+
+// parseTiers reads steps such as 200.00=30.00 and 200.00=20%. It skips empty ones, so that --tier "" removes all.
+func parseTiers(steps []string, currency string) (tiers []*cofferv1.DiscountTier, _ error) {
+	for _, step := range discount.CleanTags(steps) {
+		minimum, off, isPair := strings.Cut(step, "=")
+		percent, isPercent := strings.CutSuffix(off, "%")
+
+		tier := &cofferv1.DiscountTier{}
+		var minimumErr, offErr error
+		tier.MinimumMinor, minimumErr = terminal.ParseMajor("--tier", minimum, currency)
+		if isPercent {
+			tier.Percent, offErr = strconv.ParseFloat(percent, 64)
+		} else {
+			tier.AmountMinor, offErr = terminal.ParseMajor("--tier", off, currency)
+		}
+
+		if !isPair || isPercent && offErr != nil {
+			return nil, fmt.Errorf("--tier is %.40q (allowed: a minimum and what it takes off, such as 200.00=30.00 or 200.00=20%%)", step)
+		}
+		if err := cmp.Or(minimumErr, offErr); err != nil {
+			return nil, err
+		}
+		tiers = append(tiers, tier)
+	}
+	return tiers, nil
 }
 
 func setIf[T any](given bool, field *T, value T) {

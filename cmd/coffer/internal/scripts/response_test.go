@@ -155,6 +155,14 @@ func describeCart(c *cofferv1.HoldCartResponse) string {
 	if refused != nil {
 		text += list("; refused", refused)
 	}
+
+	var near []string
+	for _, miss := range c.GetNearMisses() {
+		near = append(near, miss.GetLabel()+" lacks "+major(miss.GetMissingMinor(), c.GetCurrency()))
+	}
+	if near != nil {
+		text += list("; near", near)
+	}
 	return text
 }
 

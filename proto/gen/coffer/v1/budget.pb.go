@@ -1104,8 +1104,10 @@ func (x *GetBudgetResponse) GetBuckets() []*BucketBalances {
 type ListBudgetsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Maximum number of results, up to 1000. Defaults to 100.
-	PageSize      uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, lists only the automatic campaigns that are not closed and have not ended.
+	Automatic     bool `protobuf:"varint,3,opt,name=automatic,proto3" json:"automatic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1152,6 +1154,13 @@ func (x *ListBudgetsRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListBudgetsRequest) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
 }
 
 type ListBudgetsResponse struct {
@@ -4302,11 +4311,12 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\"s\n" +
 	"\x11GetBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x123\n" +
-	"\abuckets\x18\x02 \x03(\v2\x19.coffer.v1.BucketBalancesR\abuckets\"d\n" +
+	"\abuckets\x18\x02 \x03(\v2\x19.coffer.v1.BucketBalancesR\abuckets\"\x82\x01\n" +
 	"\x12ListBudgetsRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"j\n" +
+	"page_token\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12\x1c\n" +
+	"\tautomatic\x18\x03 \x01(\bR\tautomatic\"j\n" +
 	"\x13ListBudgetsResponse\x12+\n" +
 	"\abudgets\x18\x01 \x03(\v2\x11.coffer.v1.BudgetR\abudgets\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xbf\x01\n" +

@@ -61,7 +61,7 @@ type Discount struct {
 	// selected goods, or once if buy is 0. The shopper must put the gift into the cart.
 	//
 	// The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
-	GetOnly_ []string `protobuf:"bytes,14,rep,name=get_only,json=getOnly,proto3" json:"get_only,omitempty"`
+	GiftTags []string `protobuf:"bytes,14,rep,name=gift_tags,json=giftTags,proto3" json:"gift_tags,omitempty"`
 	// If true, amount_minor is taken off each selected unit, up to the unit's price.
 	PerUnit       bool `protobuf:"varint,15,opt,name=per_unit,json=perUnit,proto3" json:"per_unit,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -189,9 +189,9 @@ func (x *Discount) GetTiers() []*DiscountTier {
 	return nil
 }
 
-func (x *Discount) GetGetOnly_() []string {
+func (x *Discount) GetGiftTags() []string {
 	if x != nil {
-		return x.GetOnly_
+		return x.GiftTags
 	}
 	return nil
 }
@@ -269,7 +269,7 @@ var File_coffer_v1_discount_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_discount_proto_rawDesc = "" +
 	"\n" +
-	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\x9a\x04\n" +
+	"\x18coffer/v1/discount.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\"\x9c\x04\n" +
 	"\bDiscount\x12\x18\n" +
 	"\apercent\x18\x01 \x01(\x01R\apercent\x12*\n" +
 	"\famount_minor\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\vamountMinor\x12#\n" +
@@ -284,8 +284,8 @@ const file_coffer_v1_discount_proto_rawDesc = "" +
 	" \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\brequires\x12\x1a\n" +
 	"\bcombines\x18\v \x01(\bR\bcombines\x12\x1c\n" +
 	"\tautomatic\x18\f \x01(\bR\tautomatic\x127\n" +
-	"\x05tiers\x18\r \x03(\v2\x17.coffer.v1.DiscountTierB\b\xbaH\x05\x92\x01\x02\x10\bR\x05tiers\x12#\n" +
-	"\bget_only\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\agetOnly\x12\x19\n" +
+	"\x05tiers\x18\r \x03(\v2\x17.coffer.v1.DiscountTierB\b\xbaH\x05\x92\x01\x02\x10\bR\x05tiers\x12%\n" +
+	"\tgift_tags\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\x10R\bgiftTags\x12\x19\n" +
 	"\bper_unit\x18\x0f \x01(\bR\aperUnit\"\x82\x01\n" +
 	"\fDiscountTier\x12,\n" +
 	"\rminimum_minor\x18\x01 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\fminimumMinor\x12\x18\n" +

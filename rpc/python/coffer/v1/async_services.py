@@ -212,14 +212,18 @@ class BudgetService(AsyncService):
         *,
         page_size: int | None = None,
         page_token: str | None = None,
+        automatic: bool | None = None,
     ) -> messages.ListBudgetsResponse:
         """ListBudgets lists promotion budgets. Use CreditService to list wallets.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        automatic: If true, lists only the automatic campaigns that are not closed and have not ended.
         """
         return await self._unary("BudgetService/ListBudgets", messages.ListBudgetsResponse, {
             "page_size": page_size,
             "page_token": page_token,
+            "automatic": automatic,
         })
 
     async def fund_budget(

@@ -301,7 +301,7 @@ Discount = TypedDict("Discount", {
     #:
     #: The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds
     #: less.
-    "get_only": "List[str]",
+    "gift_tags": "List[str]",
     #: If true, amount_minor is taken off each selected unit, up to the unit's price.
     "per_unit": "bool",
 }, total=False)

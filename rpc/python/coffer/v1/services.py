@@ -400,14 +400,18 @@ class BudgetService(Service):
         *,
         page_size: int | None = None,
         page_token: str | None = None,
+        automatic: bool | None = None,
     ) -> messages.ListBudgetsResponse:
         """ListBudgets lists promotion budgets. Use CreditService to list wallets.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        automatic: If true, lists only the automatic campaigns that are not closed and have not ended.
         """
         return self._unary("BudgetService/ListBudgets", messages.ListBudgetsResponse, {
             "page_size": page_size,
             "page_token": page_token,
+            "automatic": automatic,
         })
 
     def fund_budget(

@@ -32,9 +32,13 @@ type Cart struct {
 	Codes []*Benefit
 
 	request *cofferv1.HoldCartRequest
+	// lines has those of the request, and those that a trial adds.
+	lines []*cofferv1.CartLine
 	// benefits has the shop's own discounts, the codes, and then the wallet and the automatic campaigns.
 	benefits []*Benefit
-	// foldedTags is the cache of [Cart.fold].
+
+	// indexed and foldedTags are the caches of [Cart.index] and [Cart.fold].
+	indexed    *lineIndex
 	foldedTags map[string]string
 }
 
@@ -73,7 +77,7 @@ type Benefit struct {
 
 // New checks what the HoldOrder of a request would not.
 func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
-	c := &Cart{request: m, Attributes: map[string]string{}, foldedTags: map[string]string{}}
+	c := &Cart{request: m, lines: m.GetLines(), Attributes: map[string]string{}, foldedTags: map[string]string{}}
 	maps.Copy(c.Attributes, m.GetAttributes())
 
 	r := cmp.Or(
@@ -101,7 +105,11 @@ func (c *Cart) addAttribute(name, value string) *ledger.Rejection {
 }
 
 func (c *Cart) checkLines() *ledger.Rejection {
-	for i, l := range c.request.GetLines() {
+	if len(c.lines) > ledger.MaxQuoteLines {
+		return ledger.Invalid("lines", fmt.Sprint(len(c.lines)), fmt.Sprint(ledger.MaxQuoteLines), "exceeds the maximum count")
+	}
+
+	for i, l := range c.lines {
 		if price := l.GetPriceMinor(); price < 0 || price > maxPrice {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].price_minor", i), fmt.Sprint(price), fmt.Sprint("0 to ", int64(maxPrice)), "is out of range")
 		}
@@ -119,7 +127,7 @@ func (c *Cart) checkLines() *ledger.Rejection {
 func (c *Cart) addDiscounts() *ledger.Rejection {
 	for i, d := range c.request.GetDiscounts() {
 		for _, id := range d.GetLineIds() {
-			if !slices.ContainsFunc(c.request.GetLines(), func(l *cofferv1.CartLine) bool { return l.GetLineId() == id }) {
+			if !slices.ContainsFunc(c.lines, func(l *cofferv1.CartLine) bool { return l.GetLineId() == id }) {
 				return ledger.Invalid(fmt.Sprintf("discounts[%d].line_ids", i), ledger.Excerpt(id), "the ID of one of the cart's lines", "is unknown")
 			}
 		}
@@ -204,22 +212,41 @@ func (c *Cart) Assume(checked Checked) (applies bool) {
 	c.Identify(b, checked)
 	b.assumed = ledger.CodeTerms(checked.Code.Payload, checked.Discount)
 
-	return slices.Contains(c.Price().applied, b)
+	chosen, _ := c.newDraft().chooseWithinRoom()
+	return chosen.layerOf(b) != nil
 }
 
-// Admits reports whether an automatic campaign of the cart's currency could apply, whatever the cart's prices are.
-func (c *Cart) Admits(campaign string, terms *cofferv1.Discount) bool {
+// Admits reports whether the cart's tags let a discount apply, whatever the cart's prices are.
+func (c *Cart) Admits(terms *cofferv1.Discount) bool { return c.mismatch(terms) == "" }
+
+// Offer is an automatic campaign.
+type Offer struct {
+	Campaign string
+	// Name is the campaign's display name, or empty.
+	Name  string
+	Terms *cofferv1.Discount
+	// Shortage is what the campaign has just rejected in another cart, or zero.
+	Shortage Shortage
+}
+
+// Shortage says that a campaign rejects an amount, or more, in every cart.
+type Shortage struct {
+	Ceiling int64
+	// Cause says nothing of the shopper who has met it.
+	Cause *ledger.Rejection
+}
+
+// AddAutomatic adds a campaign of the cart's currency.
+func (c *Cart) AddAutomatic(o Offer) {
 	// The shop's own 12.50 from SALE replace the 20 % that SALE would give.
-	pricedByShop := slices.ContainsFunc(c.request.GetDiscounts(), func(d *cofferv1.CartDiscount) bool { return d.GetCampaign() == campaign })
+	pricedByShop := slices.ContainsFunc(c.request.GetDiscounts(), func(d *cofferv1.CartDiscount) bool { return d.GetCampaign() == o.Campaign })
+	if pricedByShop {
+		return
+	}
 
-	return !pricedByShop && c.mismatch(terms) == ""
-}
-
-// AddAutomatic adds a campaign that the cart admits. Unless ceiling is 0, the campaign applies only with a lower amount.
-func (c *Cart) AddAutomatic(campaign string, terms *cofferv1.Discount, ceiling int64) {
 	c.benefits = append(c.benefits, &Benefit{
-		kind: cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT, key: c.unusedKey(keyOf("discount", campaign)), label: campaign,
-		automatic: true, budget: campaign, terms: terms, ceiling: ceiling,
+		kind: cofferv1.BenefitKind_BENEFIT_KIND_DISCOUNT, key: c.unusedKey(keyOf("discount", o.Campaign)), label: cmp.Or(o.Name, o.Campaign),
+		automatic: true, budget: o.Campaign, terms: o.Terms, ceiling: o.Shortage.Ceiling, cause: o.Shortage.Cause,
 	})
 }
 

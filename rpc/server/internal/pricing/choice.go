@@ -3,135 +3,149 @@ package pricing
 import (
 	"cmp"
 	"slices"
-
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/discount"
+	"sync"
 )
 
-// This file says which promotions of a cart apply together.
+// This file chooses among the plans of a cart. Trying every division of the lines would take too long, so it tries a few
+// for each promotion. One of them gives that promotion all of its lines.
 
-// stack is a sequence of discounts. Each has taken its shares from what the earlier ones have left open.
-type stack struct {
-	layers []layer
-	open   []int64
+// draft is a cart after the shop's own discounts, with the promotions that it may get.
+type draft struct {
+	*Cart
+	own stack
+	// promotions has those that are not refused, whether or not they fit, in the order in which they apply.
+	promotions  []*promotion
+	byUnitPrice func() []int
 }
 
-type layer struct {
-	*Benefit
-	shares []int64
-}
+func (c *Cart) newDraft() *draft {
+	d := &draft{Cart: c, own: c.ownDiscounts()}
+	d.byUnitPrice = sync.OnceValue(d.sortByUnitPrice)
 
-// with returns s with a further discount.
-func (s stack) with(b *Benefit, shares []int64) stack {
-	open := slices.Clone(s.open)
-	for i, share := range shares {
-		open[i] -= share
+	for _, b := range c.benefits {
+		if b.terms != nil && b.refusal == 0 {
+			d.promotions = append(d.promotions, d.promotionOf(b))
+		}
 	}
-	return stack{append(slices.Clip(s.layers), layer{b, shares}), open}
+	slices.SortStableFunc(d.promotions, compareTurns)
+	return d
 }
 
-// choose adds promotions to the shop's own discounts: all that combine, and at most one other. That one is the best
-// automatic one, unless a code lowers the total further.
+// isExclusiveCode reports whether a cart can use a promotion only instead of its other such codes.
+func (p *promotion) isExclusiveCode() bool { return !p.automatic && !p.terms.GetCombines() }
+
+// choose returns the stack with the lowest total. A tie keeps the earlier one, so a code is used only if it lowers the total.
 //
 // Goods of 100.00 have an automatic 20 %. A code for 10 % changes nothing, and one for 30 % replaces the 20 %.
-func (c *Cart) choose(own stack, fitting []*Benefit) stack {
-	canonical := slices.SortedStableFunc(slices.Values(fitting), compareTurns)
-	best := c.stackWith(own, canonical, nil)
+func (d *draft) choose(promotions []*promotion) stack {
+	fitting := filter(promotions, (*promotion).fits)
+	if len(fitting) == 0 {
+		return d.own
+	}
 
-	byCampaign := func(a, b *Benefit) int { return cmp.Compare(a.budget, b.budget) }
-	for _, b := range slices.SortedStableFunc(slices.Values(fitting), byCampaign) {
-		if !b.automatic || b.terms.GetCombines() {
-			continue
-		}
-		if s := c.stackWith(own, canonical, b); c.due(s) < c.due(best) {
-			best = s
+	withCode := func(code *promotion) []*promotion {
+		return filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
+	}
+	codes := filter(fitting, (*promotion).isExclusiveCode)
+	slices.SortStableFunc(codes, func(a, b *promotion) int { return cmp.Compare(a.budget, b.budget) })
+
+	best, _ := d.follow(withCode(nil), nil)
+	lowest := d.due(best)
+	consider := func(s stack) {
+		if due := d.due(s); due < lowest {
+			best, lowest = s, due
 		}
 	}
 
-	// Among codes the first that was typed wins, and not the best, because the shopper may want to keep the other.
-	for _, b := range fitting {
-		if b.automatic || b.terms.GetCombines() {
-			continue
+	for _, code := range slices.Concat([]*promotion{nil}, codes) {
+		for _, s := range d.stacksOf(withCode(code)) {
+			consider(s)
 		}
-		if s := c.stackWith(own, canonical, b); c.due(s) < c.due(best) {
-			return s
+	}
+
+	// A further discount can move shares to a line with less tax, and so raise the total. A book with 50 % tax is free by a
+	// code. As a gift too, it would get only a part of that discount, and be taxed on the rest.
+	full := d.due(d.own)
+	for _, p := range fitting {
+		if full-p.mostSaved() < lowest {
+			alone, _ := d.follow([]*promotion{p}, p.parts)
+			consider(alone)
 		}
 	}
 	return best
 }
 
-// stackWith applies the promotions that combine, and one other, which may be nil.
-func (c *Cart) stackWith(s stack, canonical []*Benefit, other *Benefit) stack {
-	// A campaign applies once, or two of its flyers would give 10 % each.
-	paying := map[string]bool{}
-	if other != nil {
-		paying[other.budget] = true
+// mostSaved returns what a promotion would save alone if its lines had the highest tax, which is 100 %.
+func (p *promotion) mostSaved() (saved int64) {
+	for _, t := range p.parts {
+		saved += 2 * t.rate.numerator
+	}
+	return saved
+}
+
+// stacksOf tries the parts by their rates, and then with each promotion in front.
+//
+// Shoes of 50.00 have 20 % off, and a cart of 200.00 has 30.00 off. With a coat of 160.00, the shoes' sale has the higher
+// rate, but leaves too little for the 30.00. So the second plan wins.
+func (d *draft) stacksOf(promotions []*promotion) []stack {
+	order := competingParts(promotions)
+	if len(order) == 0 {
+		return nil
 	}
 
-	for _, b := range canonical {
-		joins := b == other || b.terms.GetCombines() && !paying[b.budget]
-		if !joins {
+	sorted, first := d.follow(promotions, order)
+	stacks := []stack{sorted}
+
+	var tried []*promotion
+	for _, t := range order {
+		// A promotion that has all of its lines would only repeat the plan, unless that had to be made again.
+		repeats := first != nil && first.satisfies(t.of)
+		if repeats || slices.Contains(tried, t.of) {
 			continue
 		}
 
-		shares := c.sharesOf(b.terms, s.open)
-		if b.affords(sum(shares)) {
-			s, paying[b.budget] = s.with(b, shares), true
+		s, _ := d.follow(promotions, withFront(order, t.of))
+		stacks, tried = append(stacks, s), append(tried, t.of)
+	}
+	return stacks
+}
+
+// follow makes the plan of an order and applies it. It also returns that plan, or nil if it had to be made again.
+//
+// A campaign for shoes cannot pay its 10.00. The plan is made again without it, so a sitewide sale gets the shoes.
+func (d *draft) follow(promotions []*promotion, order []part) (stack, plan) {
+	claims := d.makePlan(oncePerCampaign(promotions), order)
+
+	s, unable := d.apply(claims)
+	if unable == nil {
+		return s, claims
+	}
+
+	s, _ = d.follow(without(promotions, unable.Benefit), order)
+	return s, nil
+}
+
+// oncePerCampaign keeps one promotion of each campaign, or two of its flyers would give 10 % each. That is the code which
+// the plan tries, or else the first.
+func oncePerCampaign(promotions []*promotion) []*promotion {
+	kept := make([]*promotion, 0, len(promotions))
+	for _, p := range promotions {
+		twin := slices.IndexFunc(kept, func(other *promotion) bool { return other.budget == p.budget })
+
+		switch {
+		case twin < 0:
+			kept = append(kept, p)
+		case p.isExclusiveCode():
+			kept = append(slices.Delete(kept, twin, twin+1), p)
 		}
 	}
-	return s
+	return kept
 }
 
-// affords reports whether an amount is worth a hold. A campaign that has rejected 10.00 may still have the 8.00 that are
-// left for it beside another discount, and this order may hold them already.
-func (b *Benefit) affords(amount int64) bool {
-	return amount > 0 && (b.ceiling == 0 || amount < b.ceiling)
+func without(promotions []*promotion, b *Benefit) []*promotion {
+	return filter(promotions, func(p *promotion) bool { return p.Benefit != b })
 }
 
-// compareTurns orders promotions so that the order of typing changes neither the price nor the revision.
-func compareTurns(a, b *Benefit) int {
-	return cmp.Or(cmp.Compare(turnOf(a.terms), turnOf(b.terms)), compareAutomatic(a, b), cmp.Compare(a.budget, b.budget))
-}
-
-// turn is the place of a kind of discount in the sequence in which a cart gets them.
-type turn int
-
-const (
-	bundleTurn turn = iota
-	percentTurn
-	amountTurn
-	shippingTurn
-)
-
-// turnOf puts percentages before amounts: 10 % and 5.00 off 100.00 leave 85.00, and not 85.50.
-func turnOf(terms *cofferv1.Discount) turn {
-	switch {
-	case discount.IsBundle(terms):
-		return bundleTurn
-	case terms.GetPercent() > 0:
-		return percentTurn
-	case terms.GetAmountMinor() > 0:
-		return amountTurn
-	default:
-		return shippingTurn
-	}
-}
-
-func compareAutomatic(a, b *Benefit) int {
-	switch {
-	case a.automatic == b.automatic:
-		return 0
-	case a.automatic:
-		return -1
-	default:
-		return 1
-	}
-}
-
-// due returns what the lines that take discounts cost with tax. The other lines cost the same in every stack.
-func (c *Cart) due(s stack) (due int64) {
-	for i, l := range c.request.GetLines() {
-		due += s.open[i] + taxOn(s.open[i], l)
-	}
-	return due
+func filter[T any](all []T, keeps func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !keeps(item) })
 }

@@ -10,15 +10,22 @@
 //	priced line        70.80  41.80
 //
 // The gift card may pay up to the 102.60 that the discounts leave. The order finds out that it has 50.00, so 52.60 are due.
-// A promotion is a coupon or an automatic campaign. The scripts named cart or promotion in ledger/order/testdata have further
-// examples.
+//
+// A promotion is a coupon or an automatic campaign. The promotions of a cart are chosen in four steps:
+//
+//  1. The shop's own discounts make the cart a draft, in which each promotion selects its lines (promotion.go).
+//  2. A plan hands out the lines among the promotions that compete for them (plan.go).
+//  3. The promotions of a plan apply in turn, each to what the earlier ones have left (stack.go).
+//  4. Of a few plans for each promotion, the one with the lowest total wins (choice.go).
+//
+// The scripts named cart or promotion in ledger/order/testdata have further examples.
 package pricing
 
 import (
 	"math/bits"
 	"slices"
+	"sync"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -28,108 +35,75 @@ type Priced struct {
 	// Hold has no revision.
 	Hold *cofferv1.HoldOrderRequest
 
-	cart    *Cart
-	lines   []*cofferv1.CartLine
+	draft *draft
+	// stack has the chosen discounts. crowdedOut has the automatic campaigns that have made room for them.
+	stack      stack
+	crowdedOut []*Benefit
+
 	prices  []*cofferv1.CartLinePrice
 	applied []*Benefit
-	refused []refusal
-
-	// own has the shop's own discounts, and fitting the promotions among which the cart has chosen.
-	own     stack
-	fitting []*Benefit
+	// refusals is computed at its first call, because only the last price of a cart needs it.
+	refusals func() []refusal
 }
 
 // Price prices the cart without the benefits that are refused.
 func (c *Cart) Price() *Priced {
-	p := &Priced{Hold: c.emptyHold(), cart: c, lines: c.request.GetLines()}
-	for _, l := range p.lines {
+	p := &Priced{Hold: c.emptyHold(), draft: c.newDraft()}
+	p.refusals = sync.OnceValue(p.findRefusals)
+	for _, l := range c.lines {
 		p.prices = append(p.prices, &cofferv1.CartLinePrice{LineId: l.GetLineId()})
 	}
 
-	p.own = c.ownDiscounts()
-
-	var tenders []*Benefit
-	for _, b := range c.benefits {
-		switch {
-		case b.refusal != 0:
-		case b.isTender():
-			tenders = append(tenders, b)
-		case b.terms != nil && c.misfit(b, p.own) == nil:
-			p.fitting = append(p.fitting, b)
-		}
+	p.stack, p.crowdedOut = p.draft.chooseWithinRoom()
+	for i := range p.stack.layers {
+		p.addDiscount(&p.stack.layers[i])
 	}
 
-	for _, l := range c.choose(p.own, p.fitting).layers {
-		p.addDiscount(l)
-	}
 	p.addLines()
-	p.addTenders(tenders)
-
-	p.addRefusals()
+	p.addTenders()
 	return p
 }
 
 // ownDiscounts applies the shop's own discounts, each whole or not at all.
 func (c *Cart) ownDiscounts() stack {
-	s := stack{open: make([]int64, len(c.request.GetLines()))}
-	for i, l := range c.request.GetLines() {
+	s := stack{open: make([]int64, len(c.lines))}
+	for i, l := range c.lines {
 		if takesDiscounts(l) {
 			s.open[i] = l.GetPriceMinor()
 		}
 	}
 
 	for _, b := range c.benefits[:len(c.request.GetDiscounts())] {
-		open := c.only(s.open, b.lowers)
-		if b.refusal == 0 && b.amount > 0 && b.amount <= sum(open) {
-			s = s.with(b, divide(b.amount, open))
+		open := sharesOf(c.linesOfOwn(b), s.open)
+		if b.refusal == 0 && b.amount > 0 && b.amount <= open.total() {
+			s.add(layer{Benefit: b, goods: open.divide(b.amount)})
 		}
 	}
 	return s
 }
 
-// only returns the amounts of the selected lines, and 0 for the other lines.
-func (c *Cart) only(amounts []int64, selected func(*cofferv1.CartLine) bool) []int64 {
-	kept := make([]int64, len(amounts))
-	for i, l := range c.request.GetLines() {
-		if selected(l) {
-			kept[i] = amounts[i]
+// linesOfOwn returns the lines that the shop's own discount is for.
+func (c *Cart) linesOfOwn(b *Benefit) (lines lineSet) {
+	for i, l := range c.lines {
+		isForAllGoods := len(b.lineIDs) == 0
+		if isForAllGoods && isGoods(l) || slices.Contains(b.lineIDs, l.GetLineId()) {
+			lines.add(i)
 		}
 	}
-	return kept
-}
-
-func isGoods(l *cofferv1.CartLine) bool { return !l.GetShipping() }
-
-func takesDiscounts(l *cofferv1.CartLine) bool { return !l.GetNoDiscount() && !l.GetGiftCard() }
-
-// lowers reports whether the shop's own discount is for a line.
-func (b *Benefit) lowers(l *cofferv1.CartLine) bool {
-	if len(b.lineIDs) == 0 {
-		return isGoods(l)
-	}
-	return slices.Contains(b.lineIDs, l.GetLineId())
-}
-
-// divide divides a discount in proportion to what is open of each line.
-func divide(amount int64, open []int64) []int64 {
-	if amount == 0 {
-		return make([]int64, len(open))
-	}
-	return ledger.Apportion(amount, open)
+	return lines
 }
 
 // addDiscount gives the order the shares of a discount. The order's own division would follow the prices with tax, and a
 // return would then give back another discount than the line has had.
-func (p *Priced) addDiscount(d layer) {
+func (p *Priced) addDiscount(d *layer) {
 	quote := &cofferv1.Quote{}
-	for i, share := range d.shares {
+	for i, share := range d.shares() {
+		l := p.draft.lines[i]
 		p.prices[i].DiscountMinor += share
-		if l := p.lines[i]; share > 0 {
-			quote.Lines = append(quote.Lines, &cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share})
-		}
+		quote.Lines = append(quote.Lines, &cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share})
 	}
 
-	held := d.message(sum(d.shares))
+	held := d.message(d.amount())
 	held.Quote = quote
 	p.Hold.Benefits = append(p.Hold.Benefits, held)
 	p.applied = append(p.applied, d.Benefit)
@@ -137,7 +111,7 @@ func (p *Priced) addDiscount(d layer) {
 
 // addLines adds the tax on each discounted line.
 func (p *Priced) addLines() {
-	for i, l := range p.lines {
+	for i, l := range p.draft.lines {
 		tax := taxOn(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), l)
 
 		price := l.GetPriceMinor() + tax
@@ -159,26 +133,40 @@ func taxOn(price int64, l *cofferv1.CartLine) int64 {
 	return tax
 }
 
-func (b *Benefit) isTender() bool {
-	return b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
+// tenders returns the gift cards and the store credit that are not refused.
+func (c *Cart) tenders() []*Benefit {
+	return filter(c.benefits, func(b *Benefit) bool {
+		isTender := b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
+		return isTender && b.refusal == 0
+	})
 }
 
-// addTenders lets gift cards and store credit pay what the discounts leave. They cannot buy a gift card, which would turn
-// credit that expires, or that a refund may take back, into a new card.
-func (p *Priced) addTenders(tenders []*Benefit) {
-	var open int64
-	var lineIDs []string
-	for i, l := range p.lines {
+// tenderScope returns the lines that gift cards and store credit may pay, or nil for all. They cannot buy a gift card, which
+// would turn credit that expires, or that a refund may take back, into a new card.
+func (c *Cart) tenderScope() (lineIDs []string) {
+	if !slices.ContainsFunc(c.lines, (*cofferv1.CartLine).GetGiftCard) {
+		return nil
+	}
+
+	for _, l := range c.lines {
 		if !l.GetGiftCard() {
-			open += p.Hold.Lines[i].GetPriceMinor() - p.prices[i].GetDiscountMinor()
 			lineIDs = append(lineIDs, l.GetLineId())
 		}
 	}
-	if len(lineIDs) == len(p.lines) {
-		lineIDs = nil
+	return lineIDs
+}
+
+// addTenders lets gift cards and store credit pay what the discounts leave.
+func (p *Priced) addTenders() {
+	var open int64
+	for i, l := range p.draft.lines {
+		if !l.GetGiftCard() {
+			open += p.Hold.Lines[i].GetPriceMinor() - p.prices[i].GetDiscountMinor()
+		}
 	}
 
-	for _, b := range tenders {
+	lineIDs := p.draft.tenderScope()
+	for _, b := range p.draft.tenders() {
 		p.applied = append(p.applied, b)
 
 		if amount := min(b.amount, open); amount > 0 {

@@ -161,20 +161,20 @@ func TestCouponMinimum(t *testing.T) {
 	})
 }
 
-func TestFirstCouponThatFitsApplies(t *testing.T) {
+func TestBestCouponApplies(t *testing.T) {
 	shoes := lines{goods("a", 100)}
 	const five, half, large = `{"amount_minor":5}`, `{"percent":50}`, `{"percent":50,"minimum_minor":101}`
 
 	checkDiscounts(t, []discountCase{
-		{"not the best", withCoupons(shoes, five, half), []int64{5}, "coupon:A 5", "OTHER_COUPON"},
+		{"not the first", withCoupons(shoes, five, half), []int64{50}, "coupon:B 50", "OTHER_COUPON"},
 		{"after one below its minimum", withCoupons(shoes, large, five), []int64{5}, "coupon:B 5", "BELOW_MINIMUM 101"},
-		{"before one below its minimum", withCoupons(shoes, five, large), []int64{5}, "coupon:A 5", "OTHER_COUPON"},
+		{"before one below its minimum", withCoupons(shoes, five, large), []int64{5}, "coupon:A 5", "BELOW_MINIMUM 101"},
 		{"after one that lowers nothing", withCoupons(shoes, `{"free_shipping":true}`, five), []int64{5}, "coupon:B 5", "NOT_APPLICABLE"},
-		{"after an unknown one", withCoupons(shoes, ``, five, half), []int64{5}, "coupon:B 5", "UNKNOWN_TERMS, OTHER_COUPON"},
+		{"after an unknown one", withCoupons(shoes, ``, five, half), []int64{50}, "coupon:C 50", "UNKNOWN_TERMS, OTHER_COUPON"},
 		{
-			"also before free shipping", withCoupons(lines{goods("a", 100), shipping("b", 9)}, five, `{"free_shipping":true}`),
-			[]int64{5, 0},
-			"coupon:A 5", "OTHER_COUPON",
+			"also free shipping", withCoupons(lines{goods("a", 100), shipping("b", 9)}, five, `{"free_shipping":true}`),
+			[]int64{0, 9},
+			"coupon:B 9", "OTHER_COUPON",
 		},
 	})
 }

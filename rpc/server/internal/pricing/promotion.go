@@ -2,140 +2,170 @@ package pricing
 
 import (
 	"cmp"
-	"math/bits"
 	"slices"
 	"strings"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
-// This file says what one promotion takes off a cart. Each list of amounts has an element for each line of the cart.
+// This file says which lines a promotion is for, and what it takes off them.
 
-// selects reports whether a discount is for a line of goods.
-func (c *Cart) selects(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
-	isListed := len(terms.GetOnly()) == 0 || c.hasAny(l, terms.GetOnly())
-	return isGoods(l) && takesDiscounts(l) && isListed && !c.hasAny(l, terms.GetExcept())
+// selection has the lines that a discount is for.
+type selection struct {
+	// goods count towards the minimum. The discount lowers them, unless it has gifts.
+	goods lineSet
+	// gifts are the lines of gift_tags.
+	gifts    lineSet
+	shipping lineSet
 }
 
-// selectsShipping reports whether a discount pays for a line as shipping.
-func (c *Cart) selectsShipping(terms *cofferv1.Discount, l *cofferv1.CartLine) bool {
-	return terms.GetFreeShipping() && l.GetShipping() && !c.hasAny(l, terms.GetExcept())
-}
+func (c *Cart) selectionOf(terms *cofferv1.Discount) (s selection) {
+	excluded := c.taggedAny(terms.GetExcept())
+	goods := c.index().goods.without(excluded)
 
-func (c *Cart) hasAny(l *cofferv1.CartLine, tags []string) bool {
-	return slices.ContainsFunc(tags, func(tag string) bool { return c.hasTag(l.GetTags(), tag) })
-}
+	// A mug of 10.00 does not help goods of 70.00 to the 75.00 from which it is free.
+	s.gifts = goods.within(c.taggedAny(terms.GetGiftTags()))
+	s.goods = goods.without(s.gifts)
 
-func (c *Cart) hasTag(tags []string, tag string) bool {
-	wanted := c.fold(tag)
-	return slices.ContainsFunc(tags, func(t string) bool { return c.fold(t) == wanted })
-}
-
-// fold is [discount.FoldTag] with a cache, because the choice among promotions compares each tag many times.
-func (c *Cart) fold(tag string) string {
-	folded, known := c.foldedTags[tag]
-	if !known {
-		folded = discount.FoldTag(tag)
-		c.foldedTags[tag] = folded
+	if len(terms.GetOnly()) > 0 {
+		s.goods = s.goods.within(c.taggedAny(terms.GetOnly()))
 	}
-	return folded
+	if terms.GetFreeShipping() {
+		s.shipping = c.index().shipping.without(excluded)
+	}
+	return s
 }
 
 // mismatch says why the cart's tags rule a discount out, or returns "".
 func (c *Cart) mismatch(terms *cofferv1.Discount) string {
 	for _, tag := range terms.GetRequires() {
-		if !c.hasTag(c.request.GetTags(), tag) {
+		isSame := func(other string) bool { return c.fold(other) == c.fold(tag) }
+		if !slices.ContainsFunc(c.request.GetTags(), isSame) {
 			return "the cart lacks the tag " + tag
 		}
 	}
 
 	// Free shipping only for books must not ship a cart without a book.
-	isSelected := func(l *cofferv1.CartLine) bool { return c.selects(terms, l) }
-	if len(terms.GetOnly()) > 0 && !slices.ContainsFunc(c.request.GetLines(), isSelected) {
+	if len(terms.GetOnly()) > 0 && c.selectionOf(terms).goods.isEmpty() {
 		return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
 	}
 	return ""
 }
 
-// selectedGoods returns what is open of the goods that a discount is for.
-func (c *Cart) selectedGoods(terms *cofferv1.Discount, open []int64) []int64 {
-	return c.only(open, func(l *cofferv1.CartLine) bool { return c.selects(terms, l) })
+// promotion is a coupon or an automatic campaign in one draft.
+type promotion struct {
+	*Benefit
+	selection
+	tiers []*cofferv1.DiscountTier
+	// price is that of the selected goods. The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of 90.00.
+	// Other promotions do not count.
+	price int64
+	// parts has what the promotion would take and give if it were alone.
+	parts []part
 }
 
-// sharesOf returns what a discount takes off each line, given what earlier discounts have left open.
-func (c *Cart) sharesOf(terms *cofferv1.Discount, open []int64) []int64 {
-	goods := c.selectedGoods(terms, open)
-	shipping := c.only(open, func(l *cofferv1.CartLine) bool { return c.selectsShipping(terms, l) })
+func (d *draft) promotionOf(b *Benefit) *promotion {
+	p := &promotion{Benefit: b, selection: d.selectionOf(b.terms), tiers: discount.Tiers(b.terms)}
+	p.price = sumOf(p.goods, d.own.open)
 
-	if !discount.LowersGoods(terms) {
-		return divide(capped(terms, sum(shipping)), shipping)
+	if d.Admits(b.terms) && p.price >= b.terms.GetMinimumMinor() {
+		p.parts = d.partsOf(p)
 	}
+	return p
+}
+
+// fits reports whether the promotion would apply if it were alone.
+func (p *promotion) fits() bool { return len(p.parts) > 0 }
+
+func (p *promotion) isGift() bool { return discount.IsGift(p.terms) }
+
+// lowered returns the goods of which the promotion may take something off.
+func (p *promotion) lowered() lineSet {
+	if p.isGift() {
+		return p.gifts
+	}
+	return p.goods
+}
+
+// tierAt returns the highest tier that a price reaches, or nil.
+func (p *promotion) tierAt(price int64) (reached *cofferv1.DiscountTier) {
+	for _, tier := range p.tiers {
+		if price >= tier.GetMinimumMinor() {
+			reached = tier
+		}
+	}
+	return reached
+}
+
+// tierOn returns the tier that a promotion reaches if it gets some lines, or nil.
+//
+// A sale has taken shoes of 150.00, so only the coat of 100.00 counts for "30.00 off from 200.00". The shoes still earn a
+// gift from 75.00, because the gift does not lower them.
+func (d *draft) tierOn(p *promotion, lines lineSet) *cofferv1.DiscountTier {
+	if p.isGift() {
+		return p.tierAt(p.price)
+	}
+	return p.tierAt(sumOf(lines, d.own.open))
+}
+
+// reduction is an amount that is yet to be divided over its lines.
+type reduction struct {
+	amount int64
+	// weights is at least the amount in total. It has the lines that the promotion takes.
+	weights shares
+}
+
+func (r reduction) shares() shares { return r.weights.divide(r.amount) }
+
+// offGoods returns what a promotion takes off some of its goods, given what is open of each line of the cart.
+func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
+	tier := d.tierOn(p, lines)
+	if tier == nil || lines.isEmpty() {
+		return reduction{}
+	}
+
+	// A bundle without a percentage gives its units away.
+	percent := cmp.Or(tier.GetPercent(), 100)
+
+	var r reduction
+	switch {
+	case p.isGift():
+		r.weights = d.cheapestUnits(lines, d.giftsEarned(p))
+		r.amount, _ = percentOf(r.weights.total(), percent)
+
+	case discount.IsBundle(p.terms):
+		r.weights = sharesOf(lines, open)
+		r.amount, _ = percentOf(d.cheapestUnits(lines, d.unitsEarned(p, lines)).total(), percent)
+
+	case p.terms.GetPerUnit():
+		r.weights = d.offEachUnit(tier.GetAmountMinor(), sharesOf(lines, open))
+		r.amount = r.weights.total()
+
+	case tier.GetAmountMinor() > 0: // 5.00 off goods of 3.00 makes them free
+		r.weights = sharesOf(lines, open)
+		r.amount = min(tier.GetAmountMinor(), r.weights.total())
+
+	case tier.GetPercent() > 0: // 10 % of 19.99 is 1.99
+		r.weights = sharesOf(lines, open)
+		r.amount, _ = percentOf(r.weights.total(), percent)
+	}
+
+	r.amount = capped(p.terms, r.amount)
+	return r
+}
+
+// offShipping is like offGoods for lines of shipping.
+func offShipping(p *promotion, lines lineSet, open []int64) reduction {
+	weights := sharesOf(lines, open)
 
 	// 20 % up to 15.00 with free shipping takes 15.00 off goods of 100.00, and all of the 5.00 for shipping.
-	shares := divide(capped(terms, c.offGoods(terms, goods)), goods)
-	for i := range shares {
-		shares[i] += shipping[i]
+	if discount.LowersGoods(p.terms) {
+		return reduction{weights.total(), weights}
 	}
-	return shares
+	return reduction{capped(p.terms, weights.total()), weights}
 }
 
 func capped(terms *cofferv1.Discount, amount int64) int64 {
 	return min(amount, cmp.Or(terms.GetCapMinor(), amount))
-}
-
-// offGoods returns what a discount takes off its selected goods, before its cap.
-func (c *Cart) offGoods(terms *cofferv1.Discount, goods []int64) int64 {
-	// 5.00 off goods of 3.00 makes them free.
-	if terms.GetAmountMinor() > 0 {
-		return min(terms.GetAmountMinor(), sum(goods))
-	}
-
-	base := sum(goods)
-	if discount.IsBundle(terms) {
-		base = c.cheapestUnits(terms, goods)
-	}
-
-	// 10 % of 19.99 is 1.99. A bundle without a percentage gives its units away.
-	amount, _ := percentOf(base, cmp.Or(terms.GetPercent(), 100))
-	return amount
-}
-
-// lot is the units of one line, and what they cost together.
-type lot struct{ units, price int64 }
-
-// cheapestUnits returns the price of the units that a bundle gives away, rounded down.
-//
-// Three for two on two shirts for 60.00, two socks for 20.00 and a gift for 0.00 counts four units, and gives one sock
-// for 10.00. The gift does not count, or it would be the free unit.
-func (c *Cart) cheapestUnits(terms *cofferv1.Discount, goods []int64) (price int64) {
-	var lots []lot
-	var units int64
-	for i, l := range c.request.GetLines() {
-		if goods[i] > 0 {
-			n := min(max(1, l.GetQuantity()), ledger.MaxQuantity) // the hold rejects a larger one
-			lots, units = append(lots, lot{n, goods[i]}), units+n
-		}
-	}
-	slices.SortStableFunc(lots, compareUnitPrices)
-
-	buy, get := int64(terms.GetBuy()), int64(terms.GetGet())
-	free := units / (buy + get) * get
-
-	for _, l := range lots {
-		taken := min(free, l.units)
-		free -= taken
-
-		high, low := bits.Mul64(uint64(l.price), uint64(taken))
-		part, _ := bits.Div64(high, low, uint64(l.units))
-		price += int64(part)
-	}
-	return price
-}
-
-func compareUnitPrices(a, b lot) int {
-	aHigh, aLow := bits.Mul64(uint64(a.price), uint64(b.units))
-	bHigh, bLow := bits.Mul64(uint64(b.price), uint64(a.units))
-	return cmp.Or(cmp.Compare(aHigh, bHigh), cmp.Compare(aLow, bLow))
 }

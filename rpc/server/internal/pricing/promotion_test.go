@@ -15,30 +15,35 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
-type terms = cofferv1.Discount
+type (
+	terms = cofferv1.Discount
+	tier  = cofferv1.DiscountTier
+)
 
 func tagged(l *line, tags ...string) *line { l.Tags = tags; return l }
 func units(l *line, n int64) *line         { l.Quantity = n; return l }
 
-// promotion is a campaign. The shopper types its code, unless it is automatic.
-type promotion struct {
+// promo is a campaign. The shopper types its code, unless it is automatic.
+type promo struct {
 	campaign string
 	terms    *terms
 }
+
+func (p promo) String() string { return fmt.Sprint(p.campaign, "{", p.terms, "}") }
 
 // sale is a cart with promotions.
 type sale struct {
 	lines      lines
 	tags       []string
 	own        discounts
-	promotions []promotion
+	promotions []promo
 }
 
 func (s sale) cart(t tester) *Cart {
 	t.Helper()
 	m := &cofferv1.HoldCartRequest{OrderId: "o", Currency: currency, Lines: s.lines, Tags: s.tags, Discounts: s.own}
 
-	var typed []promotion
+	var typed []promo
 	for _, p := range s.promotions {
 		if !p.terms.GetAutomatic() {
 			typed, m.Codes = append(typed, p), append(m.Codes, "CODE-"+p.campaign)
@@ -50,11 +55,22 @@ func (s sale) cart(t tester) *Cart {
 		c.Identify(c.Codes[i], code{kind: coupon.Shared, budget: p.campaign, campaign: discount.Text(p.terms)}.checked(currency))
 	}
 	for _, p := range s.promotions {
-		if p.terms.GetAutomatic() && c.Admits(p.campaign, p.terms) {
-			c.AddAutomatic(p.campaign, p.terms, 0)
+		if p.terms.GetAutomatic() {
+			c.AddAutomatic(Offer{Campaign: p.campaign, Terms: p.terms})
 		}
 	}
 	return c
+}
+
+func tiered() *terms {
+	return &terms{AmountMinor: 10, MinimumMinor: 100, Tiers: []*tier{{MinimumMinor: 200, AmountMinor: 30}, {MinimumMinor: 300, AmountMinor: 60}}}
+}
+
+var mugs = []string{"mug"}
+
+// withMug returns shoes, and two mugs for 10 each.
+func withMug(shoes int64) lines {
+	return lines{tagged(goods("shoes", shoes), "shoes"), tagged(units(goods("mugs", 20), 2), "Mug", "china")}
 }
 
 func TestOnePromotion(t *testing.T) {
@@ -86,25 +102,139 @@ func TestOnePromotion(t *testing.T) {
 		{"from two lines", lines{goods("a", 10), units(goods("b", 990), 3)}, &terms{Buy: 1, Get: 1}, []int64{3, 337}, ""},
 		{"rounded down", lines{units(goods("a", 1000), 3)}, &terms{Buy: 2, Get: 1}, []int64{333}, ""},
 		{"the second at half price", lines{units(goods("a", 400), 2)}, &terms{Buy: 1, Get: 1, Percent: 50}, []int64{100}, ""},
+
+		{"below the second tier", lines{goods("a", 199)}, tiered(), []int64{10}, ""},
+		{"at the last tier", lines{goods("a", 100), goods("b", 200)}, tiered(), []int64{20, 40}, ""},
+		{"below the first tier", lines{goods("a", 99)}, tiered(), []int64{0}, "BELOW_MINIMUM 100"},
+
+		{"each unit, up to its price", lines{units(goods("a", 900), 3), units(goods("b", 150), 2)}, &terms{AmountMinor: 100, PerUnit: true}, []int64{300, 150}, ""},
+		{"a cap scales those shares", lines{units(goods("a", 900), 3), goods("b", 5000)}, &terms{AmountMinor: 100, PerUnit: true, CapMinor: 200}, []int64{150, 50}, ""},
+		{"each of a billion units", lines{units(goods("a", maxPrice), ledger.MaxQuantity)}, &terms{AmountMinor: maxPrice, PerUnit: true}, []int64{maxPrice}, ""},
+
+		{"a gift does not reach its own minimum", withMug(70), &terms{Get: 1, GiftTags: mugs, MinimumMinor: 75}, []int64{0, 0}, "BELOW_MINIMUM 75"},
+		{"a gift needs goods that cost something", withMug(0), &terms{Get: 1, GiftTags: mugs}, []int64{0, 0}, "NOT_APPLICABLE"},
+		{"a gift is given once", withMug(80), &terms{Get: 1, GiftTags: mugs}, []int64{8, 2}, ""},
+		{"too few units for a gift", withMug(80), &terms{Buy: 2, Get: 1, GiftTags: mugs}, []int64{0, 0}, "NOT_APPLICABLE"},
+		{"no more gifts than the cart has", withMug(80), &terms{Get: 5, GiftTags: mugs}, []int64{16, 4}, ""},
+		{"a gift that is excluded", withMug(80), &terms{Get: 1, GiftTags: mugs, Except: []string{"china"}}, []int64{0, 0}, "NOT_APPLICABLE"},
+
 		{"a billion units", lines{units(goods("a", maxPrice), ledger.MaxQuantity)}, &terms{Buy: 1, Get: 1}, []int64{maxPrice / 2}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			p := sale{lines: c.lines, promotions: []promotion{{"A", c.terms}}}.cart(t).Price()
+			p := sale{lines: c.lines, promotions: []promo{{"A", c.terms}}}.cart(t).Price()
 			expect(t, "the lines' discounts", lineDiscounts(p), c.perLine)
 			expect(t, "the refusals", refused(p), c.refused)
 		})
 	}
 }
 
+func TestPromotionsDivideTheLines(t *testing.T) {
+	only := func(tag string) []string { return []string{tag} }
+	cart := func() lines {
+		return lines{tagged(goods("shoes", 500), "shoes"), tagged(goods("book", 400), "books"), tagged(goods("mug", 100), "mug"), shipping("post", 50)}
+	}
+
+	for _, c := range []struct {
+		name          string
+		promotions    []promo
+		held, refused string
+		why           []string
+	}{
+		{
+			"a code loses its lines",
+			[]promo{{"S", &terms{Percent: 20, Only: only("shoes"), Automatic: true}}, {"B", &terms{Percent: 20, Only: only("books"), Automatic: true}}, {"A", &terms{Percent: 10, Only: only("books")}}},
+			"discount:B 80, discount:S 100", "OTHER_COUPON",
+			[]string{"it does not combine with the discount of campaign B"},
+		},
+		{
+			"two codes for different goods",
+			[]promo{{"A", &terms{Percent: 10, Only: only("books")}}, {"B", &terms{Percent: 10, Only: only("shoes")}}, {"C", &terms{Percent: 90, MinimumMinor: 5000}}},
+			"coupon:B 50", "OTHER_COUPON, BELOW_MINIMUM 5000",
+			[]string{"it does not combine with the discount of campaign B", "the goods that it is for cost less than 50.00 USD"},
+		},
+		{
+			"a code keeps its shipping without its goods",
+			[]promo{{"S", &terms{Percent: 20, Automatic: true}}, {"A", &terms{Percent: 10, FreeShipping: true, MinimumMinor: 1000}}},
+			"discount:S 200, coupon:A 50", "", nil,
+		},
+		{
+			"a part that gives nothing leaves its lines",
+			[]promo{
+				{"S", &terms{Percent: 90, Only: only("shoes"), Automatic: true}},
+				{"T", &terms{AmountMinor: 200, MinimumMinor: 600, Automatic: true}},
+				{"U", &terms{Percent: 10, Automatic: true}},
+			},
+			"discount:S 450, discount:U 50", "", nil,
+		},
+		{
+			"a gift takes only its own line",
+			[]promo{{"S", &terms{Percent: 10, Automatic: true}}, {"G", &terms{Get: 1, GiftTags: mugs, MinimumMinor: 900}}},
+			"coupon:G 100, discount:S 90", "", nil,
+		},
+		{
+			"a gift that is not in the cart",
+			[]promo{{"G", &terms{Get: 1, GiftTags: only("cap")}}},
+			"", "NOT_APPLICABLE",
+			[]string{"the cart lacks the gift, which needs the tag cap"},
+		},
+		{
+			"a bundle that combines lies under a sale",
+			[]promo{{"S", &terms{Percent: 10, Automatic: true}}, {"B", &terms{Buy: 2, Get: 1, Combines: true}}},
+			"coupon:B 100, discount:S 90", "", nil,
+		},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			p := sale{lines: cart(), promotions: c.promotions}.cart(t).Price()
+			expect(t, "the held benefits", held(p), c.held)
+			expect(t, "the refusals", refused(p), c.refused)
+			expect(t, "their reasons", each(p.Refused(), func(r Refused) string { return r.Why }), c.why)
+		})
+	}
+}
+
+func TestLowestTotalCountsTax(t *testing.T) {
+	p := sale{
+		lines:      lines{tagged(taxed(goods("a", 1000), 25), "a"), tagged(goods("b", 1000), "b")},
+		promotions: []promo{{"A", &terms{AmountMinor: 100, Only: []string{"a"}}}, {"B", &terms{AmountMinor: 120, Only: []string{"b"}}}},
+	}.cart(t).Price()
+
+	expect(t, "the held benefits", held(p), "coupon:A 100")
+}
+
+func TestGiftThatWouldRaiseTheTaxIsLeftOut(t *testing.T) {
+	p := sale{
+		lines:      lines{goods("shoes", 900), tagged(taxed(goods("mug", 100), 50), "mug")},
+		promotions: []promo{{"A", &terms{Percent: 100, Only: mugs}}, {"G", &terms{Get: 1, GiftTags: mugs, Combines: true, Automatic: true}}},
+	}.cart(t).Price()
+
+	expect(t, "the held benefits", held(p), "coupon:A 100")
+	expect(t, "the amount due", dueOf(p), 900)
+}
+
+func TestReloadKeepsADiscountThatOnlyAnotherPlanWouldOverdraw(t *testing.T) {
+	c := sale{
+		lines: lines{units(goods("a", 900), 3)},
+		promotions: []promo{
+			{"BUNDLE", &terms{Buy: 2, Get: 1, Automatic: true}},
+			{"EXTRA", &terms{Percent: 10, Combines: true, Automatic: true}},
+			{"FLAT", &terms{AmountMinor: 500, Automatic: true}},
+		},
+	}.cart(t)
+
+	// Beside FLAT, EXTRA would give 90. Both are sold out, and this order holds 60 of EXTRA.
+	c.benefits[1].ceiling, c.benefits[2].ceiling = 90, 500
+	expect(t, "the held benefits", held(c.Price()), "discount:BUNDLE 300, discount:EXTRA 60")
+}
+
 func TestSeveralPromotions(t *testing.T) {
 	for _, c := range []struct {
 		name          string
-		promotions    []promotion
+		promotions    []promo
 		held, refused string
 	}{
 		{
 			"kinds take turns",
-			[]promotion{
+			[]promo{
 				{"A", &terms{FreeShipping: true, Combines: true}},
 				{"B", &terms{AmountMinor: 100, Combines: true}},
 				{"C", &terms{Percent: 10, Combines: true}},
@@ -114,27 +244,27 @@ func TestSeveralPromotions(t *testing.T) {
 		},
 		{
 			"automatic ones go first within a kind",
-			[]promotion{{"A", &terms{Percent: 10, Combines: true}}, {"Z", &terms{Percent: 50, Combines: true, Automatic: true}}},
+			[]promo{{"A", &terms{Percent: 10, Combines: true}}, {"Z", &terms{Percent: 50, Combines: true, Automatic: true}}},
 			"discount:Z 500, coupon:A 50", "",
 		},
 		{
 			"a tie goes to an automatic one, and then to the first ID",
-			[]promotion{{"A", &terms{Percent: 10}}, {"C", &terms{Percent: 10, Automatic: true}}, {"B", &terms{AmountMinor: 100, Automatic: true}}},
+			[]promo{{"A", &terms{Percent: 10}}, {"C", &terms{Percent: 10, Automatic: true}}, {"B", &terms{AmountMinor: 100, Automatic: true}}},
 			"discount:B 100", "OTHER_COUPON",
 		},
 		{
-			"the first code that is better, and not the best",
-			[]promotion{{"S", &terms{Percent: 20, Automatic: true}}, {"A", &terms{Percent: 10}}, {"B", &terms{Percent: 30}}, {"C", &terms{Percent: 40}}},
-			"coupon:B 300", "OTHER_COUPON, OTHER_COUPON",
+			"the best code, and not the first",
+			[]promo{{"S", &terms{Percent: 20, Automatic: true}}, {"A", &terms{Percent: 10}}, {"B", &terms{Percent: 30}}, {"C", &terms{Percent: 40}}},
+			"coupon:C 400", "OTHER_COUPON, OTHER_COUPON",
 		},
 		{
 			"a code that adds nothing stays unused",
-			[]promotion{{"S", &terms{FreeShipping: true, Combines: true, Automatic: true}}, {"A", &terms{FreeShipping: true, Combines: true}}},
+			[]promo{{"S", &terms{FreeShipping: true, Combines: true, Automatic: true}}, {"A", &terms{FreeShipping: true, Combines: true}}},
 			"discount:S 50", "OTHER_COUPON",
 		},
 		{
 			"a minimum ignores other promotions",
-			[]promotion{{"S", &terms{Percent: 50, Automatic: true}}, {"A", &terms{AmountMinor: 10, MinimumMinor: 1000, Combines: true}}},
+			[]promo{{"S", &terms{Percent: 50, Automatic: true}}, {"A", &terms{AmountMinor: 10, MinimumMinor: 1000, Combines: true}}},
 			"discount:S 500, coupon:A 10", "",
 		},
 	} {
@@ -151,18 +281,21 @@ var someTags = rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "b", "c"})
 func drawTerms(t *rapid.T) *terms {
 	d := &terms{Combines: rapid.Bool().Draw(t, "combines"), Automatic: rapid.Bool().Draw(t, "automatic"), FreeShipping: sometimes(t, "ships")}
 
-	switch rapid.IntRange(0, 3).Draw(t, "kind") {
+	switch rapid.IntRange(0, 4).Draw(t, "kind") {
 	case 0:
 		d.Percent = percents.Draw(t, "percent")
 	case 1:
-		d.AmountMinor = amounts.Draw(t, "amount")
+		d.AmountMinor, d.PerUnit = amounts.Draw(t, "amount"), sometimes(t, "is per unit")
 	case 2:
 		d.Buy, d.Get = rapid.Uint32Range(1, 2).Draw(t, "buy"), rapid.Uint32Range(1, 2).Draw(t, "get")
+	case 3:
+		d.Buy, d.Get = rapid.Uint32Range(0, 2).Draw(t, "buy"), rapid.Uint32Range(1, 2).Draw(t, "get")
+		d.GiftTags = []string{rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "gift")}
 	default:
 		d.FreeShipping = true
 	}
 
-	if d.GetAmountMinor() == 0 && sometimes(t, "has a cap") {
+	if (d.GetAmountMinor() == 0 || d.GetPerUnit()) && sometimes(t, "has a cap") {
 		d.CapMinor = amounts.Draw(t, "cap")
 	}
 	if sometimes(t, "has a minimum") {
@@ -170,6 +303,11 @@ func drawTerms(t *rapid.T) *terms {
 	}
 	if list := rapid.SampledFrom([]*[]string{nil, nil, &d.Only, &d.Except, &d.Requires}).Draw(t, "list"); list != nil {
 		*list = someTags.Draw(t, "its tags")
+	}
+
+	canRise := d.GetAmountMinor() > 0 || d.GetPercent() > 0 && d.GetPercent() <= 50
+	if canRise && sometimes(t, "has a tier") {
+		d.Tiers = []*tier{{MinimumMinor: d.GetMinimumMinor() + amounts.Draw(t, "step"), Percent: 2 * d.GetPercent(), AmountMinor: 2 * d.GetAmountMinor()}}
 	}
 	return d
 }
@@ -183,8 +321,9 @@ func forAnySale(t *testing.T, property func(*rapid.T, sale)) {
 				l.Tags = someTags.Draw(t, "tags")
 			}
 			for i := range rapid.IntRange(1, 5).Draw(t, "promotions") {
-				s.promotions = append(s.promotions, promotion{fmt.Sprint("P", i), drawTerms(t)})
+				s.promotions = append(s.promotions, promo{fmt.Sprint("P", i), drawTerms(t)})
 			}
+			t.Logf("the sale: %v %v %v %v", s.lines, s.tags, s.own, s.promotions)
 			property(t, s)
 		}
 	})
@@ -194,30 +333,61 @@ func TestAnySaleAddsUp(t *testing.T) {
 	forAnySale(t, func(t *rapid.T, s sale) { checkSums(t, s.lines, s.cart(t).Price()) })
 }
 
-func TestAnySaleHasOneDiscountThatDoesNotCombine(t *testing.T) {
+func TestAnyLineHasOneDiscountThatDoesNotCombine(t *testing.T) {
 	forAnySale(t, func(t *rapid.T, s sale) {
 		p := s.cart(t).Price()
 
-		exclusive := slices.DeleteFunc(slices.Clone(p.applied), func(b *Benefit) bool { return b.terms == nil || b.terms.GetCombines() })
-		if len(exclusive) > 1 {
-			t.Fatalf("the cart holds %s", held(p))
+		exclusive, bundles, codes := map[int]int{}, map[int]int{}, 0
+		for _, l := range p.stack.layers[len(p.draft.own.layers):] {
+			lowered := l.goods.lines
+			if discount.IsGift(l.terms) { // the goods that have earned a gift keep their other discounts
+				lowered = lowered.within(p.draft.taggedAny(l.terms.GetGiftTags()))
+			}
+
+			for line := range lowered.union(l.shipping.lines).all() {
+				if !l.terms.GetCombines() {
+					exclusive[line]++
+				}
+				if discount.IsBundle(l.terms) && isGoods(s.lines[line]) {
+					bundles[line]++
+				}
+				if exclusive[line] > 1 || bundles[line] > 1 {
+					t.Fatalf("line %d has %d discounts that do not combine and %d bundles, of %s", line, exclusive[line], bundles[line], held(p))
+				}
+			}
+
+			if l.Code != "" && !l.terms.GetCombines() {
+				codes++
+			}
+		}
+		if codes > 1 {
+			t.Fatalf("the cart holds %d codes that do not combine: %s", codes, held(p))
 		}
 	})
 }
 
 func TestOrderOfTypingChangesNoPrice(t *testing.T) {
 	forAnySale(t, func(t *rapid.T, s sale) {
-		exclusiveCodes := 0
-		for _, p := range s.promotions {
-			if !p.terms.GetAutomatic() && !p.terms.GetCombines() {
-				exclusiveCodes++
-				p.terms.Combines = exclusiveCodes > 1
-			}
-		}
 		first := s.cart(t).Price()
 
 		s.promotions = rapid.Permutation(s.promotions).Draw(t, "order")
 		expectMessage(t, "the hold", s.cart(t).Price().Hold, first.Hold)
+	})
+}
+
+func dueOf(p *Priced) int64 { return p.Hold.GetTotalMinor() - sum(lineDiscounts(p)) }
+
+func TestNoCartCostsMoreThanWithItsBestSingleDiscount(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		p := s.cart(t).Price()
+
+		for _, single := range s.promotions {
+			alone := s
+			alone.promotions = []promo{single}
+			if due := dueOf(alone.cart(t).Price()); due < dueOf(p) {
+				t.Fatalf("the cart costs %d with %s, and %d with only %s", dueOf(p), held(p), due, single.campaign)
+			}
+		}
 	})
 }
 
@@ -238,7 +408,7 @@ func TestAnyBundleGivesItsCheapestUnits(t *testing.T) {
 			want.Add(want, price)
 		}
 
-		p := sale{lines: s.lines, promotions: []promotion{{"A", bundle}}}.cart(t).Price()
+		p := sale{lines: s.lines, promotions: []promo{{"A", bundle}}}.cart(t).Price()
 		expect(t, "the discount", heldOf(p, "coupon:"), floor(want))
 	})
 }

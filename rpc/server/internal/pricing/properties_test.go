@@ -169,7 +169,7 @@ func worth(terms coupon.Discount, goods, shipping int64) int64 {
 	return amount
 }
 
-func TestAnyCartGetsItsFirstUsefulCoupon(t *testing.T) {
+func TestAnyCartGetsItsBestCoupon(t *testing.T) {
 	forAnyBasket(t, func(t *rapid.T, b basket) {
 		open := map[bool]int64{}
 		for i, discount := range lineDiscounts(withOwn(b.lines, b.own...).cart(t).Price()) {
@@ -178,15 +178,28 @@ func TestAnyCartGetsItsFirstUsefulCoupon(t *testing.T) {
 			}
 		}
 
-		p, applied := b.cart(t).Price(), false
+		// Alone, each coupon gives what it is worth. The first of those that leave the lowest total wins.
+		none := withOwn(b.lines, b.own...)
+		lowest, wins := dueOf(none.cart(t).Price()), map[string]int64{}
 		for _, c := range b.codes {
-			var want int64
-			if terms, err := coupon.ParseDiscount(c.payload); err == nil && !applied {
-				want = worth(terms, open[false], open[true])
+			terms, err := coupon.ParseDiscount(c.payload)
+			if err != nil {
+				continue
 			}
 
-			expect(t, "the coupon "+c.payload, heldOf(p, "coupon:"+c.budget), want)
-			applied = applied || want > 0
+			alone := none
+			alone.codes = []code{c}
+			p, want := alone.cart(t).Price(), worth(terms, open[false], open[true])
+			expect(t, "the only coupon "+c.payload, heldOf(p, "coupon:"), want)
+
+			if dueOf(p) < lowest {
+				lowest, wins = dueOf(p), map[string]int64{c.budget: want}
+			}
+		}
+
+		p := b.cart(t).Price()
+		for _, c := range b.codes {
+			expect(t, "the coupon "+c.payload, heldOf(p, "coupon:"+c.budget), wins[c.budget])
 		}
 	})
 }

@@ -33,24 +33,30 @@ const (
 	anonymousGuesses = "Too many codes were not valid in carts without a customer and an address. Log in, or try again later."
 )
 
+// tooManyDiscounts is what support learns of a campaign that is crowded out.
+const tooManyDiscounts = "the cart has too many discounts, and this is its smallest"
+
 // refusal says why one price of a cart leaves a benefit out.
 type refusal struct {
 	*Benefit
 	reason cofferv1.RefusalReason
-	// why is as in RefusedCode.
+	// why is as in Refused.
 	why string
+	// lost is what an automatic campaign would have given.
+	lost int64
 }
 
-// RefusedCode is a code that a cart has left out, as support staff may see it.
-type RefusedCode struct {
-	// Code is the text as it was typed. Unless Shared is set, it may be a secret.
-	Code   string
-	Shared bool
+// Refused is a code or an automatic campaign that a cart has left out, as support staff may see it.
+type Refused struct {
+	// Code is the text as it was typed, which may be a secret.
+	Code string
+	// Key and Amount are set for an automatic campaign, and have the benefit that the cart has lost.
+	Key    string
+	Amount int64
 	// Budget is empty if the code's check has refused it.
-	Budget  string
-	Reason  cofferv1.RefusalReason
-	Minimum int64
-	// Cause is the rejection of the code's check or hold. If it is nil, Why gives the reason, as in "the cart lacks the
+	Budget string
+	Reason cofferv1.RefusalReason
+	// Cause is the rejection of the check or hold. If it is nil, Why gives the reason, as in "the cart lacks the
 	// tag first-order".
 	Cause *ledger.Rejection
 	Why   string
@@ -104,74 +110,58 @@ func reasonOf(r *ledger.Rejection) cofferv1.RefusalReason {
 	return 0
 }
 
-// misfit says why a promotion would not apply even alone, or returns nil. own has the shop's own discounts.
-func (c *Cart) misfit(b *Benefit, own stack) *refusal {
-	if why := c.mismatch(b.terms); why != "" {
-		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, why}
-	}
-
-	// The shop's own 12.50 leave 87.50 of 100.00, which is below a minimum of 90.00. Other promotions do not count.
-	if minimum := b.terms.GetMinimumMinor(); sum(c.selectedGoods(b.terms, own.open)) < minimum {
-		why := "the goods that it is for cost less than " + money.Text(minimum, c.request.GetCurrency())
-		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, why}
-	}
-
-	if sum(c.sharesOf(b.terms, own.open)) == 0 {
-		return &refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"}
-	}
-	return nil
-}
-
-// addRefusals lists the benefits that the cart has asked for, and that do not apply.
-func (p *Priced) addRefusals() {
-	followsExclusive := false
-
-	for _, b := range p.cart.benefits {
-		isExclusive := b.terms != nil && !b.terms.GetCombines()
-
-		switch {
-		case b.automatic:
-		case slices.Contains(p.applied, b):
-			followsExclusive = followsExclusive || isExclusive
-		default:
-			p.refused = append(p.refused, p.refusalOf(b, followsExclusive && isExclusive))
+// findRefusals lists the benefits that the cart has asked for and that do not apply, and then the sales that it has lost.
+func (p *Priced) findRefusals() (all []refusal) {
+	for _, b := range p.draft.benefits {
+		if !b.automatic && !slices.Contains(p.applied, b) {
+			reason, why := p.whyRefused(b)
+			all = append(all, refusal{Benefit: b, reason: reason, why: why})
 		}
 	}
+	return append(all, p.lostSales()...)
 }
 
-// refusalOf says why a benefit does not apply. displaced is set if a code that was typed earlier excludes it.
-func (p *Priced) refusalOf(b *Benefit, displaced bool) refusal {
+// whyRefused says why a benefit does not apply.
+func (p *Priced) whyRefused(b *Benefit) (_ cofferv1.RefusalReason, why string) {
 	switch {
 	case b.refusal != 0:
-		return refusal{b, b.refusal, b.whyUnusable()}
+		return b.refusal, b.whyUnusable()
 	case b.cause != nil:
-		return refusal{b, reasonOf(b.cause), ""}
+		return reasonOf(b.cause), ""
 	case b.terms == nil: // the shop's own discount is more than its lines cost
-		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""}
+		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""
 	}
 
-	r := p.cart.misfit(b, p.own)
+	promo := p.draft.promotionOf(b)
+	mismatch, minimum := p.draft.mismatch(b.terms), b.terms.GetMinimumMinor()
+
 	switch {
-	case r == nil:
-		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(b)}
-	case displaced: // support learns that removing the other code would not help
-		return refusal{b, cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, r.why}
+	case promo.fits():
+		return cofferv1.RefusalReason_REFUSAL_REASON_OTHER_COUPON, p.whyDisplaced(promo)
+	case mismatch != "":
+		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, mismatch
+	case promo.price < minimum:
+		return cofferv1.RefusalReason_REFUSAL_REASON_BELOW_MINIMUM, "the goods that it is for cost less than " + money.Text(minimum, p.Hold.GetCurrency())
+	case p.draft.lacksLine(promo) && promo.isGift():
+		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart lacks the gift, which needs the tag " + strings.Join(b.terms.GetGiftTags(), " or ")
 	}
-	return *r
+	return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"
 }
 
-// whyDisplaced names the promotion that applies instead of b, which would apply alone.
-func (p *Priced) whyDisplaced(b *Benefit) string {
-	for _, other := range p.applied {
-		switch {
-		case other.terms == nil:
-		case other.budget == b.budget:
+// whyDisplaced names a promotion that applies instead of a code, which would apply alone.
+func (p *Priced) whyDisplaced(code *promotion) string {
+	why := "it adds nothing to the cart's other discounts"
+
+	for _, l := range p.stack.layers {
+		switch winner := l.claim.by; {
+		case winner == nil:
+		case winner.budget == code.budget:
 			return "the cart has a discount of that campaign already"
-		case !other.terms.GetCombines() && !b.terms.GetCombines():
-			return "it does not combine with the discount of campaign " + other.budget
+		case winner.isExclusiveCode() && code.isExclusiveCode(), slices.ContainsFunc(code.parts, l.claim.excludes):
+			why = "it does not combine with the discount of campaign " + winner.budget
 		}
 	}
-	return "it adds nothing to the cart's other discounts"
+	return why
 }
 
 // whyUnusable explains the refusal of a code that no cart of the currency can use.
@@ -198,7 +188,7 @@ func (r *refusal) minimum() int64 {
 // sentence returns the message for the shopper.
 func (r *refusal) sentence() string {
 	switch {
-	case r.cause == nil:
+	case r.cause == nil, r.why != "":
 	case r.isAllHeldElsewhere():
 		return cardIsHeld
 	case r.automatic && r.reason == cofferv1.RefusalReason_REFUSAL_REASON_LOGIN_REQUIRED:
@@ -229,38 +219,49 @@ func (r *refusal) isUsedByCustomer() bool {
 	return r.cause.CodeReason == ledger.CodeCustomerLimit || slices.ContainsFunc(r.cause.Limits, isOwnUse)
 }
 
-// lostSales lists the automatic campaigns that the cart would have got if nothing had rejected them. A sale of 20 % that is
-// sold out is not lost to a cart whose code gives 30 %.
+// lostSales lists the automatic campaigns that the cart would have got if nothing had rejected them, or crowded them out. A
+// sale of 20 % that is sold out is not lost to a cart whose code gives 30 %.
 func (p *Priced) lostSales() (lost []refusal) {
-	for _, b := range p.cart.benefits {
-		isBarred := b.refusal != 0 || b.ceiling != 0
-		if !b.automatic || !isBarred || slices.Contains(p.applied, b) {
+	for _, b := range p.draft.benefits {
+		if !b.automatic || slices.Contains(p.applied, b) {
 			continue
 		}
 
-		if p.wouldApply(b) {
-			lost = append(lost, refusal{b, cmp.Or(b.refusal, cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE), ""})
+		isBarred := b.refusal != 0 || b.ceiling != 0
+		switch {
+		case slices.Contains(p.crowdedOut, b), b.refusal == cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS:
+			lost = append(lost, refusal{Benefit: b, reason: cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS, why: tooManyDiscounts})
+		case isBarred:
+			if amount := p.wouldGive(b); amount > 0 {
+				lost = append(lost, refusal{Benefit: b, reason: cmp.Or(b.refusal, cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE), lost: amount})
+			}
 		}
 	}
 	return lost
 }
 
-// wouldApply reports whether the cart would choose a promotion that could pay any amount.
-func (p *Priced) wouldApply(b *Benefit) bool {
-	if p.cart.misfit(b, p.own) != nil {
-		return false
-	}
-
+// wouldGive returns what a promotion would take off the cart if it could pay any amount.
+func (p *Priced) wouldGive(b *Benefit) int64 {
 	unbarred := *b
 	unbarred.ceiling = 0
-	others := slices.DeleteFunc(slices.Clone(p.fitting), func(other *Benefit) bool { return other == b })
 
-	chosen := p.cart.choose(p.own, append(others, &unbarred))
-	return slices.ContainsFunc(chosen.layers, func(l layer) bool { return l.Benefit == &unbarred })
+	candidate := p.draft.promotionOf(&unbarred)
+	if !candidate.fits() {
+		return 0
+	}
+
+	promotions := append(without(p.draft.promotions, b), candidate)
+	slices.SortStableFunc(promotions, compareTurns)
+
+	chosen := p.draft.choose(promotions)
+	if l := chosen.layerOf(&unbarred); l != nil {
+		return l.amount()
+	}
+	return 0
 }
 
 func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
-	for _, r := range slices.Concat(p.refused, p.lostSales()) {
+	for _, r := range p.refusals() {
 		all = append(all, &cofferv1.RefusedBenefit{
 			Reason: r.reason, Message: r.sentence(), CodeIndex: r.codeIndex, Label: r.label, MinimumMinor: r.minimum(),
 		})
@@ -268,14 +269,22 @@ func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
 	return all
 }
 
-// RefusedCodes lists the codes that the cart has left out, in the order of typing.
-func (p *Priced) RefusedCodes() (codes []RefusedCode) {
-	for _, r := range p.refused {
-		if r.codeIndex != nil {
-			codes = append(codes, RefusedCode{
-				Code: r.Code, Shared: r.shared, Budget: r.budget, Reason: r.reason, Minimum: r.minimum(), Cause: r.cause, Why: r.why,
-			})
+// Refused lists the codes that the cart has left out, in the order of typing, and then the automatic campaigns that it has lost.
+func (p *Priced) Refused() (all []Refused) {
+	for _, r := range p.refusals() {
+		refused := Refused{Code: r.Code, Budget: r.budget, Reason: r.reason, Cause: r.cause, Why: r.why}
+
+		switch {
+		case r.automatic:
+			refused.Key, refused.Amount = r.key, r.lost
+		case r.codeIndex == nil:
+			continue
 		}
+
+		if r.why != "" {
+			refused.Cause = nil // a campaign that has rejected a larger amount can still be crowded out
+		}
+		all = append(all, refused)
 	}
-	return codes
+	return all
 }

@@ -42,7 +42,7 @@ func (p *Priced) Reject(r *ledger.Rejection) bool {
 
 	// The ceiling falls with each rejection, so the rounds end.
 	if b.terms != nil && cause.Code.Info().Recorded {
-		b.cause, b.ceiling = cause, p.amountOf(b)
+		b.cause, b.ceiling = cause, p.stack.layerOf(b).amount()
 		return true
 	}
 	return b.Refuse(cause)
@@ -58,54 +58,25 @@ func (p *Priced) firstRejected(r *ledger.Rejection) (*Benefit, *ledger.Rejection
 	return nil, nil
 }
 
-func (p *Priced) amountOf(b *Benefit) int64 {
-	i := slices.IndexFunc(p.Hold.GetBenefits(), func(held *cofferv1.CartBenefit) bool { return held.GetBenefitKey() == b.currentKey() })
-	return p.Hold.GetBenefits()[i].GetAmountMinor()
-}
-
-// makeRoom leaves out the smallest automatic discount if the cart may be too large, and reports whether it has. A launch
-// by marketing must not break a checkout that has worked.
-//
-// A cart has 16 sales of 1.00 each. A gift card of 5.00 is its 17th benefit, and lowers the amount due by 4.00.
-func (p *Priced) makeRoom(r *ledger.Rejection) bool {
-	mayBeTooLarge := r.Code == ledger.InvalidArgument || r.Code == ledger.OperationLimit
-	if !mayBeTooLarge {
-		return false
-	}
-
-	// In a tie the last one goes, so that the earlier ones keep their amounts.
-	var smallest *Benefit
-	for _, b := range p.applied {
-		if b.automatic && (smallest == nil || p.amountOf(b) <= p.amountOf(smallest)) {
-			smallest = b
-		}
-	}
-	if smallest == nil {
-		return false
-	}
-
-	smallest.refusal, smallest.cause = cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS, r
-	return true
-}
-
-// SoldOut returns the automatic campaign that r shows to be unavailable to every cart, and the least amount for which
-// that holds. The campaign is "" if there is none. Call it before Reject.
-func (p *Priced) SoldOut(r *ledger.Rejection) (campaign string, ceiling int64) {
+// SoldOut returns the automatic campaign that r shows to be unavailable to every cart, or "". Call it before Reject.
+func (p *Priced) SoldOut(r *ledger.Rejection) (campaign string, _ Shortage) {
 	b, cause := p.firstRejected(r)
 	if b == nil || !b.automatic {
-		return "", 0
+		return "", Shortage{}
 	}
 
-	isGlobal := func(l ledger.LimitReached) bool { return len(l.Subject) == 0 }
-	lacksUses := func(l ledger.LimitReached) bool { return isGlobal(l) && l.Currency == "" }
+	// Ann may have reached her own limit too, which is not Bob's reason.
+	global := filter(cause.Limits, func(l ledger.LimitReached) bool { return len(l.Subject) == 0 })
+	common := &ledger.Rejection{Code: cause.Code, Field: cause.Field, Value: cause.Value, Message: cause.Message, Available: cause.Available, Limits: global}
+	countsUses := func(l ledger.LimitReached) bool { return l.Currency == "" }
 
 	switch {
-	case cause.Code == ledger.BudgetFrozenCode, slices.ContainsFunc(cause.Limits, lacksUses):
-		return b.budget, 1
-	case cause.Code == ledger.InsufficientBudget, slices.ContainsFunc(cause.Limits, isGlobal):
-		return b.budget, p.amountOf(b)
+	case cause.Code == ledger.BudgetFrozenCode, slices.ContainsFunc(global, countsUses):
+		return b.budget, Shortage{1, common}
+	case cause.Code == ledger.InsufficientBudget, len(global) > 0:
+		return b.budget, Shortage{p.stack.layerOf(b).amount(), common}
 	}
-	return "", 0
+	return "", Shortage{}
 }
 
 // Response describes the cart, once its order has accepted the hold.

@@ -10,7 +10,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/discount.proto.
  */
 export const file_coffer_v1_discount: GenFile = /*@__PURE__*/
-  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSKtAgoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCBImCgV0aWVycxgNIAMoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISEAoIZ2V0X29ubHkYDiADKAkSEAoIcGVyX3VuaXQYDyABKAgiTAoMRGlzY291bnRUaWVyEhUKDW1pbmltdW1fbWlub3IYASABKAMSDwoHcGVyY2VudBgCIAEoARIUCgxhbW91bnRfbWlub3IYAyABKANCPlo8Z2l0aHViLmNvbS9jb2ZmZXItbGVkZ2VyL2NvZmZlci9wcm90by9nZW4vY29mZmVyL3YxO2NvZmZlcnYxYgZwcm90bzM");
+  fileDesc("Chhjb2ZmZXIvdjEvZGlzY291bnQucHJvdG8SCWNvZmZlci52MSKuAgoIRGlzY291bnQSDwoHcGVyY2VudBgBIAEoARIUCgxhbW91bnRfbWlub3IYAiABKAMSFQoNZnJlZV9zaGlwcGluZxgDIAEoCBIVCg1taW5pbXVtX21pbm9yGAQgASgDEhEKCWNhcF9taW5vchgFIAEoAxILCgNidXkYBiABKA0SCwoDZ2V0GAcgASgNEgwKBG9ubHkYCCADKAkSDgoGZXhjZXB0GAkgAygJEhAKCHJlcXVpcmVzGAogAygJEhAKCGNvbWJpbmVzGAsgASgIEhEKCWF1dG9tYXRpYxgMIAEoCBImCgV0aWVycxgNIAMoCzIXLmNvZmZlci52MS5EaXNjb3VudFRpZXISEQoJZ2lmdF90YWdzGA4gAygJEhAKCHBlcl91bml0GA8gASgIIkwKDERpc2NvdW50VGllchIVCg1taW5pbXVtX21pbm9yGAEgASgDEg8KB3BlcmNlbnQYAiABKAESFAoMYW1vdW50X21pbm9yGAMgASgDQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z");
 
 /**
  * Discount is what a campaign takes off a cart in HoldCart. It is a percentage, an amount, a bundle, a gift or free
@@ -120,9 +120,9 @@ export type Discount = Message<"coffer.v1.Discount"> & {
    *
    * The discount is divided over the gift and the goods that qualify for it, so a return of those goods refunds less.
    *
-   * @generated from field: repeated string get_only = 14;
+   * @generated from field: repeated string gift_tags = 14;
    */
-  getOnly: string[];
+  giftTags: string[];
 
   /**
    * If true, amount_minor is taken off each selected unit, up to the unit's price.

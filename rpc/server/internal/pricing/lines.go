@@ -1,0 +1,166 @@
+package pricing
+
+import (
+	"iter"
+	"math/bits"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+)
+
+// This file has the sets of a cart's lines, and the amounts that belong to them.
+
+// lineSet has positions of lines. It has room for the largest cart, and for the two lines that a trial adds.
+type lineSet [(ledger.MaxQuoteLines + 2 + 63) / 64]uint64
+
+func (s *lineSet) add(line int) { s[line/64] |= 1 << (line % 64) }
+
+func (s lineSet) has(line int) bool { return s[line/64]&(1<<(line%64)) != 0 }
+
+func (s lineSet) isEmpty() bool { return s == lineSet{} }
+
+func (s lineSet) size() (n int) {
+	for _, word := range s {
+		n += bits.OnesCount64(word)
+	}
+	return n
+}
+
+func (s lineSet) union(other lineSet) lineSet {
+	for i := range s {
+		s[i] |= other[i]
+	}
+	return s
+}
+
+func (s lineSet) without(other lineSet) lineSet {
+	for i := range s {
+		s[i] &^= other[i]
+	}
+	return s
+}
+
+func (s lineSet) within(other lineSet) lineSet { return s.without(s.without(other)) }
+
+func (s lineSet) overlaps(other lineSet) bool { return s.without(other) != s }
+
+// all yields the positions in ascending order.
+func (s lineSet) all() iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for i, word := range s {
+			for ; word != 0; word &= word - 1 {
+				if !yield(i*64 + bits.TrailingZeros64(word)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// shares is an amount for each of some lines, in the order of the lines.
+type shares struct {
+	lines   lineSet
+	amounts []int64
+}
+
+// sharesOf picks some lines from a list that has an amount for each line of the cart.
+func sharesOf(lines lineSet, amounts []int64) shares {
+	picked := make([]int64, 0, lines.size())
+	for line := range lines.all() {
+		picked = append(picked, amounts[line])
+	}
+	return shares{lines, picked}
+}
+
+// sumOf is the total of sharesOf.
+func sumOf(lines lineSet, amounts []int64) (total int64) {
+	for line := range lines.all() {
+		total += amounts[line]
+	}
+	return total
+}
+
+func (s shares) total() int64 { return sum(s.amounts) }
+
+// all yields each line with its amount.
+func (s shares) all() iter.Seq2[int, int64] {
+	return func(yield func(int, int64) bool) {
+		i := 0
+		for line := range s.lines.all() {
+			if !yield(line, s.amounts[i]) {
+				return
+			}
+			i++
+		}
+	}
+}
+
+// divide divides an amount over the same lines, in proportion to s.
+func (s shares) divide(amount int64) shares {
+	return shares{s.lines, ledger.Apportion(amount, s.amounts)}
+}
+
+// lineIndex lists the lines of a cart that take discounts.
+type lineIndex struct {
+	goods, shipping lineSet
+	// tagged has the lines of each folded tag.
+	tagged map[string]lineSet
+}
+
+// index reads the tags of the lines at its first call, so a cart without promotions never reads them.
+func (c *Cart) index() *lineIndex {
+	if c.indexed == nil {
+		c.indexed = &lineIndex{tagged: map[string]lineSet{}}
+		c.addToIndex(0)
+	}
+	return c.indexed
+}
+
+// addToIndex lists the lines from a position on.
+func (c *Cart) addToIndex(first int) {
+	x := c.indexed
+	for i := first; i < len(c.lines); i++ {
+		l := c.lines[i]
+
+		switch {
+		case !takesDiscounts(l):
+		case isGoods(l):
+			x.goods.add(i)
+		default:
+			x.shipping.add(i)
+		}
+
+		for _, tag := range l.GetTags() {
+			folded := c.fold(tag)
+			lines := x.tagged[folded]
+			lines.add(i)
+			x.tagged[folded] = lines
+		}
+	}
+}
+
+// taggedAny returns the lines that have one of the tags.
+func (c *Cart) taggedAny(tags []string) (lines lineSet) {
+	for _, tag := range tags {
+		lines = lines.union(c.index().tagged[c.fold(tag)])
+	}
+	return lines
+}
+
+// fold is [discount.FoldTag] with a cache, because many lines and campaigns have the same tags.
+func (c *Cart) fold(tag string) string {
+	folded, known := c.foldedTags[tag]
+	if !known {
+		folded = discount.FoldTag(tag)
+		c.foldedTags[tag] = folded
+	}
+	return folded
+}
+
+func isGoods(l *cofferv1.CartLine) bool { return !l.GetShipping() }
+
+func takesDiscounts(l *cofferv1.CartLine) bool { return !l.GetNoDiscount() && !l.GetGiftCard() }
+
+// unitsOf returns the quantity of a line. The hold rejects one that is too large.
+func unitsOf(l *cofferv1.CartLine) int64 { return min(max(1, l.GetQuantity()), ledger.MaxQuantity) }

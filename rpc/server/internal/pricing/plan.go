@@ -1,0 +1,163 @@
+package pricing
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/coffer-ledger/coffer/rpc/discount"
+)
+
+// This file hands out the lines of a cart. A line goes to at most one discount that does not combine, and to at most one
+// bundle.
+
+// part is the goods of a promotion, or its free shipping. The code BOTH gives 15 % and free shipping. It may lose the shoes
+// to a sale of 20 %, and still ship them.
+type part struct {
+	of         *promotion
+	isShipping bool
+	// lines is what the part takes if it is alone, and rate is what it then gives of their price.
+	lines lineSet
+	rate  ratio
+}
+
+// partsOf returns the parts of a promotion that give something.
+func (d *draft) partsOf(p *promotion) (parts []part) {
+	add := func(isShipping bool, r reduction) {
+		if lines := r.weights.lines; r.amount > 0 {
+			parts = append(parts, part{p, isShipping, lines, ratio{r.amount, sumOf(lines, d.own.open)}})
+		}
+	}
+
+	add(false, d.offGoods(p, p.lowered(), d.own.open))
+	add(true, offShipping(p, p.shipping, d.own.open))
+	return parts
+}
+
+func (t part) isExclusive() bool { return !t.of.terms.GetCombines() }
+
+func (t part) isBundle() bool { return !t.isShipping && discount.IsBundle(t.of.terms) }
+
+// competes reports whether a part keeps its lines from others.
+func (t part) competes() bool { return t.isExclusive() || t.isBundle() }
+
+// competingParts returns the parts that a plan must order, the highest rate first.
+func competingParts(promotions []*promotion) (parts []part) {
+	for _, p := range promotions {
+		for _, t := range p.parts {
+			if t.competes() {
+				parts = append(parts, t)
+			}
+		}
+	}
+
+	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Or(b.rate.compare(a.rate), compareInTie(a.of, b.of)) })
+	return parts
+}
+
+// withFront returns an order in which the parts of one promotion come first.
+func withFront(order []part, front *promotion) []part {
+	isOther := func(t part) bool { return t.of != front }
+	isFront := func(t part) bool { return t.of == front }
+	return slices.Concat(slices.DeleteFunc(slices.Clone(order), isOther), slices.DeleteFunc(slices.Clone(order), isFront))
+}
+
+// claim has the lines that a plan gives to a promotion.
+type claim struct {
+	by              *promotion
+	goods, shipping lineSet
+}
+
+func (c *claim) linesOf(t part) *lineSet {
+	if t.isShipping {
+		return &c.shipping
+	}
+	return &c.goods
+}
+
+// excludes reports whether a claim has taken lines from the part of another promotion.
+func (c *claim) excludes(t part) bool {
+	winner := part{of: c.by, isShipping: t.isShipping}
+	compete := t.isExclusive() && winner.isExclusive() || t.isBundle() && winner.isBundle()
+	return compete && c.linesOf(t).overlaps(t.lines)
+}
+
+// plan has a claim for each promotion, in the order in which they apply.
+type plan []claim
+
+// claimOf returns nil if the plan leaves a promotion out.
+func (p plan) claimOf(by *promotion) *claim {
+	for i := range p {
+		if p[i].by == by {
+			return &p[i]
+		}
+	}
+	return nil
+}
+
+// satisfies reports whether a promotion has all the lines that it would take alone.
+func (p plan) satisfies(by *promotion) bool {
+	c := p.claimOf(by)
+	lacksLines := func(t part) bool { return *c.linesOf(t) != t.lines }
+	return c != nil && !slices.ContainsFunc(by.parts, lacksLines)
+}
+
+// makePlan gives each part of an order those of its lines that are still free. A part that competes, and is not in the
+// order, gets none.
+func (d *draft) makePlan(promotions []*promotion, order []part) plan {
+	claims := make(plan, len(promotions))
+	for i, p := range promotions {
+		claims[i].by = p
+		for _, t := range p.parts {
+			if !t.competes() {
+				*claims[i].linesOf(t) = t.lines
+			}
+		}
+	}
+
+	var exclusive, bundled lineSet
+	for _, t := range order {
+		c := claims.claimOf(t.of)
+		if c == nil {
+			continue
+		}
+
+		var taken lineSet
+		if t.isExclusive() {
+			taken = exclusive
+		}
+		if t.isBundle() {
+			taken = taken.union(bundled)
+		}
+
+		lines := d.take(t, taken)
+		*c.linesOf(t) = lines
+
+		if t.isExclusive() {
+			exclusive = exclusive.union(lines)
+		}
+		if t.isBundle() {
+			bundled = bundled.union(lines)
+		}
+	}
+	return claims
+}
+
+// take returns the lines that a part takes beside those that are taken. It takes none if it would give nothing on them: a
+// coat of 90.00 stays free for other discounts than "10.00 off from 100.00".
+func (d *draft) take(t part, taken lineSet) lineSet {
+	if !t.lines.overlaps(taken) {
+		return t.lines
+	}
+
+	var r reduction
+	if t.isShipping {
+		r = offShipping(t.of, t.of.shipping.without(taken), d.own.open)
+	} else {
+		r = d.offGoods(t.of, t.of.lowered().without(taken), d.own.open)
+	}
+
+	if r.amount == 0 {
+		return lineSet{}
+	}
+	return r.weights.lines
+}

@@ -1,0 +1,173 @@
+package pricing
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/discount"
+)
+
+// This file applies the discounts of a plan.
+
+// stack is a sequence of discounts. Each has taken its shares from what the earlier ones have left open.
+type stack struct {
+	layers []layer
+	// open has an amount for each line of the cart. It is 0 for a line that takes no discounts.
+	open []int64
+}
+
+type layer struct {
+	*Benefit
+	// goods has all shares of the shop's own discount, also those of shipping.
+	goods, shipping shares
+	// claim is empty for the shop's own discount.
+	claim claim
+}
+
+func (l *layer) amount() int64 { return l.goods.total() + l.shipping.total() }
+
+// shares yields the lines that the layer lowers, with their amounts.
+func (l *layer) shares() iter.Seq2[int, int64] {
+	return func(yield func(int, int64) bool) {
+		goods, shipping := l.goods.amounts, l.shipping.amounts
+		for line := range l.goods.lines.union(l.shipping.lines).all() {
+			var amount int64
+			if l.goods.lines.has(line) {
+				amount, goods = goods[0], goods[1:]
+			} else {
+				amount, shipping = shipping[0], shipping[1:]
+			}
+
+			if amount > 0 && !yield(line, amount) {
+				return
+			}
+		}
+	}
+}
+
+func (s *stack) add(l layer) {
+	s.layers = append(s.layers, l)
+	s.lower(l.goods)
+	s.lower(l.shipping)
+}
+
+func (s *stack) lower(by shares) {
+	for line, amount := range by.all() {
+		s.open[line] -= amount
+	}
+}
+
+// layerOf returns nil if a benefit does not apply.
+func (s *stack) layerOf(b *Benefit) *layer {
+	for i := range s.layers {
+		if s.layers[i].Benefit == b {
+			return &s.layers[i]
+		}
+	}
+	return nil
+}
+
+// apply adds the promotions of a plan to the shop's own discounts. If one cannot pay, it returns that one instead.
+//
+// One that has taken lines is returned first, because the others may be able to pay what the next plan asks of them.
+func (d *draft) apply(claims plan) (s stack, unable *promotion) {
+	s = stack{slices.Clone(d.own.layers), slices.Clone(d.own.open)}
+
+	for _, c := range claims {
+		if c.goods.isEmpty() && c.shipping.isEmpty() {
+			continue
+		}
+
+		goods, shipping := d.offGoods(c.by, c.goods, s.open), offShipping(c.by, c.shipping, s.open)
+		amount := goods.amount + shipping.amount
+
+		switch {
+		case c.by.affords(amount):
+			s.add(layer{c.by.Benefit, goods.shares(), shipping.shares(), c})
+		case slices.ContainsFunc(c.by.parts, part.competes):
+			return stack{}, c.by
+		case amount > 0: // another code of its campaign may still be able to
+			unable = cmp.Or(unable, c.by)
+		}
+	}
+
+	s.divideGifts()
+	return s, unable
+}
+
+// affords reports whether an amount is worth a hold. A campaign that has rejected 10.00 may still have the 8.00 that are
+// left for it beside another discount, and this order may hold them already.
+func (b *Benefit) affords(amount int64) bool {
+	return amount > 0 && (b.ceiling == 0 || amount < b.ceiling)
+}
+
+// divideGifts moves the discount of each gift to the goods that have earned it too, so that keeping only the gift is not free.
+//
+// Shoes cost 64.00 after a sale, and earn a mug of 10.00. The 10.00 become 8.65 off the shoes and 1.35 off the mug. A return
+// of the shoes then refunds 55.35, and the mug has cost 8.65.
+func (s *stack) divideGifts() {
+	for i := range s.layers {
+		l := &s.layers[i]
+		if !discount.IsGift(l.terms) {
+			continue
+		}
+
+		for line, amount := range l.goods.all() {
+			s.open[line] += amount
+		}
+
+		l.goods = sharesOf(l.claim.goods.union(l.claim.by.goods), s.open).divide(l.goods.total())
+		s.lower(l.goods)
+	}
+}
+
+// due returns what the lines that take discounts cost with tax. The other lines cost the same in every stack.
+func (d *draft) due(s stack) (due int64) {
+	for i, l := range d.lines {
+		due += s.open[i] + taxOn(s.open[i], l)
+	}
+	return due
+}
+
+// compareTurns orders promotions so that the order of typing changes neither the price nor the revision.
+func compareTurns(a, b *promotion) int {
+	return cmp.Or(cmp.Compare(turnOf(a.terms), turnOf(b.terms)), compareInTie(a, b))
+}
+
+// compareInTie puts automatic campaigns first, which saves the shopper a code, and then goes by the campaigns' IDs.
+func compareInTie(a, b *promotion) int {
+	switch {
+	case a.automatic == b.automatic:
+		return cmp.Compare(a.budget, b.budget)
+	case a.automatic:
+		return -1
+	default:
+		return 1
+	}
+}
+
+// turn is the place of a kind of discount in the sequence in which a cart gets them.
+type turn int
+
+const (
+	bundleTurn turn = iota
+	percentTurn
+	amountTurn
+	shippingTurn
+)
+
+// turnOf puts percentages before amounts: 10 % and 5.00 off 100.00 leave 85.00, and not 85.50.
+func turnOf(terms *cofferv1.Discount) turn {
+	switch {
+	case discount.IsBundle(terms):
+		return bundleTurn
+	case terms.GetPercent() > 0:
+		return percentTurn
+	case terms.GetAmountMinor() > 0:
+		return amountTurn
+	default:
+		return shippingTurn
+	}
+}

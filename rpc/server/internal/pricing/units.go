@@ -1,0 +1,104 @@
+package pricing
+
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+)
+
+// This file has the discounts that count units. Bundles apply first, and a line gets at most one, so a bundle always finds
+// its lines as the shop's own discounts have left them.
+
+// paidUnits counts the units of some lines that cost something. A sample for 0.00 does not count, or it would be the free
+// unit of a bundle.
+func (d *draft) paidUnits(lines lineSet) (units int64) {
+	for line := range lines.all() {
+		if d.own.open[line] > 0 {
+			units += unitsOf(d.lines[line])
+		}
+	}
+	return units
+}
+
+// unitsEarned returns the number of units that a bundle lowers. Three for two on seven units lowers two.
+func (d *draft) unitsEarned(p *promotion, lines lineSet) int64 {
+	buy, get := int64(p.terms.GetBuy()), int64(p.terms.GetGet())
+	return d.paidUnits(lines) / (buy + get) * get
+}
+
+// giftsEarned returns the number of gifts that a cart's other goods earn. With one cap for every two shirts, five shirts
+// earn two caps.
+func (d *draft) giftsEarned(p *promotion) int64 {
+	buy, get := int64(p.terms.GetBuy()), int64(p.terms.GetGet())
+	bought := d.paidUnits(p.goods)
+
+	if buy == 0 {
+		return min(bought, 1) * get
+	}
+	return bought / buy * get
+}
+
+// cheapestUnits returns the lines of the n cheapest units that cost something, with the price of those units, rounded down.
+//
+// Of two shirts for 60.00 and two socks for 20.00, the three cheapest are both socks and one shirt, for 20.00 and 30.00.
+func (d *draft) cheapestUnits(lines lineSet, n int64) shares {
+	var cheapest lineSet
+	prices := make([]int64, len(d.lines))
+
+	for _, line := range d.byUnitPrice() {
+		if n == 0 {
+			break
+		}
+		if !lines.has(line) {
+			continue
+		}
+
+		units := unitsOf(d.lines[line])
+		taken := min(n, units)
+		n -= taken
+
+		high, low := bits.Mul64(uint64(d.own.open[line]), uint64(taken))
+		price, _ := bits.Div64(high, low, uint64(units))
+		prices[line] = int64(price)
+		cheapest.add(line)
+	}
+	return sharesOf(cheapest, prices)
+}
+
+// sortByUnitPrice returns the lines that cost something, the cheapest unit first.
+func (d *draft) sortByUnitPrice() (sorted []int) {
+	for line, price := range d.own.open {
+		if price > 0 {
+			sorted = append(sorted, line)
+		}
+	}
+
+	unitPrice := func(line int) ratio { return ratio{d.own.open[line], unitsOf(d.lines[line])} }
+	slices.SortFunc(sorted, func(a, b int) int { return cmp.Or(unitPrice(a).compare(unitPrice(b)), cmp.Compare(a, b)) })
+	return sorted
+}
+
+// offEachUnit returns what an amount for each unit takes off some lines. 100.00 off each unit takes 200.00 off two TVs, and
+// 30.00 off a cable of 30.00.
+func (d *draft) offEachUnit(amount int64, open shares) shares {
+	off := shares{open.lines, make([]int64, 0, len(open.amounts))}
+	for line, price := range open.all() {
+		units := unitsOf(d.lines[line])
+
+		if exceedsPrice := amount > price/units; exceedsPrice {
+			off.amounts = append(off.amounts, price)
+		} else {
+			off.amounts = append(off.amounts, amount*units)
+		}
+	}
+	return off
+}
+
+// ratio is a fraction that is not negative.
+type ratio struct{ numerator, denominator int64 }
+
+func (a ratio) compare(b ratio) int {
+	aHigh, aLow := bits.Mul64(uint64(a.numerator), uint64(b.denominator))
+	bHigh, bLow := bits.Mul64(uint64(b.numerator), uint64(a.denominator))
+	return cmp.Or(cmp.Compare(aHigh, bHigh), cmp.Compare(aLow, bLow))
+}
