@@ -121,7 +121,7 @@ func TestLargestPagesAtADistance(t *testing.T) {
 		{"ListOrdersToCollect", ``, 0},
 		{"ListOrders", ``, 0},
 		{"GetSales", ``, 1},
-		{"GetCodeSales", `"budget":"b-0"`, 0},
+		{"GetCodeSales", `"budget":"b-0"`, 1},
 		{"ListSagas", ``, min(n, 128)},
 		{"ListQueues", ``, few + 2},
 		{"ListJobs", `"queue":"steps"`, n},
