@@ -22,7 +22,7 @@ func fund(v *BudgetView, c *Command) BudgetDecision {
 	if v.Budget.State == BudgetClosed && !isTransfer {
 		return illegalBudgetState(v.Budget, c, "OPEN or FROZEN")
 	}
-	if c.hasGrantTerms() || c.Price.Stated() || c.Renewal != nil || v.Budget.Kind == KindWallet {
+	if c.hasGrantTerms() || c.Price.Stated() || v.Budget.Kind == KindWallet {
 		return grant(v, c)
 	}
 

@@ -39,6 +39,7 @@ func TestChangesAreFields(t *testing.T) {
 		LateCommit: LateCase, Exhaustion: Strict, OnUnavailable: SkipBenefit, OverCommit: OverCommit{Percent: 1, Amount: 2}, ReversalSink: BudgetID{Key: "s"},
 		MaxLifetime: time.Hour, DisplayName: "n", Starts: start, Ends: start.Add(1), AlertSpent: 3, AlertDry: time.Minute, Risk: RiskStrict, Retention: time.Hour, Region: "eu",
 		Overdraft: 4, DebtCap: 5, RefundGrace: time.Second, AlertBelow: 6, SettleIntoDebt: true, Discount: `{"percent":10}`, Automatic: true,
+		MoreAlerts: MoreAlerts{7},
 	}}
 	named := map[Changes]string{
 		ChangeLateCommit: "policy.late_commit", ChangeExhaustion: "policy.exhaustion", ChangeOnUnavailable: "policy.on_unavailable",
@@ -48,7 +49,7 @@ func TestChangesAreFields(t *testing.T) {
 		ChangeRisk: "policy.risk", ChangeRetention: "policy.retention_ms", ChangeRegion: "policy.region",
 		ChangeOverdraft: "policy.overdraft_minor", ChangeDebtCap: "policy.debt_cap_minor", ChangeRefundGrace: "policy.refund_grace_ms",
 		ChangeAlertBelow: "policy.alert_below_minor", ChangeSettleIntoDebt: "policy.settle_into_debt",
-		changeDiscountText: "discount", changeAutomatic: "discount.automatic",
+		changeDiscountText: "discount", changeAutomatic: "discount.automatic", ChangeMoreAlerts: "policy.more_alerts_below_minor",
 	}
 	if len(named) != len(budgetFields) {
 		t.Fatalf("%d changes for %d fields", len(named), len(budgetFields))

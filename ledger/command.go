@@ -159,7 +159,7 @@ type Command struct {
 	Terms *Terms
 	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
 	Price Price
-	// Renewal is set for a Fund that ends other grants. It is no term of the new credits either.
+	// Renewal is set for a Fund that ends other grants.
 	Renewal *Renewal
 	// Kinds (sorted) and Priority are the terms of a grant; see [Grant].
 	Kinds    []string

@@ -55,12 +55,11 @@
 //     hold that ended unsettled, but not after a refund (JOB_CHARGED).
 //   - Refund and Reclaim have no amount; they use the charge's net amount. A Refund with an ID and an amount is a
 //     partial refund instead. It lowers the cost permanently, even of a delivered charge.
-//   - A charge, a hold, or a settlement above its hold may overdraw the wallet by up to Policy.Overdraft. Delivered
-//     work (Reclaim, late Settle) may overdraw the wallet by up to Policy.DebtCap, so that its cost shows as debt
-//     instead of going unpaid. Beyond the cap, the command is rejected (DEBT_CAP) and one case is opened.
-//     With Policy.SettleIntoDebt, the cap also applies to a settlement above its hold, which stays held if rejected.
-//   - Limits stop new work, so a settlement within its hold passes them, even a late one. Whatever rejects a settlement,
-//     its price is recorded, and a case opens once the hold has ended. A Reclaim then charges that price, not the hold.
+//   - A charge or a hold may overdraw the wallet by up to Policy.Overdraft. Delivered work (Settle, Reclaim) may exceed its
+//     hold, and overdraw the wallet by up to its debt cap, so that its cost shows as debt instead of going unpaid. By
+//     default, a wallet in a custom unit has no cap; see [Budget.CapsDebt].
+//   - Limits stop new work, so a settlement passes them. Whatever rejects a settlement, its price is recorded, and a case
+//     opens once the hold has ended. A Reclaim then charges that price, not the hold.
 //   - A Charge with Delivered is like a late settlement without a hold. Beyond the cap, its retry or a Reclaim bills it.
 //   - A Charge or Settle may state its [ModelUsage], which never stops a bill.
 //   - A wallet has one bucket and no reversal sink. A refund to a closed wallet stays there and can be defunded.

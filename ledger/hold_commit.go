@@ -113,7 +113,8 @@ func settlesReleasedHold(v *View, c *Command, a *Attempt) bool {
 //
 // A stream holds 200, and settles a part of 250. It is not over yet, so its last 30 must be billed too.
 func (v *View) followsParts(c *Command, a *Attempt) bool {
-	return v.HasFormat10 && v.settlesIntoDebt(c) && a.State.spent() && a.Returned() == 0 && a.lacksFinalPrice()
+	usedUp := a.State.spent() && a.Returned() == 0
+	return usedUp && v.HasFormat10 && v.settlesIntoDebt(c) && a.lacksFinalPrice()
 }
 
 // exact reports whether the amount of a Commit is literal even if it is zero.

@@ -9,7 +9,7 @@ import (
 
 // hasGrantTerms reports whether a FUND creates a grant rather than adding unrestricted funds.
 func (c *Command) hasGrantTerms() bool {
-	return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 || c.Terms != nil
+	return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 || c.Terms != nil || c.Renewal != nil
 }
 
 // checkTerms validates the terms of a grant.

@@ -81,7 +81,7 @@ func (w *walletTx) carryInto(renewal *lots.Lot, staying []*lots.Lot, key string)
 	}
 
 	// A renewal that has only repaid debt has no entry of its own.
-	if !renewal.Plain && renewal.Listing.Entry == 0 {
+	if renewal.Listing.Entry == 0 {
 		renewal.Listing.Entry = w.home.Seq + 1
 	}
 

@@ -90,7 +90,7 @@ func (b *booking) end() {
 }
 
 func (b *booking) shareOf(kind lots.MoveKind, m *lots.Move, listing lots.Listing) *grantShare {
-	if m.Lot == nil || m.Plain {
+	if m.Lot == nil || m.Lot.Plain {
 		return b.general(b.wallet(listing.Wallet))
 	}
 

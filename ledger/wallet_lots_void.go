@@ -193,7 +193,11 @@ func (g *namedGrant) withoutNamesakes(named []*lots.Lot) []*lots.Lot {
 	if g.root == nil {
 		return named
 	}
-	return slices.DeleteFunc(named, func(l *lots.Lot) bool { return l.Root.Wallet != g.wallet.name })
+
+	return slices.DeleteFunc(named, func(l *lots.Lot) bool {
+		carriedIntoIt := l.Carried && l.Grant != g.name
+		return l.Root.Wallet != g.wallet.name && !carriedIntoIt
+	})
 }
 
 func (g *namedGrant) isVoid() bool {

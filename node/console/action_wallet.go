@@ -52,6 +52,7 @@ func (v *visit) chosenGrant(w *cofferv1.Wallet) (string, error) {
 const (
 	spentStay       = "are not taken"
 	spentBecomeDebt = "may become a debt"
+	spentForgiven   = "may be forgiven"
 )
 
 func (v *visit) confirmTakeBack() (*confirmation, error) {
@@ -69,7 +70,7 @@ func (v *visit) confirmTakeBack() (*confirmation, error) {
 	form.Danger = true
 	form.Fields = []field{
 		v.amountField(w.GetCurrency()),
-		{Name: "spent", Label: "Spent credits", Value: cmp.Or(v.arg("spent"), spentStay), Options: []string{spentStay, spentBecomeDebt}},
+		{Name: "spent", Label: "Spent credits", Value: cmp.Or(v.arg("spent"), spentStay), Options: []string{spentStay, spentBecomeDebt, spentForgiven}},
 		reasonField(v, "Shown in the wallet's statement"),
 		{Name: postedGrant, Value: grant, Hidden: true},
 	}
@@ -83,7 +84,7 @@ func (v *visit) takeBackRequest(grant string) (*cofferv1.VoidGrantRequest, error
 	m, err := v.fundRequest()
 	return &cofferv1.VoidGrantRequest{
 		Wallet: m.GetBudget(), Grant: grant, AmountMinor: new(m.GetAmountMinor()), IdempotencyKey: m.GetIdempotencyKey(),
-		IntoDebt: v.arg("spent") == spentBecomeDebt,
+		IntoDebt: v.arg("spent") == spentBecomeDebt, Forgive: v.arg("spent") == spentForgiven,
 	}, err
 }
 
@@ -137,7 +138,7 @@ func (v *visit) confirmAlert() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	form.Text = "An event is sent when the balance falls below this amount, and again only after a grant. Enter 0 for no alert."
+	form.Text = "An event is sent when spending takes the balance below this amount, and again only after a grant. Enter 0 for no alert."
 	form.Fields = []field{v.amountField(w.GetCurrency()), reasonField(v, "Recorded in the ledger")}
 	return form, nil
 }
@@ -174,25 +175,35 @@ func (v *visit) confirmDebt() (*confirmation, error) {
 		Value: cmp.Or(v.arg("settle"), current), Options: []string{withinOverdraft, withinDebtCap},
 	}
 
-	form.Text = "The amount is the debt cap: the most that this wallet may owe for delivered work. It is now " +
-		money.Text(w.GetPolicy().GetDebtCapMinor(), w.GetCurrency()) + ". New work must always fit the overdraft."
-	form.Fields = []field{v.amountField(w.GetCurrency()), settle, reasonField(v, "Recorded in the ledger")}
+	now := "There is none now"
+	if p := w.GetPolicy(); p != nil && p.DebtCapMinor != nil {
+		now = "It is now " + money.Text(p.GetDebtCapMinor(), w.GetCurrency())
+	}
+
+	debtCap := v.amountField(w.GetCurrency())
+	debtCap.Optional, debtCap.Hint = true, "If empty, a wallet in a currency owes at most its overdraft, and any other has no cap"
+
+	form.Text = "The amount is the debt cap: the most that this wallet may owe for delivered work. " + now + ". New work must always fit the overdraft."
+	form.Fields = []field{debtCap, settle, reasonField(v, "Recorded in the ledger")}
 	return form, nil
 }
 
 func (v *visit) setDebt() (string, error) {
 	w, err := v.namedWallet()
-	debtCap, badAmount := parseAmount("The amount", v.arg("amount"), w.GetCurrency())
 	key, badReason := v.attributedReason()
+	m := &cofferv1.UpdateWalletRequest{
+		Wallet: w.GetWallet(), IdempotencyKey: key, ClearDebtCap: v.arg("amount") == "", SettleIntoDebt: new(v.arg("settle") == withinDebtCap),
+	}
+
+	var badAmount error
+	if !m.GetClearDebtCap() {
+		m.DebtCapMinor = new(int64)
+		*m.DebtCapMinor, badAmount = parseAmount("The amount", v.arg("amount"), w.GetCurrency())
+	}
 	if err := cmp.Or(err, badAmount, badReason); err != nil {
 		return "", err
 	}
 
-	m := &cofferv1.UpdateWalletRequest{Wallet: w.GetWallet(), IdempotencyKey: key, DebtCapMinor: &debtCap}
-	// An option that stays off is left out, so that the request names only what the form changes.
-	if intoDebt := v.arg("settle") == withinDebtCap; intoDebt || w.GetPolicy().GetSettleIntoDebt() {
-		m.SettleIntoDebt = &intoDebt
-	}
 	_, err = v.credits.UpdateWallet(v.ctx, m)
 	return v.successURL(err, "wallet", "id", v.arg("id"))
 }

@@ -123,3 +123,32 @@ func TestTakeBackSpentCreditsAndUndo(t *testing.T) {
 	d.b.fill(undo, "grant_name", "welcome", "amount", "5", "reason", "won").has(t, "The credits were given back.")
 	d.expectLeft(anasStreet, 200)
 }
+
+func TestTakeBackForgivesSpentCredits(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.grantTwice()
+	d.must(d.api.Charge(t.Context(), &cofferv1.ChargeRequest{JobId: "j", Wallet: "w", AmountMinor: new(int64(2000)), Currency: "BRL"}))
+
+	form := d.b.open("take-back?id=w&grant=welcome")
+	d.b.fill(form, "amount", "5", "spent", "may be forgiven", "reason", "a refund").has(t, "The credits were taken back.")
+	if balance := d.wallet("w").GetBalanceMinor(); balance != 0 {
+		t.Errorf("the balance is %d, want 0", balance)
+	}
+}
+
+func TestWalletShowsItsOverageAndAlerts(t *testing.T) {
+	t.Parallel()
+	d, ctx := newDesk(t), t.Context()
+	policy := &cofferv1.WalletPolicy{AlertBelowMinor: 200, MoreAlertsBelowMinor: []int64{500}}
+	d.must(d.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "lab", Currency: "CREDIT", Policy: policy}))
+	d.must(d.api.Charge(ctx, &cofferv1.ChargeRequest{JobId: "j", Wallet: "lab", AmountMinor: new(int64(70)), Currency: "CREDIT", Delivered: true}))
+
+	for key, start := range map[string]*timestamppb.Timestamp{"now": nil, "later": timestamppb.New(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC))} {
+		d.must(d.api.Grant(ctx, &cofferv1.GrantRequest{
+			Wallet: "lab", IdempotencyKey: key, AmountMinor: 900, Currency: "CREDIT",
+			Overage: true, StartTime: start, PriceMinor: new(int64(900)), PriceCurrency: "USD",
+		}))
+	}
+	d.b.open("wallet?id=lab").has(t, "overage billed", "+70", "overage up to 900", "alerts below 200", "alerts below 500")
+}

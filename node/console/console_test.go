@@ -147,6 +147,7 @@ func TestActions(t *testing.T) {
 		{"grant?id=acme", []string{"amount", "7", "days", "30", "kinds", "gpu, night", "priority", "5", "reason", "a gift"}, []string{"The credits were granted.", "a gift (operator)", "gpu, night"}},
 		{"grant?id=acme", []string{"amount", "3", "days", "40", "notice", "30", "reason", "a voucher"}, []string{"The credits were granted.", "a voucher (operator)"}},
 		{"wallet-debt?id=acme", []string{"amount", "300", "settle", "the debt cap", "reason", "long tasks"}, []string{"The debt policy was saved.", "settlements may owe up to 300"}},
+		{"wallet-debt?id=acme", []string{"settle", "the debt cap", "reason", "trusted"}, []string{"The debt policy was saved.", "settlements may owe any amount"}},
 		{"refund-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it crashed"}, []string{"The charge was refunded.", "Failed: refunded 20 CREDIT", "it crashed (operator)"}},
 		{"reclaim-job?id=j-1&benefit=$job&attempt=1", []string{"reason", "it did not"}, []string{"The amount was charged again.", "it did not (operator)"}},
 		{"release-job?id=j-2&benefit=$job&attempt=1", []string{"reason", "it never ran"}, []string{"The hold was released.", "Released 30 CREDIT", "it never ran (operator)"}},

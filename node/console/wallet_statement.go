@@ -141,6 +141,7 @@ var rowLabels = map[cofferv1.StatementRowKind]string{
 	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID:        "grant voided",
 	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE: "void undone",
 	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_IMPORT:      "imported",
+	cofferv1.StatementRowKind_STATEMENT_ROW_KIND_OVERAGE:     "overage billed",
 }
 
 // rowLabel names a row by its kind, or by its type where that is more exact.

@@ -60,10 +60,13 @@ func (x *search) detours(from *position) (all []*position) {
 			add(e, model.Event{Kind: model.Undo, Charge: e.Charge, Return: len(c.Returns)})
 		}
 	}
-	for _, e := range slices.Concat(s.Targets(void), s.Targets(voidUnspent)) {
+
+	// A void grant can be forgiven too, and the undo would then be that of the first void.
+	forgiving := slices.DeleteFunc(s.Targets(forgive), func(e model.Event) bool { return s.Lots[e.Lot-1].Voided })
+	for _, e := range slices.Concat(s.Targets(void), s.Targets(voidUnspent), forgiving) {
 		add(e, model.Event{Kind: model.UndoVoid, Lot: e.Lot})
 	}
-	for _, e := range s.Targets(voidIntoDebt) {
+	for _, e := range slices.Concat(s.Targets(voidIntoDebt), s.Targets(forgivePart)) {
 		// An undo names no void. Beside earlier partial voids, it may give back what they took in another wallet.
 		sameGrant := func(other model.Event) bool { return other.Lot == e.Lot }
 		if !slices.ContainsFunc(s.Targets(undoPart), sameGrant) {

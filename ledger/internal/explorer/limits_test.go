@@ -130,7 +130,8 @@ var billingMoves = []move[biller]{
 func TestDeliveredWorkUnderLimits(t *testing.T) {
 	t.Parallel()
 	for name, policy := range map[string]ledger.Policy{
-		"without debt": {LateCommit: ledger.LateReclaim},
+		"by default":   {LateCommit: ledger.LateReclaim},
+		"without debt": {LateCommit: ledger.LateReclaim, Zeros: ledger.AllStatedZeros},
 		"with debt":    {LateCommit: ledger.LateReclaim, DebtCap: 50, SettleIntoDebt: true, OverCommit: ledger.OverCommit{Amount: overCommit}},
 		"never late":   {LateCommit: ledger.LateReject, DebtCap: 200},
 	} {

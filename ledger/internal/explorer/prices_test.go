@@ -90,6 +90,7 @@ var closingEvents = events{
 	event(model.Forfeit, 1), event(model.Cancel, 0), nextDay,
 	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 1}},
 	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 2}},
+	{Kind: model.Schedule, Amount: 2, Price: 7, Overage: true},
 }
 
 // A credit costs so much that rounding cannot hide one in the wrong place.
@@ -104,11 +105,11 @@ func TestWalksWithPrices(t *testing.T) {
 		"everything":   {nil, walkPolicies},
 		"only charges": {[]model.Kind{model.Pay, model.Reserve}, walkPolicies},
 		"only orders":  {[]model.Kind{model.Spend, model.Hold}, walkPolicies},
-		"no debts":     {[]model.Kind{model.Void, model.VoidIntoDebt}, []model.Policy{{}, {Grace: 1}}},
+		"no debts":     {[]model.Kind{model.Void, model.VoidIntoDebt, model.VoidToTotal}, []model.Policy{{}, {Grace: 1}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			choices := slices.DeleteFunc(slices.Concat(everything, closingEvents), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
+			choices := slices.DeleteFunc(slices.Concat(everything, billing, closingEvents), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
 
 			eachWalk(t, tc.policies, func(w *walk) {
 				if !w.hasBooks {
@@ -118,10 +119,11 @@ func TestWalksWithPrices(t *testing.T) {
 				w.scansDaily = true
 				for range 2 * checkedEvents {
 					e := w.draw(choices)
-					if e.Kind == model.Schedule { // grants that start together have no order of age across wallets
+					if e.Kind == model.Schedule && !e.Overage { // grants that start together have no order of age across wallets
 						e.Priority = 2 + e.Wallet
 					}
-					if sells := e.Kind == model.Grant || e.Kind == model.Schedule || e.Kind == model.SetPlan; sells && !e.Free && w.random.IntN(8) > 0 {
+					sells := slices.Contains([]model.Kind{model.Grant, model.Schedule, model.SetPlan, model.Renew, model.BillOverage}, e.Kind)
+					if sells && !e.Free && w.random.IntN(8) > 0 {
 						e.Price = leastPrice + w.random.IntN(leastPrice)
 					}
 

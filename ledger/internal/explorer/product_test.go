@@ -35,6 +35,8 @@ type product struct {
 	keys int
 	// usesBoth is set if one wallet may get lots while the other has a plan.
 	usesBoth bool
+	// inCredits is set if the wallets have a custom unit.
+	inCredits bool
 	// hasBooks is set if the store has recorded revenue from its start.
 	hasBooks bool
 	// scansDaily is set if no renewal is left for a later day.
@@ -50,6 +52,9 @@ type product struct {
 }
 
 func (p *product) do(c ledger.Command) error {
+	if c.Currency != "" {
+		c.Currency = p.unit()
+	}
 	if p.trace != nil {
 		c.Correlation = p.trace()
 	}
@@ -67,15 +72,29 @@ func (p *product) do(c ledger.Command) error {
 func newProduct(t *testing.T, st *storetest.Store, s *model.State) *product {
 	t.Helper()
 	st.Clock.Advance(firstDay.Sub(st.Clock.Now()))
+
+	inCredits := s.Wallets[0].InCredits
+	p := &product{Store: st, t: t, inCredits: inCredits, hasBooks: !inCredits}
 	for i, w := range s.Wallets {
 		create := storetest.Create(wallets[i].Key, 1, ledger.Policy{
 			Overdraft: int64(w.Overdraft), DebtCap: int64(w.DebtCap), RefundGrace: time.Duration(w.Grace) * day,
 			SettleIntoDebt: w.SettleIntoDebt, LateCommit: ledger.LateReclaim, OverCommit: ledger.OverCommit{Amount: overCommit},
 		})
-		create.Kind = ledger.KindWallet
+		if !w.SettleIntoDebt {
+			create.Policy.Zeros = ledger.ZeroSettleIntoDebt
+		}
+		create.Kind, create.Currency = ledger.KindWallet, p.unit()
 		st.Must(create)
 	}
-	return &product{Store: st, t: t, hasBooks: true}
+	return p
+}
+
+// unit returns that of both wallets.
+func (p *product) unit() string {
+	if p.inCredits {
+		return "CREDIT"
+	}
+	return currency
 }
 
 func timeOf(days int) time.Time {
@@ -185,7 +204,7 @@ func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
 }
 
 func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
-	terms := &ledger.Terms{Free: e.Free}
+	terms := &ledger.Terms{Free: e.Free, Forgive: e.Forgive, Overage: e.Overage}
 	c := ledger.Command{Budget: wallets[e.Wallet], ID: p.newKey(), Amount: int64(e.Amount), Terms: terms}
 	if e.Price != 0 {
 		c.Price = ledger.Price{Amount: int64(e.Price), Currency: currency}
@@ -198,6 +217,15 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	switch e.Kind {
 	case model.Grant:
 		return grant(c, len(s.Lots)+1, e)
+	case model.Renew:
+		c.Budget, c.Renewal = wallets[e.Wallet], &ledger.Renewal{Replaces: []string{terms.Name}, CarryUpTo: int64(e.Rollover)}
+		terms.Name = ""
+		return grant(c, len(s.Lots)+1, e)
+	case model.BillOverage:
+		terms.Overage = true
+		return grant(c, len(s.Lots)+1, e)
+	case model.VoidToTotal:
+		c.Op, c.Amount, terms.Total = ledger.OpVoidGrant, 0, c.Amount
 	case model.SetPlan:
 		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, firstDay
 		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
@@ -230,7 +258,7 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.Extend:
 		c.Op, c.Budget, terms.Ends = ledger.OpUpdateGrant, wallets[s.Lots[e.Lot-1].Owner], timeOf(e.Ends)
 	default:
-		c.Op, terms.KeepSpent, terms.IntoDebt = ledger.OpVoidGrant, e.Kind == model.VoidUnspent, e.Kind == model.VoidIntoDebt
+		c.Op, terms.KeepSpent, terms.IntoDebt = ledger.OpVoidGrant, e.Kind == model.VoidUnspent, e.Kind == model.VoidIntoDebt && !e.Forgive
 	}
 	return c
 }

@@ -93,6 +93,23 @@ func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	return &walk{product: p, state: state, random: rand.New(rand.NewPCG(uint64(s.Keys), walkStream))}
 }
 
+// raise raises the format, and states what was the default until then.
+func (w *walk) raise() {
+	w.RaiseFormat()
+
+	for i, id := range wallets {
+		stored, err := w.Definition(w.t.Context(), id)
+		if err != nil {
+			w.t.Fatal(err)
+		}
+
+		if !stored.Policy.SettleIntoDebt && stored.State != ledger.BudgetClosed {
+			policy := ledger.Policy{Zeros: ledger.ZeroSettleIntoDebt}
+			w.Must(ledger.Command{Op: ledger.OpUpdate, Budget: id, ID: fmt.Sprint("strict-", i), Changes: ledger.ChangeSettleIntoDebt, Policy: policy})
+		}
+	}
+}
+
 // departsFromSaved reports whether e refunds an order to an ended lot, which now gets a grace. The saved events after it
 // name lots by numbers that no longer hold, so random ones take their place.
 func (w *walk) departsFromSaved(e model.Event) bool {
@@ -120,7 +137,7 @@ func (p *product) wantHoldings(when, want string) {
 func TestWalksContinueAfterTheRaise(t *testing.T) {
 	t.Parallel()
 	eachSavedWalk(t, "exact", func(w *walk, saved *savedWalk) {
-		w.RaiseFormat()
+		w.raise()
 
 		later := slices.DeleteFunc(slices.Clone(everything), func(e model.Event) bool { return e == extendCard || e == merge })
 		departed := false
@@ -172,7 +189,7 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 	for i, e := range saved.After {
 		if i == raisedAt {
 			audit("before the raise")
-			w.RaiseFormat()
+			w.raise()
 			audit("after the raise")
 		}
 
@@ -229,7 +246,7 @@ func TestRenewalBesideExpiredCreditsAndDebt(t *testing.T) {
 	for _, raised := range []bool{false, true} {
 		eachSavedWalk(t, "renewal", func(w *walk, _ *savedWalk) {
 			if raised {
-				w.RaiseFormat()
+				w.raise()
 			}
 			if err := cmp.Or(w.scan(), w.compareWallets(w.state), w.audit()); err != nil {
 				w.t.Errorf("raised %v: %v", raised, err)

@@ -68,6 +68,21 @@ var (
 	defund, merge      = event(model.Defund, 1), event(model.Merge, 0)
 	endPlan, nextDay   = event(model.EndPlan, 0), event(model.PassDay, 0)
 
+	forgive      = model.Event{Kind: model.Void, Forgive: true}
+	forgivePart  = model.Event{Kind: model.VoidIntoDebt, Amount: 1, Forgive: true}
+	forgiveTotal = model.Event{Kind: model.VoidToTotal, Amount: 1, Forgive: true}
+	voidTotal    = event(model.VoidToTotal, 2)
+	renew        = model.Event{Kind: model.Renew, Amount: 2, Rollover: 1, Terms: model.Terms{Ends: 3}}
+	renewForGood = model.Event{Kind: model.Renew, Amount: 1, Rollover: 3}
+	overage      = model.Event{Kind: model.BillOverage, Amount: 2, Price: 7}
+
+	// billing holds the events of a subscription, its refunds and its overage.
+	billing = events{
+		forgive, forgivePart, forgiveTotal, voidTotal, renew, renewForGood, overage,
+		{Kind: model.Renew, Amount: 1, Rollover: 4, Terms: model.Terms{Ends: 2, Free: true}},
+		granting(3, model.Terms{Ends: 2, Restricted: true}), granting(4, model.Terms{Ends: 3}),
+	}
+
 	// metering holds the events that state a usage, or charge for delivered work.
 	metering = events{
 		using(event(model.Deliver, 0), "free", 1), using(event(model.Deliver, 2), "large", 10), event(model.Deliver, 3),
@@ -102,6 +117,9 @@ var scenarios = []scenario{
 	{"transfers", graced, events{trial, plain, transfer}, events{transfer, inSecond(transfer), inSecond(charge2), fail, void, merge, nextDay}, 4},
 	{"cards", strict, events{trial}, events{plain, pay2, refund1, undo, extend, extendCard, voidPart, defund, nextDay}, 5},
 	{"metering", strict, events{pack, hold1}, append(events{trial, release, fail, reclaim, refund1, nextDay}, metering...), 4},
+	{"renewals", graced, events{trial, hold1}, events{renew, renewForGood, charge2, release, fail, void, voidPart, extend, nextDay}, 4},
+	{"refunds", lenient, events{trial, charge2}, events{plain, forgive, forgiveTotal, voidTotal, undoVoid, undoPart, fail, reclaim}, 4},
+	{"overage", lenient, events{charge2}, events{overage, hold1, release, fail, reclaim, void, forgive, pack}, 4},
 	{"everything", graced, events{trial, pay2}, everything, 3},
 }
 
@@ -117,7 +135,8 @@ func targets(s *model.State, e model.Event) events {
 // enabled returns the scenario's events in the state s.
 func (sc *scenario) enabled(s *model.State) (all events) {
 	for _, e := range sc.events {
-		full := e.Kind == model.Grant && len(s.Lots) >= maxLots || e.Kind.Opens() && len(s.Charges) >= maxCharges
+		grants := e.Kind == model.Grant || e.Kind == model.Renew || e.Kind == model.BillOverage
+		full := grants && len(s.Lots) >= maxLots || e.Kind.Opens() && len(s.Charges) >= maxCharges
 		if !full {
 			all = append(all, targets(s, e)...)
 		}

@@ -35,9 +35,14 @@ func (l line) flag(name string, value any) line {
 
 // createLine uses a unit without decimals, so that a script's amounts are the model's.
 func createLine(id ledger.BudgetID, p model.Policy) line {
+	debtCap := fmt.Sprint(p.DebtCap)
+	if p.InCredits && p.DebtCap == 0 {
+		debtCap = ""
+	}
+
 	return words("wallet create", id.Key).flag("currency", "CREDIT").flag("over-amount", overCommit).
-		flag("overdraft", p.Overdraft).flag("debt-cap", p.DebtCap).
-		flag("refund-grace", time.Duration(p.Grace)*day).flag("settle-into-debt", p.SettleIntoDebt)
+		flag("overdraft", p.Overdraft).flag("debt-cap", debtCap).
+		flag("refund-grace", time.Duration(p.Grace)*day).flag("settle-into-debt=false", !p.SettleIntoDebt)
 }
 
 func commandLine(c ledger.Command) line {
@@ -84,8 +89,10 @@ func walletLine(c ledger.Command) line {
 
 	switch c.Op {
 	case ledger.OpFund:
+		renewal := cmp.Or(c.Renewal, &ledger.Renewal{})
 		return words("wallet grant", wallet).flag("starts", terms.Starts).flag("expires", terms.Ends).flag("free", terms.Free).
-			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ","))
+			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ",")).flag("overage", terms.Overage).
+			flag("replaces", strings.Join(renewal.Replaces, ",")).flag("carry", renewal.CarryUpTo)
 	case ledger.OpSetPlan:
 		return words("wallet plan set", wallet, terms.Name).flag("every", "day").flag("anchor", terms.Starts).
 			flag("rollover", fmt.Sprint(terms.Rollover)).flag("free", terms.Free).flag("no-free", !terms.Free).
@@ -99,7 +106,8 @@ func walletLine(c ledger.Command) line {
 	case ledger.OpClose:
 		return words("wallet merge", wallet, terms.Name)
 	case ledger.OpVoidGrant:
-		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.KeepSpent).flag("into-debt", terms.IntoDebt)
+		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.KeepSpent).flag("into-debt", terms.IntoDebt).
+			flag("forgive", terms.Forgive).flag("total", terms.Total)
 	case ledger.OpUndoVoid:
 		return words("wallet undo-void", wallet, terms.Name)
 	case ledger.OpBreakage:

@@ -123,6 +123,24 @@ func TestWalksWithMetering(t *testing.T) {
 	})
 }
 
+func TestWalksWithBilling(t *testing.T) {
+	t.Parallel()
+	eachWalk(t, walkPolicies, func(w *walk) {
+		w.compare(walkEvents, slices.Concat(everything, billing))
+		w.check(w.compareReports(w.state))
+	})
+}
+
+// In a custom unit, finished work may cause any debt by default.
+func TestWalksWithoutADebtCap(t *testing.T) {
+	t.Parallel()
+	policies := []model.Policy{{InCredits: true, SettleIntoDebt: true}, {InCredits: true, Overdraft: 4, Grace: 1}}
+	eachWalk(t, policies, func(w *walk) {
+		w.compare(walkEvents, slices.Concat(everything, billing, metering))
+		w.check(w.compareReports(w.state))
+	})
+}
+
 // A wallet that collects more grants than its row holds keeps the others in rows of their own.
 func TestWalksWithManyGrants(t *testing.T) {
 	long.Test(t)
@@ -130,6 +148,6 @@ func TestWalksWithManyGrants(t *testing.T) {
 	rewards := events{plain, restricted, granting(1, model.Terms{Ends: 5, Free: true}), granting(1, model.Terms{Ends: 9}), lastResort}
 	eachWalk(t, walkPolicies, func(w *walk) {
 		w.compare(walkEvents/4, rewards)
-		w.compare(walkEvents/4, append(events{event(model.Pay, 70), event(model.Refund, 30)}, everything...))
+		w.compare(walkEvents/4, slices.Concat(events{event(model.Pay, 70), event(model.Refund, 30)}, everything, billing))
 	})
 }

@@ -25,7 +25,7 @@ func (t *Tx) link(l *Lot) {
 	}
 
 	// The next renewal must find the credits that have carried over into this one, even once they are spent.
-	if l.Listing.Name != l.Grant && !l.OfPlan {
+	if l.Carried {
 		t.links = append(t.links, Link{l.ID.Wallet, l.Listing.Name, l.ID})
 	}
 }

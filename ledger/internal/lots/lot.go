@@ -77,6 +77,8 @@ type Lot struct {
 	Pooled bool
 	// Pardon is set if the lot pays for what a void has forgiven (store format 10). It is no grant, and has no value.
 	Pardon bool
+	// Carried is set if a renewal lists the credits, which another grant has brought (store format 10).
+	Carried bool
 
 	// OfPlan is set if a plan granted the lot, and Current while the period that it began lasts.
 	OfPlan, Current bool

@@ -33,7 +33,7 @@ func (t *Tx) Replace(wallet string, replaced []*Lot, limit int64) (staying []*Lo
 // splitOff moves a lot's unspent credits to a child of the same age, which is so spent before any later grant.
 func (t *Tx) splitOff(w *account, l *Lot) *Lot {
 	child := t.addChild(w, l, l.Unspent)
-	child.Created = l.Created
+	child.Carried, child.Created = true, l.Created
 	child.Unspent, l.Unspent = l.Unspent, 0
 	return child
 }

@@ -35,7 +35,7 @@ func (t *Tx) Transfer(from, to, grant string, amount int64) (moved int64) {
 func (t *Tx) addChild(w *account, parent *Lot, amount int64) *Lot {
 	parent.Moved += amount
 	child := t.insert(w, Lot{
-		Root: parent.Root, Grant: parent.Grant, Free: parent.Free, Graced: parent.Graced,
+		Root: parent.Root, Grant: parent.Grant, Free: parent.Free, Graced: parent.Graced, Carried: parent.Carried,
 		Created: t.now, Terms: parent.Terms, Listing: parent.Listing, Amount: amount,
 	})
 

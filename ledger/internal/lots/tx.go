@@ -172,11 +172,10 @@ const (
 type Move struct {
 	Kind   MoveKind
 	Amount int64
-	// Lot is nil if a debt changes. Listing and the terms are the lot's at the time, and Listing always names the wallet.
+	// Lot is nil if a debt changes. Listing and Expires are the lot's at the time, and Listing always names the wallet.
 	Lot     *Lot
 	Listing Listing
 	Expires time.Time
-	Plain   bool
 	// From is where a Crossing starts.
 	From Listing
 }
@@ -189,7 +188,7 @@ func (t *Tx) Moves() []Move {
 }
 
 func (t *Tx) record(kind MoveKind, l *Lot, amount int64) {
-	t.moves = append(t.moves, Move{Kind: kind, Amount: amount, Lot: l, Listing: l.Listing, Expires: l.Expires, Plain: l.Plain})
+	t.moves = append(t.moves, Move{Kind: kind, Amount: amount, Lot: l, Listing: l.Listing, Expires: l.Expires})
 }
 
 // recordDebt records that a wallet's debt has grown by amount.

@@ -52,11 +52,11 @@ func (d *lotDec) period() uint32 { return uint32(d.bounded(math.MaxUint32)) }
 
 // lotFlags lists a lot's flags in the order of their stored bits. New ones go last. hasVoids says that the lot's Voids
 // follow its other fields (format 6), hasValue that its purpose and price do (format 7), hasForfeit that Forfeited does, and
-// hasVoidedForfeit that ForfeitsVoided does (both format 8).
+// hasVoidedForfeit that ForfeitsVoided does (both format 8). Pardon and Carried require format 10.
 func lotFlags(l *lots.Lot, hasVoids, hasValue, hasForfeit, hasVoidedForfeit *bool) []*bool {
 	return []*bool{
 		&l.Plain, &l.Free, &l.Ended, &l.OfPlan, &l.Current, &l.Pooled, &l.Void, &l.Graced, &l.Extended, &l.Noticed, &l.Collected, hasVoids,
-		hasValue, hasForfeit, hasVoidedForfeit, &l.Pardon,
+		hasValue, hasForfeit, hasVoidedForfeit, &l.Pardon, &l.Carried,
 	}
 }
 

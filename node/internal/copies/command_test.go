@@ -291,7 +291,8 @@ func TestGrantIsForwarded(t *testing.T) {
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
 		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
-		return notInRequest || listed && !slices.Contains(users, ledger.OpFund)
+		rejectedInRedemption := path == "Renewal" || path == "Terms.Overage"
+		return notInRequest || rejectedInRedemption || listed && !slices.Contains(users, ledger.OpFund)
 	}
 
 	lost, err := keeps.lost(skip, func(c *ledger.Command) { c.Op, c.Terms.PaidBy = ledger.OpFund, order.Order })

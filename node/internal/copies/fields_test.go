@@ -91,6 +91,8 @@ func (f *filler) setLeaf(v reflect.Value, path string, i int) {
 		value = 1 + second
 	case ledger.Changes:
 		value = ^ledger.Changes(second)
+	case ledger.MoreAlerts:
+		value = ledger.MoreAlerts{int64(n), 1}
 	case *ledger.Rejection:
 		value = &ledger.Rejection{Code: ledger.InsufficientBudget, Message: fmt.Sprint(n)}
 	case *ledger.Attempt:

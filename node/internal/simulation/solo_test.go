@@ -59,6 +59,8 @@ var solos = map[string]func(*solo){
 	"rewards that run out":   runOutOfRewards,
 	"held work":              holdForWork,
 	"work beyond a balance":  settleBeyondBalance,
+	"renewed subscriptions":  renewAndRefund,
+	"billed overage":         payOverage,
 	"work left unpaid":       settleUnpaidWork,
 	"work after a void":      succeedAfterVoid,
 	"wallets moved in":       moveIn,
@@ -143,8 +145,12 @@ func (s *solo) ownWallet(policy *cofferv1.WalletPolicy) (name string) {
 }
 
 func (s *solo) ownWalletNamed(suffix string, policy *cofferv1.WalletPolicy) (name string) {
+	return s.ownWalletIn(currency, suffix, policy)
+}
+
+func (s *solo) ownWalletIn(unit, suffix string, policy *cofferv1.WalletPolicy) (name string) {
 	name = s.topic + "-" + suffix
-	must(s.operator, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: currency, Policy: policy})
+	must(s.operator, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: unit, Policy: policy})
 	s.budgets[name] = &budget{}
 	must(s.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{
 		Budget: name, IdempotencyKey: name, Policy: &cofferv1.BudgetPolicy{Retention: durationpb.New(soloRetention)},

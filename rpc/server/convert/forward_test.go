@@ -42,7 +42,7 @@ var fieldsOf = map[string][]ledger.Op{
 	"Target":     {ledger.OpResolve},
 	// Commands on budgets are not forwarded.
 	"Kind": nil, "Priority": nil, "Kinds": nil, "Buckets": nil, "Policy": nil, "Limits": nil, "Changes": nil, "Version": nil,
-	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil,
+	"From": nil, "To": nil, "CallerKey": nil, "Terms": nil, "Price": nil, "Renewal": nil,
 	// The executor replaces a code with its ID before it forwards the command.
 	"Code":     nil,
 	"CodeType": {ledger.OpReserve},
@@ -89,7 +89,7 @@ var domain = rapid.MakeConfig{
 		// The node that took the call sets Region, after any forwarding.
 		reflect.TypeFor[ledger.Result](): {
 			"Definition": none, "Totals": none, "Grants": none, "Wallet": none, "Refusal": none, "Order": none, "Region": none,
-			"PriceIgnored": none,
+			"PriceIgnored": none, "Effects": none,
 		},
 		reflect.TypeFor[ledger.Rejection](): {"Cause": none, "Refusals": none},
 		// The receiver routes again, and has its own call.

@@ -100,7 +100,8 @@ produce no entries or events.
 The rule fund covers everything that makes more money spendable:
 
   funds, grants, cards, imports   the amount
-  an overdraft or debt cap        its increase; the first one also counts the wallet's grants
+  a renewal                       its amount, and the unspent credits that it ends or carries
+  an overdraft                    its increase
   a grant's or card's expiry      its credits, including held and spent ones, which may return
   a later end or refund grace     the funds that it applies to
   a plan                          what it adds until its end, for at most ten years, and any

@@ -13,11 +13,22 @@ func (s *State) NextScheduled(wallet int) string {
 // schedule is rule 12: a grant that starts tonight is sold now.
 func (s *State) schedule(e Event) bool {
 	w := &s.Wallets[e.Wallet]
-	w.Scheduled = append(w.Scheduled, Lot{
+	l := Lot{
 		Terms: e.Terms, Name: s.NextScheduled(e.Wallet), Granted: e.Wallet, Owner: e.Wallet, Unspent: e.Amount, Sale: Sale{e.Amount, e.Price},
-	})
-	s.SoldAhead += e.Price
+		Overage: e.Overage,
+	}
+
+	w.Scheduled = append(w.Scheduled, l)
+	s.SoldAhead += l.priceAhead()
 	return true
+}
+
+// priceAhead returns what a scheduled grant has sold for. An overage is sold only when it starts.
+func (l *Lot) priceAhead() int {
+	if l.Overage {
+		return 0
+	}
+	return l.Sale.Price
 }
 
 func (s *State) cancel(e Event) bool {
@@ -34,9 +45,17 @@ func (w *Wallet) pending() []Lot {
 func (s *State) startScheduled() {
 	for i := range s.Wallets {
 		for _, l := range s.Wallets[i].pending() {
-			s.SoldAhead -= l.Sale.Price
-			s.addLot(l)
-			s.repay()
+			if l.Overage {
+				s.startOverage(l)
+				s.repay()
+			}
+		}
+		for _, l := range s.Wallets[i].pending() {
+			if !l.Overage {
+				s.SoldAhead -= l.Sale.Price
+				s.addLot(l)
+				s.repay()
+			}
 		}
 		s.Wallets[i].Scheduled = nil
 	}

@@ -6,10 +6,14 @@ func (s *State) policyOf(c *Charge) Policy { return s.Wallets[s.owner(c.Wallet)]
 
 // debtLimit returns how much a charge's wallet may owe once the charge has taken something back.
 func (s *State) debtLimit(c *Charge) int {
-	if c.Order {
-		return s.policyOf(c).Overdraft
+	switch p := s.policyOf(c); {
+	case c.Order:
+		return p.Overdraft
+	case p.InCredits && p.DebtCap == 0:
+		return Never
+	default:
+		return max(p.Overdraft, p.DebtCap)
 	}
-	return max(s.policyOf(c).Overdraft, s.policyOf(c).DebtCap)
 }
 
 func (s *State) open(e Event) bool {
@@ -98,7 +102,7 @@ func (s *State) afterRefusal(e Event) *State {
 
 func (s *State) refund(e Event) bool {
 	c := &s.Charges[e.Charge]
-	r := s.giveBack(c, e.Amount, c.Order && !s.InFormat4)
+	r := s.giveBack(c, e.Amount, c.Order && !s.InFormat4 && !s.policyOf(c).InCredits)
 	c.Refunds++
 	r.Refund = c.Refunds
 

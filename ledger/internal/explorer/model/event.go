@@ -13,6 +13,8 @@ const (
 	Defund   Kind = "defund"
 	Forfeit  Kind = "forfeit"
 	Schedule Kind = "schedule"
+	// BillOverage starts an overage grant now.
+	BillOverage Kind = "bill overage"
 	// Cancel voids the latest scheduled grant before its start, or undoes that void.
 	Cancel     Kind = "cancel"
 	Merge      Kind = "merge"
@@ -35,6 +37,9 @@ const (
 	UndoVoid     Kind = "undo void"
 	UndoPart     Kind = "undo partial void"
 	Extend       Kind = "extend"
+	VoidToTotal  Kind = "void to a total"
+	// Renew is a grant that replaces the lot's.
+	Renew Kind = "renew"
 )
 
 // Events on a charge.
@@ -61,7 +66,10 @@ type Event struct {
 	Kind Kind
 	// Wallet, Charge and Return are indexes, and Lot is a number.
 	Wallet, Lot, Charge, Return int
-	Amount, Rollover            int
+	// Rollover is also what a renewal may carry over.
+	Amount, Rollover int
+	// Forgive is for a void that reaches spent credits, and Overage for a scheduled grant.
+	Forgive, Overage bool
 	// Price, unless 0, is what the amount of a grant or a plan sells for.
 	Price int
 	// Usage is what a charge or a settlement states.
@@ -79,6 +87,7 @@ var rules = map[Kind]func(*State, Event) bool{
 	Void: (*State).void, VoidUnspent: (*State).void, VoidPart: (*State).voidPart, Transfer: (*State).transfer,
 	VoidIntoDebt: (*State).voidIntoDebt, UndoVoid: (*State).undoVoid, UndoPart: (*State).undoPart,
 	Forfeit: (*State).defund, Schedule: (*State).schedule, Cancel: (*State).cancel,
+	Renew: (*State).replace, BillOverage: (*State).billOverage, VoidToTotal: (*State).voidToTotal,
 	Spend: (*State).open, Hold: (*State).open, Pay: (*State).open, Reserve: (*State).open, Deliver: (*State).deliver,
 	Release: (*State).returnAll, Expire: (*State).returnAll, Fail: (*State).returnAll,
 	Settle: (*State).settle, Reclaim: (*State).reclaim, Refund: (*State).refund, Undo: (*State).undoRefund,
@@ -88,11 +97,13 @@ var rules = map[Kind]func(*State, Event) bool{
 // modify s.
 func (s *State) Apply(e Event) (*State, bool) {
 	next := s.clone()
+	next.age = len(s.Lots)
 	if !rules[e.Kind](next, e) {
 		return s.afterRefusal(e), false
 	}
 
 	next.repay()
+	next.age = 0
 	return next, true
 }
 
@@ -106,9 +117,9 @@ func (s *State) Targets(e Event) (events []Event) {
 
 	w := &s.Wallets[e.Wallet]
 	switch e.Kind {
-	case Void, VoidUnspent, VoidPart, VoidIntoDebt, UndoVoid, UndoPart, Extend:
+	case Void, VoidUnspent, VoidPart, VoidIntoDebt, UndoVoid, UndoPart, Extend, VoidToTotal, Renew:
 		for e.Lot = 1; e.Lot <= len(s.Lots); e.Lot++ {
-			add(s.lot(e.Lot).Parent == 0 && s.concerns(e))
+			add(s.lot(e.Lot).Parent == 0 && !s.lot(e.Lot).Pardon && s.concerns(e))
 		}
 	case Settle, Release, Expire, Fail, Reclaim, Refund:
 		for e.Charge = range s.Charges {
@@ -139,6 +150,10 @@ func (s *State) concerns(e Event) bool {
 	switch e.Kind {
 	case VoidPart, Extend: // the name of a period also stands for what has rolled over into it
 		return !s.lot(e.Lot).OfPlan
+	case Renew: // after a merge, a renewal may miss a spent lot, which then keeps its own end
+		return !s.lot(e.Lot).OfPlan && !s.Wallets[0].Merged && !s.Wallets[1].Merged
+	case VoidToTotal:
+		return e.Amount <= s.lot(e.Lot).Sale.Credits
 	case UndoVoid:
 		return s.lot(e.Lot).Voided || s.lot(e.Lot).UndoneAt > 0
 	case UndoPart:

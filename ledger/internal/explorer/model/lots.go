@@ -5,9 +5,11 @@ import (
 	"strconv"
 )
 
+func (s *State) nextGrant() string { return "g" + strconv.Itoa(len(s.Lots)+1) }
+
 func (s *State) grant(e Event) bool {
 	s.addLot(Lot{
-		Terms: e.Terms, Name: "g" + strconv.Itoa(len(s.Lots)+1), Granted: e.Wallet, Owner: e.Wallet,
+		Terms: e.Terms, Name: s.nextGrant(), Granted: e.Wallet, Owner: e.Wallet,
 		Plain: e.Terms == Terms{Ends: Never}, Unspent: e.Amount, Sale: Sale{e.Amount, e.Price},
 	})
 	return true
@@ -16,7 +18,10 @@ func (s *State) grant(e Event) bool {
 // childOf returns an empty lot with the terms and the origin of another.
 func (s *State) childOf(n int) Lot {
 	l := s.lot(n)
-	return Lot{Terms: l.Terms, Name: l.Name, Granted: l.Granted, Owner: l.Owner, Parent: n, Plain: l.Plain, Graced: l.Graced, Moment: l.Moment, Sale: l.Sale}
+	return Lot{
+		Terms: l.Terms, Name: l.Name, Renewal: l.Renewal, Granted: l.Granted, Owner: l.Owner, Parent: n,
+		Plain: l.Plain, Graced: l.Graced, Moment: l.Moment, Sale: l.Sale,
+	}
 }
 
 // family returns a lot and its descendants.
@@ -89,10 +94,8 @@ func (s *State) merge(e Event) bool {
 
 // extend is rule 8 for one grant, which must not have expired.
 func (s *State) extend(e Event) (extended bool) {
-	for _, n := range s.family(e.Lot) {
-		l := s.lot(n)
-		extendable := l.Ends > s.Today && !l.Plain && !l.Voided
-		if extendable && l.Owner == s.lot(e.Lot).Owner {
+	for _, n := range s.listedAs(s.lot(e.Lot).Owner, s.lot(e.Lot).Name) {
+		if l := s.lot(n); !l.Plain {
 			l.Ends, l.Moment, extended = e.Ends, 0, true
 		}
 	}
@@ -104,7 +107,7 @@ func (s *State) extend(e Event) (extended bool) {
 func (s *State) extendCard(e Event) bool {
 	var all, shorter []*Lot
 	hasTopUp := false
-	hasVoid := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Owner == e.Wallet && l.Voided })
+	hasVoid := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Owner == e.Wallet && l.Voided && !l.Pardon })
 	for i := range s.Lots {
 		switch l := &s.Lots[i]; {
 		case l.Owner != e.Wallet:

@@ -24,7 +24,7 @@ type Money struct {
 // worth returns the exact price of some of a lot's credits.
 func (l *Lot) worth(credits int) *big.Rat {
 	switch {
-	case l.Free:
+	case l.Free, l.Pardon:
 		return new(big.Rat)
 	case l.Sale.Price == 0:
 		return big.NewRat(int64(credits), 1)
@@ -47,7 +47,8 @@ func (s *State) Money() *Money {
 		}
 	}
 
-	m := &Money{Split: len(kinds) < 2 || len(s.Debts) == 0}
+	hasPardons := slices.ContainsFunc(s.Lots, func(l Lot) bool { return l.Pardon })
+	m := &Money{Split: len(kinds) < 2 || len(s.Debts) == 0 && !hasPardons}
 	for n := 1; n <= len(s.Lots); n++ {
 		l := s.lot(n)
 		add := func(sum *big.Rat, credits int) { sum.Add(sum, l.worth(credits)) }
@@ -80,7 +81,7 @@ func (s *State) Money() *Money {
 
 	m.Sold.Add(&m.Sold, big.NewRat(int64(s.SoldAhead), 1))
 	for _, l := range slices.Concat(s.Wallets[0].pending(), s.Wallets[1].pending()) {
-		price := big.NewRat(int64(l.Sale.Price), 1)
+		price := big.NewRat(int64(l.priceAhead()), 1)
 		m.Deferred.Add(&m.Deferred, price)
 		m.TakenBack.Sub(&m.TakenBack, price)
 	}

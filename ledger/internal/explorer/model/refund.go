@@ -75,10 +75,19 @@ func (s *State) giveBack(c *Charge, amount int, ofPurchase bool) Return {
 
 // returnUnit returns one unit of a list.
 func (s *State) returnUnit(units *[]Unit, graces map[int]int, ofPurchase bool) Part {
-	p := Part{Path: s.pathToDebt(*units)}
-	if p.Path == nil {
-		p.Path = s.pathToLot(*units)
+	return s.returnAlong(units, s.pathFrom(*units), graces, ofPurchase)
+}
+
+// pathFrom returns the way of the unit that returns next.
+func (s *State) pathFrom(units []Unit) []Unit {
+	if path := s.pathToDebt(units); path != nil {
+		return path
 	}
+	return s.pathToLot(units)
+}
+
+func (s *State) returnAlong(units *[]Unit, path []Unit, graces map[int]int, ofPurchase bool) Part {
+	p := Part{Path: path}
 	s.detach(units, p.Path)
 
 	if debt := p.last().Debt; debt != 0 {

@@ -25,6 +25,9 @@ type State struct {
 	SoldAhead int
 	// InFormat4 is set while the events of a saved store are replayed, for which the refund of an order was like any other.
 	InFormat4 bool
+
+	// age is the Age of the lots that the current event adds.
+	age int
 }
 
 // Policy is the settings of a wallet.
@@ -33,6 +36,8 @@ type Policy struct {
 	// Grace is the number of days for which credits live on that return to an expired lot.
 	Grace          int
 	SettleIntoDebt bool
+	// InCredits gives the wallet a custom unit, in which a DebtCap of 0 is no cap.
+	InCredits bool
 }
 
 // Wallet is an owner of lots and debts.
@@ -82,7 +87,7 @@ type Lot struct {
 	Voided, Collected bool
 	// VoidedAt and UndoneAt are State.Voids at that void, and at the latest undo.
 	VoidedAt, UndoneAt int
-	// Owing has a unit of debt for each spent unit that a void has taken back.
+	// Owing has a unit of debt, or of a pardon, for each spent unit that a void has taken back.
 	Owing []Unit
 	// Part and Whole are what partial voids and the whole void have taken.
 	Part, Whole Claim
@@ -91,6 +96,12 @@ type Lot struct {
 	Forfeited, Lapsed int
 	// Unforfeited counts the forfeited units that partial voids have taken.
 	Unforfeited int
+	// Age counts the lots from before the event that brought the credits. A carried lot has that of its parent.
+	Age int
+	// Renewal names the grant into which the lot has carried over, or is empty.
+	Renewal string
+	// Pardon marks a lot that pays for what a void has forgiven, and Overage a scheduled grant that bills debt.
+	Pardon, Overage bool
 }
 
 // Debt is one overdraft, or the spent part of a voided lot.
@@ -171,6 +182,7 @@ func (s *State) lot(n int) *Lot { return &s.Lots[n-1] }
 func (s *State) debt(n int) *Debt { return &s.Debts[n-1] }
 
 func (s *State) addLot(l Lot) int {
+	l.Age = s.age
 	s.Lots = append(s.Lots, l)
 	return len(s.Lots)
 }
@@ -203,11 +215,11 @@ func (s *State) sorted(lots []int) []int {
 	rank := func(n int) []int {
 		switch l := s.lot(n); {
 		case l.Plain:
-			return []int{math.MaxInt, Never, 0, n}
+			return []int{math.MaxInt, Never, 0, l.Age, n}
 		case l.OfPlan:
-			return []int{l.Priority, l.Listed[0], l.Listed[1], n}
+			return []int{l.Priority, l.Listed[0], l.Listed[1], l.Age, n}
 		default:
-			return []int{l.Priority, l.Ends, l.Moment, n}
+			return []int{l.Priority, l.Ends, l.Moment, l.Age, n}
 		}
 	}
 

@@ -18,7 +18,12 @@ func (c *Claim) add(amount, expired, period int) {
 
 // void is rule 6: a lot and its descendants lose what is unspent or expired, and what they have paid becomes a debt.
 func (s *State) void(e Event) bool {
-	if l := s.lot(e.Lot); l.Voided || l.Plain && e.Kind == VoidUnspent {
+	switch l := s.lot(e.Lot); {
+	case l.Voided && e.Forgive && !l.Collected: // it forgives what the first void has left as spent
+		e.Amount = Never
+		s.voidIntoDebt(e)
+		return true
+	case l.Voided || l.Plain && e.Kind == VoidUnspent:
 		return false
 	}
 
@@ -30,7 +35,8 @@ func (s *State) void(e Event) bool {
 
 		l.Voided, l.VoidedAt, l.Collected = true, s.Voids, e.Kind == Void
 		if l.Collected {
-			s.collect(l, &l.Whole, l.paying())
+			l.Whole.add(l.paying(), 0, l.Period)
+			s.collect(n, l.paying(), e.Forgive)
 		}
 	}
 	return true
@@ -39,17 +45,21 @@ func (s *State) void(e Event) bool {
 // paying returns how many units of the lot pay for something, and have not been taken back.
 func (l *Lot) paying() int { return l.Spent - len(l.Owing) }
 
-// collect turns some of a lot's spent units into a debt.
-func (s *State) collect(l *Lot, claim *Claim, amount int) {
-	if amount == 0 {
-		return
+// collect turns some of a lot's spent units into a debt, or forgives them.
+func (s *State) collect(n, amount int, forgive bool) {
+	var u Unit
+	switch {
+	case amount == 0:
+	case forgive:
+		u = s.pardon(s.lot(n), amount)
+	default:
+		u.Debt = s.addDebt(s.lot(n).Owner, amount)
 	}
 
-	debt := s.addDebt(l.Owner, amount)
+	u.Order, u.Voids = s.Voids, s.Voids
 	for range amount {
-		l.Owing = appended(l.Owing, Unit{Debt: debt, Order: s.Voids, Voids: s.Voids})
+		s.lot(n).Owing = appended(s.lot(n).Owing, u)
 	}
-	claim.add(amount, 0, l.Period)
 }
 
 // partOrder returns the lots of a grant as a partial void meets them: those of its own wallet first, and in each wallet
@@ -108,7 +118,8 @@ func (s *State) voidIntoDebt(e Event) bool {
 	for _, n := range lots {
 		l := s.lot(n)
 		part := min(missing, l.paying())
-		s.collect(l, &l.Part, part)
+		l.Part.add(part, 0, l.Period)
+		s.collect(n, part, e.Forgive)
 		missing -= part
 	}
 	return missing == 0 && !s.lot(e.Lot).Collected
@@ -147,12 +158,19 @@ func (s *State) restore(lots []int, amount int, claimOf func(*Lot) *Claim) int {
 	s.Voids++
 	graces := map[int]int{}
 
+	// What a whole void has forgiven goes before the debts of earlier voids.
+	pardonsFirst := map[int]bool{}
+	for _, n := range lots {
+		l := s.lot(n)
+		pardonsFirst[n] = claimOf(l) == &l.Whole && len(l.Owing) > 0 && isPardon(l.Owing[len(l.Owing)-1])
+	}
+
 	spent := func(n int, c *Claim) bool {
 		if c.Amount == c.Expired || len(s.lot(n).Owing) == 0 || s.lot(n).Collected {
 			return false
 		}
 		c.Amount--
-		s.returnUnit(&s.lot(n).Owing, graces, false)
+		s.revoke(n, graces, pardonsFirst[n])
 		return true
 	}
 	expired := func(n int, c *Claim) bool { return c.Expired > 0 && s.unremove(n, c, 1) }

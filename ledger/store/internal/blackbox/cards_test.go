@@ -180,7 +180,7 @@ func TestLowBalanceAlertsOncePerFall(t *testing.T) {
 			at = append(at, e.After.Available)
 		}
 	}
-	if !slices.Equal(at, []int64{19, 0, 0}) {
+	if !slices.Equal(at, []int64{19, 0}) { // the trial's expiry causes none
 		t.Errorf("alerts at the balances %v", at)
 	}
 	w.Audit()

@@ -355,8 +355,8 @@ func TestConcurrentSettlements(t *testing.T) {
 		})
 	}
 	wg.Wait()
-	// Four parts fit in the hold. The fifth takes the remainder plus 5 and ends the hold.
-	if got := b.Totals(budgetID("acme")); parts != 5 || got != (ledger.Balances{Funded: 100, Available: 40, Committed: 60}) {
+	// Four parts fit in the hold. The fifth takes the remainder plus 5, and a seventh would exceed the hold by more than 15.
+	if got := b.Totals(budgetID("acme")); parts != 6 || got != (ledger.Balances{Funded: 100, Available: 33, Committed: 67}) {
 		t.Errorf("%d parts, %+v", parts, got)
 	}
 	if rows := b.jobRows("whole"); len(rows) != 2 || rows[1] != ledger.EntrySettle {

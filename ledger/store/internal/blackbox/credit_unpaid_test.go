@@ -190,7 +190,7 @@ func TestReclaimCollectsASettlementAboveALimit(t *testing.T) {
 func TestReclaimCollectsAPriceAboveItsHoldAndALimit(t *testing.T) {
 	t.Parallel()
 	w := withLimits(t, ledger.Limit{Name: "each", By: []string{"customer"}, Currency: "BRL", Max: 100})
-	acme := wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim})
+	acme := wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim, Zeros: ledger.ZeroOverCommit})
 	acme.Limits = []string{"each"}
 	hold := job(ledger.OpHold, "j", 80)
 	hold.Attributes = []ledger.Attribute{{Name: "customer", Value: "ann"}}

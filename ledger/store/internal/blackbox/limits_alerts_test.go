@@ -28,6 +28,7 @@ type alertWorld struct {
 func newAlertWorld(t *testing.T) *alertWorld {
 	burst := memberCap("burst")
 	burst.Per, burst.PerCount, burst.Anchor, burst.AlertPercents = ledger.PerHour, 5, storetest.Start, []int{80, 100}
+	burst.AlertOnHold = true
 	w := &alertWorld{limitsWorld: withLimits(t, burst)}
 
 	acme := wallet("acme", ledger.Policy{LateCommit: ledger.LateReclaim})
@@ -174,7 +175,9 @@ func TestLimitAlertsReachOnlyFiltersThatNameThem(t *testing.T) {
 
 func (w *alertWorld) alertOnSpend(on bool) {
 	w.Helper()
-	if _, err := w.Limits.Update(context.Background(), "t1", "burst", limits.Change{AlertOnSpend: &on}, ledger.Caller{}); err != nil {
+
+	change := limits.Change{AlertOnSpend: &on, AlertOnHold: !on}
+	if _, err := w.Limits.Update(context.Background(), "t1", "burst", change, ledger.Caller{}); err != nil {
 		w.Fatal(err)
 	}
 }
@@ -248,4 +251,26 @@ func TestCostOfLimitAlertsThatWaitForSpending(t *testing.T) {
 	if trips, keys := cost(true); trips > plainTrips+1 || keys != plainKeys {
 		t.Errorf("30 settlements take %d round trips and leave %d keys, and %d and %d without the choice", trips, keys, plainTrips, plainKeys)
 	}
+}
+
+func TestLimitAlertsWaitForSpendingFromTheRaise(t *testing.T) {
+	t.Parallel()
+	w := &alertWorld{limitsWorld: &limitsWorld{Store: storetest.NewAtFormat(t, schema.Format9)}}
+
+	limit := memberCap("burst")
+	limit.AlertPercents = []int{80}
+	if _, _, err := w.Limits.Create(t.Context(), &limit, ledger.Caller{}); err != nil {
+		t.Fatal(err)
+	}
+	acme := wallet("acme", ledger.Policy{})
+	acme.Limits = []string{"burst"}
+
+	w.Must(acme, onBudget(ledger.OpFund, "acme", "pack", 1000), memberJob(ledger.OpHold, "before", "ann", 90))
+	w.wantAlerts("ann 80%: 90 of 100 by before")
+
+	w.RaiseFormat()
+	w.Must(memberJob(ledger.OpHold, "after", "bob", 90))
+	w.wantAlerts()
+	w.Must(job(ledger.OpSettle, "after", 85))
+	w.wantAlerts("bob 80%: 85 of 100 by after")
 }

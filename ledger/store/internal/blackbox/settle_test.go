@@ -28,6 +28,9 @@ func TestSettleAfterReleaseObeysLateSettle(t *testing.T) {
 func switchSettleIntoDebt(key string, on bool) ledger.Command {
 	c := onBudget(ledger.OpUpdate, "acme", key, 0)
 	c.Changes, c.Policy.SettleIntoDebt = ledger.ChangeSettleIntoDebt, on
+	if !on {
+		c.Policy.Zeros = ledger.ZeroSettleIntoDebt
+	}
 	return c
 }
 
@@ -56,28 +59,19 @@ func TestSettleIntoDebt(t *testing.T) {
 	}
 }
 
-func TestSettleIntoDebtNeedsApproval(t *testing.T) {
+// A debt cap lets no new work start, so only the overdraft creates value.
+func TestRulesOnFundingCountTheOverdraftAndNotTheCap(t *testing.T) {
 	w := newImportWorld(t)
-	w.Must(wallet("acme", ledger.Policy{DebtCap: 500, OverCommit: ledger.OverCommit{Percent: 1000}}))
-	w.Must(grant("g", 100, 0, 0), job(ledger.OpHold, "j", 100))
+	w.Must(wallet("acme", ledger.Policy{}))
 	w.guard(approval.Rule{Above: 499})
 
-	on := switchSettleIntoDebt("on", true)
-	on.By.Person = "ana"
-	asked := w.Refused(ledger.ApprovalRequired, on)
-	w.Refused(ledger.InsufficientBudget, settlement("", 600, false))
+	update := func(key string, changes ledger.Changes) ledger.Command {
+		c := onBudget(ledger.OpUpdate, "acme", key, 0)
+		c.Changes, c.Policy, c.By.Person = changes, ledger.Policy{Overdraft: 500, DebtCap: 5000}, "ana"
+		return c
+	}
 
-	w.approve(asked)
-	w.Must(settlement("", 600, false))
-	w.Audit()
-}
-
-// In the saved store of format 4, a hold of 50 on a grant of 100 was released.
-func TestOldReleasedHoldIsSettled(t *testing.T) {
-	t.Parallel()
-	w := importWorld{openSaved(t, "released-hold"), t}
-
-	w.Must(settlement("", 30, false), switchSettleIntoDebt("off", false), wallet("new", ledger.Policy{SettleIntoDebt: true}))
-	w.wantBalance("acme", 70)
+	w.Must(update("cap", ledger.ChangeDebtCap))
+	w.Refused(ledger.ApprovalRequired, update("overdraft", ledger.ChangeOverdraft))
 	w.Audit()
 }
