@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -25,6 +26,11 @@ func (s *creditService) grantReward(ctx context.Context, m *cofferv1.GrantReques
 	}
 
 	w, paid, err := s.redeem(ctx, reward)
+	if r, rejected := errors.AsType[*ledger.Rejection](err); rejected && r.Code == ledger.InsufficientBudget {
+		short := *r
+		short.Instead = "fund the campaign, and send the same request again"
+		return nil, &short
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +79,7 @@ func rewardOf(ctx context.Context, st *store.Store, m *cofferv1.GrantRequest) (n
 
 func checkRewardTerms(m *cofferv1.GrantRequest) *ledger.Rejection {
 	if m.GetCampaign() == "" {
-		return ledger.Invalid("attributes", "", "only with campaign", "have no effect on a grant that no campaign pays for")
+		return ledger.Invalid("campaign", "", "a campaign, or no attributes", "is missing: attributes count only in a campaign's limits")
 	}
 
 	for _, term := range []struct {
@@ -89,7 +95,7 @@ func checkRewardTerms(m *cofferv1.GrantRequest) *ledger.Rejection {
 		{"overage", m.GetOverage()},
 	} {
 		if term.isStated {
-			return ledger.Invalid(term.field, "", "either campaign or "+term.field, "cannot be combined with a campaign")
+			return ledger.Invalid("campaign", ledger.Excerpt(m.GetCampaign()), "either campaign or "+term.field, "cannot be combined with "+term.field)
 		}
 	}
 

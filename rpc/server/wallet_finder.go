@@ -43,7 +43,8 @@ func (f walletFinder) findRequested(ctx context.Context, m *cofferv1.GetWalletRe
 
 	if !m.GetOfCustomer() {
 		wallet, err := f.findWallet(ctx, name)
-		if err != nil || currency == "" || wallet.Currency == currency {
+		mayHaveAnother := currency != "" && (views.NamesNoWallet(err) || err == nil && wallet.Currency != currency)
+		if !mayHaveAnother {
 			return wallet, err
 		}
 	}
