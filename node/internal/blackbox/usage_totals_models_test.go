@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
@@ -78,4 +79,37 @@ func TestStoredTotalsCountEachSettlementForItsModel(t *testing.T) {
 	})
 	w.expect("credits of one member", fmt.Sprint(filtered.totals), "map[large:[40 1000] small:[40 0]]")
 	w.expect("the filter reads in pages", filtered.pages > 1, true)
+}
+
+// Nodes of the last release cannot read a cost, and total a charge under its first model.
+func TestRaiseDiscardsTotalsAndAdmitsCosts(t *testing.T) {
+	t.Parallel()
+	base := storetest.NewAtFormat(t, schema.OldestFormat)
+	w := newLargeTeam(t, base)
+	w.meter(300, time.Hour)
+
+	charge := func() (warning *string) {
+		c := w.newCall(ledger.OpCharge, 10)
+		c.Usage = &ledger.ModelUsage{Model: "priced", Tokens: ledger.Tokens{Input: 5, CostMicros: 700}}
+		reply := w.exec.DoAll(t.Context(), []ledger.Command{c})[0]
+		w.check(reply.Err)
+		return reply.Result.Warning
+	}
+	w.expect("the warning before the raise", *charge(), "the cost is not recorded, because that requires store format 10")
+
+	w.total()
+	w.expect("totals before the raise", len(w.spans()), 1)
+	base.RaiseFormat()
+	w.expect("totals after the raise", len(w.spans()), 0)
+
+	_, err := w.Cluster.AtLeast(t.Context(), schema.Format10)
+	w.check(err)
+	w.expect("a warning after the raise", charge() != nil, false)
+
+	w.total()
+	w.expect("rebuilt totals", len(w.spans()), 1)
+
+	byModel := w.byMember()
+	byModel.attribute = ledger.ModelAttribute
+	w.expect("the usage", w.fromTotals(byModel).tokens["priced"], ledger.Tokens{Input: 10, CostMicros: 700})
 }
