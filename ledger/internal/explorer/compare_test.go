@@ -119,31 +119,31 @@ func (p *product) compareJournal(s *model.State) error {
 	return cmp.Or(p.compareTokens(s), p.compareBooks(s))
 }
 
-// compareTokens compares the tokens of each model in the statements of both wallets.
+// compareTokens compares the tokens and costs of each model in the totals of both wallets.
 func (p *product) compareTokens(s *model.State) error {
 	statesUsage := func(c model.Charge) bool { return c.Usage != model.Usage{} || c.Unbilled != model.Usage{} }
 	if !slices.ContainsFunc(s.Charges, statesUsage) {
 		return nil
 	}
 
-	got := map[string]int{}
+	got, byModel := map[string]model.Usage{}, views.Grouping{By: ledger.ModelAttribute}
 	for _, id := range wallets {
 		for page, more := (db.Page{}), true; more; more = page.Token != "" {
-			statement, next, err := p.QueryStatement(p.t.Context(), views.StatementQuery{Wallet: id, ByCharge: true}, page)
+			statement, next, err := p.StatementTotals(p.t.Context(), views.StatementQuery{Wallet: id}, byModel, nil, page)
 			if err != nil {
 				return errors.New(storetest.Causes(err))
 			}
 
-			for _, row := range statement.Rows {
-				got[statement.Usage[row.Seq].Model] += int(statement.Usage[row.Seq].Input)
+			for _, total := range statement.Totals {
+				got[total.Value] = got[total.Value].Plus(model.Usage{Tokens: int(total.Tokens.Input), Cost: int(total.Tokens.CostMicros)})
 			}
 			page.Token = next
 		}
 	}
 
-	maps.DeleteFunc(got, func(_ string, tokens int) bool { return tokens == 0 })
-	if want := s.Tokens(); !maps.Equal(got, want) {
-		return fmt.Errorf("the statements have the tokens %v, want %v", got, want)
+	maps.DeleteFunc(got, func(_ string, u model.Usage) bool { return u == model.Usage{} })
+	if want := s.Usages(); !maps.Equal(got, want) {
+		return fmt.Errorf("the statements have the usage %v, want %v", got, want)
 	}
 	return nil
 }

@@ -170,7 +170,7 @@ func usageOf(e model.Event) *ledger.ModelUsage {
 	if e.Usage == (model.Usage{}) {
 		return nil
 	}
-	return &ledger.ModelUsage{Model: e.Usage.Model, Tokens: ledger.Tokens{Input: int64(e.Usage.Tokens)}}
+	return &ledger.ModelUsage{Model: e.Usage.Model, Tokens: ledger.Tokens{Input: int64(e.Usage.Tokens), CostMicros: int64(e.Usage.Cost)}}
 }
 
 var (

@@ -29,7 +29,7 @@ func granting(amount int, terms model.Terms) model.Event {
 }
 
 func using(e model.Event, name string, tokens int) model.Event {
-	e.Usage = model.Usage{Model: name, Tokens: tokens}
+	e.Usage = model.Usage{Model: name, Tokens: tokens, Cost: 7 * tokens}
 	return e
 }
 

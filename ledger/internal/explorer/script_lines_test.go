@@ -57,7 +57,7 @@ func commandLine(c ledger.Command) line {
 	l := chargeLine(c).flag("wallet", c.Budget.Key).flag("amount", c.Amount).flag("ttl", c.TTL).flag("refund", c.ID)
 	l = l.flag("delivered", c.Delivered)
 	if u := c.Usage; u != nil {
-		l = l.flag("model", u.Model).flag("input-tokens", u.Input)
+		l = l.flag("model", u.Model).flag("input-tokens", u.Input).flag("cost-micros", u.CostMicros)
 	}
 	for _, a := range c.Attributes {
 		l = l.flag("attribute", a.Name+"="+a.Value)

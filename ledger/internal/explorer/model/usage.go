@@ -1,9 +1,11 @@
 package model
 
-// Usage is a model and its tokens. The zero value states nothing.
+import "maps"
+
+// Usage is a model, its tokens, and what the provider charges for them. The zero value states nothing.
 type Usage struct {
-	Model  string
-	Tokens int
+	Model        string
+	Tokens, Cost int
 }
 
 // bill records the usage of a charge's cost. An order has none.
@@ -13,13 +15,18 @@ func (c *Charge) bill(u Usage) {
 	}
 }
 
-// Tokens returns the tokens of each model. They count once their work is billed, and no refund lowers them.
-func (s *State) Tokens() map[string]int {
-	tokens := map[string]int{}
+// Usages returns the tokens and the cost of each model. They count once their work is billed, and no refund lowers them.
+func (s *State) Usages() map[string]Usage {
+	all := map[string]Usage{}
 	for _, c := range s.Charges {
-		if c.Usage.Tokens > 0 {
-			tokens[c.Usage.Model] += c.Usage.Tokens
-		}
+		all[c.Usage.Model] = all[c.Usage.Model].Plus(c.Usage)
 	}
-	return tokens
+
+	maps.DeleteFunc(all, func(_ string, u Usage) bool { return u.Tokens == 0 })
+	return all
+}
+
+// Plus returns the sum of two usages, without a model.
+func (u Usage) Plus(other Usage) Usage {
+	return Usage{Tokens: u.Tokens + other.Tokens, Cost: u.Cost + other.Cost}
 }
