@@ -18,6 +18,7 @@ CouponService/RevokeCode {"code":"CARD-$card","reason":"r"}
 CreditService/CreateWallet {"wallet":"$new","currency":"BRL","policy":{"overdraft_minor":$amount}}
 CreditService/Grant {"wallet":"$wallet",$key,$money}
 CreditService/Grant {"wallet":"$wallet",$key,$money,"start_time":"$time"}
+CreditService/Grant {"wallet":"$wallet",$key,$money,"campaign":"$budget"}
 CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","keep_spent":$bool}
 CreditService/VoidGrant {"wallet":"expiring",$key,"grant":"a","amount_minor":$amount,"into_debt":true}
 CreditService/UndoVoid {"wallet":"expiring",$key,"grant":"a"}

@@ -201,6 +201,7 @@ func (p *planter) plantCodes() {
 	p.runBatches()
 
 	p.call("CreditService/RedeemCode", `"wallet":"c-17","idempotency_key":"redeem","code":"HELLO","amount_minor":1,"currency":"BRL"`)
+	p.call("CreditService/Grant", `"wallet":"c-17","idempotency_key":"reward","campaign":"SPRING","amount_minor":1,"currency":"BRL"`)
 	p.call("CreditService/SellGiftCard", `"wallet":"card","idempotency_key":"sale","amount_minor":1,"currency":"BRL"`)
 	p.call("CreditService/ReplaceGiftCard", `"wallet":"card","idempotency_key":"lost"`)
 	p.call("ImportService/ImportRecords", `"records":[{"code":{"code":"OLD-7K2M-9QXD-4HTP","budget":"SPRING"}},
