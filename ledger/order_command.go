@@ -225,9 +225,10 @@ func (c *Command) validateCart() *Rejection {
 	case c.Order.Paid && len(benefits) > 0:
 		return Invalid(field, fmt.Sprint(len(benefits)), "none; send them with the revision", "cannot be combined with paid")
 	}
-	size := 0
+
+	size, units := 0, c.Order.unitsByLine()
 	for i := range benefits {
-		if r := c.checkCartBenefit(i); r != nil {
+		if r := c.checkCartBenefit(i, units); r != nil {
 			r.Field = fmt.Sprintf("%s[%d].%s", field, i, r.Field)
 			return r
 		}
@@ -240,7 +241,7 @@ func (c *Command) validateCart() *Rejection {
 }
 
 // checkCartBenefit validates benefit i as the Reserve or Commit that it will become.
-func (c *Command) checkCartBenefit(i int) *Rejection {
+func (c *Command) checkCartBenefit(i int, units map[string]int64) *Rejection {
 	b := &c.Order.Benefits[i]
 	if slices.ContainsFunc(c.Order.Benefits[:i], func(o CartBenefit) bool { return o.Key == b.Key }) {
 		return Invalid("benefit_key", Excerpt(b.Key), "each benefit once", "is repeated")
@@ -259,7 +260,7 @@ func (c *Command) checkCartBenefit(i int) *Rejection {
 		step.Quote = new(*b.Quote)
 		step.Quote.Lines = []QuoteLine{{ID: b.Key, Quantity: 1, Amount: b.Amount}}
 	}
-	return cmp.Or(step.Validate(), c.Order.checkNamedLines(b))
+	return cmp.Or(step.Validate(), c.Order.checkNamedLines(b, units))
 }
 
 // size returns the approximate encoded size of a quote, which may be nil.

@@ -125,7 +125,7 @@ func PricedLineBytes(id string, benefits int) int {
 func QuoteLineBytes(id string) int { return len(id) + 16 }
 
 // checkNamedLines checks the priced lines that a benefit refers to.
-func (c *OrderCommand) checkNamedLines(b *CartBenefit) *Rejection {
+func (c *OrderCommand) checkNamedLines(b *CartBenefit, units map[string]int64) *Rejection {
 	var quoted []QuoteLine
 	if b.Quote != nil && len(c.Lines) > 0 {
 		quoted = b.Quote.Lines
@@ -136,7 +136,7 @@ func (c *OrderCommand) checkNamedLines(b *CartBenefit) *Rejection {
 
 	seen := map[string]bool{}
 	for _, id := range b.Scope.IDs() {
-		if c.unitsOf(id) == 0 {
+		if units[id] == 0 {
 			return Invalid("line_ids", Excerpt(id), "the ID of one of the cart's lines", "is not a priced line")
 		}
 		if r := checkUniqueID("line_ids", id, seen); r != nil {
@@ -145,18 +145,24 @@ func (c *OrderCommand) checkNamedLines(b *CartBenefit) *Rejection {
 	}
 
 	for _, l := range quoted {
-		if c.unitsOf(l.ID) != l.Quantity {
+		if units[l.ID] != l.Quantity {
 			return Invalid("quote.lines", Excerpt(l.ID), "the ID and the quantity of one of the cart's lines", "is not a priced line")
 		}
 	}
 	return nil
 }
 
-func (c *OrderCommand) unitsOf(id string) int64 {
-	if i := slices.IndexFunc(c.Lines, func(l PricedLine) bool { return l.ID == id }); i >= 0 {
-		return c.Lines[i].Quantity
+// unitsByLine returns the quantity of each priced line, or nil if no benefit could name one.
+func (c *OrderCommand) unitsByLine() map[string]int64 {
+	if len(c.Benefits) == 0 || len(c.Lines) == 0 {
+		return nil
 	}
-	return 0
+
+	units := make(map[string]int64, len(c.Lines))
+	for _, l := range c.Lines {
+		units[l.ID] = l.Quantity
+	}
+	return units
 }
 
 // appendLines appends the priced lines to the input of a digest. It leaves out GiftCard and Tax, so that a hold from before

@@ -24,6 +24,11 @@ func Apportion(total int64, weights []int64) []int64 {
 	if sum == 0 || total == 0 {
 		return shares
 	}
+	if total == sum {
+		copy(shares, weights)
+		return shares
+	}
+
 	remainders := make([]uint64, len(weights))
 	leftover := total
 	for i, w := range weights {

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/cases"
 	"golang.org/x/text/unicode/norm"
@@ -96,6 +97,10 @@ func CheckTagSizes(field string, tags []string) *ledger.Rejection {
 // FoldTag returns the form in which tags are compared, which ignores their case and Unicode form. A shop that splits
 // "shoes, sale" at the comma still excludes its sale goods, so surrounding spaces are ignored too.
 func FoldTag(tag string) string {
+	if isASCII := !strings.ContainsFunc(tag, func(r rune) bool { return r >= utf8.RuneSelf }); isASCII { // a cart has up to 3,200 tags
+		return strings.TrimSpace(strings.ToLower(tag))
+	}
+
 	folded := cases.Fold().String(norm.NFKD.String(tag))
 	return strings.TrimSpace(norm.NFKC.String(folded))
 }

@@ -3,16 +3,22 @@
 package server
 
 import (
+	"bytes"
 	"fmt"
+	"io"
+	"net/http"
 	"net/http/httptest"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/shard"
 )
@@ -50,34 +56,56 @@ func mixedSeason(n int) *cofferv1.Discount {
 	}
 }
 
-// BenchmarkLargeCart reports the CPU time of a cart of 200 tagged lines, in its client and its server.
+// BenchmarkLargeCart reports the CPU time of a cart of 200 tagged lines, for a caller that does little more than send it.
 func BenchmarkLargeCart(b *testing.B) {
-	for _, season := range seasons {
-		for _, call := range []string{"PriceCart", "HoldCart"} {
-			b.Run(call+"/"+season.name, func(b *testing.B) {
-				c := shopWith(b, season.terms)
-				send := c.PriceCart
-				if call == "HoldCart" {
-					send = c.HoldCart
-				}
+	encodings := []struct {
+		name    string
+		marshal func(proto.Message) ([]byte, error)
+	}{{"json", protojson.Marshal}, {"proto", proto.Marshal}}
 
-				began, applied := cpuTime(b), 0
-				for n := 0; b.Loop(); n++ {
-					res, err := send(b.Context(), largeCart(n))
+	for _, encoding := range encodings {
+		for _, call := range []string{"PriceCart", "HoldCart"} {
+			for _, season := range seasons {
+				b.Run(encoding.name+"/"+call+"/"+season.name, func(b *testing.B) {
+					body, err := encoding.marshal(largeCart())
 					if err != nil {
 						b.Fatal(err)
 					}
-					applied = len(res.GetApplied())
-				}
-				b.ReportMetric(float64((cpuTime(b)-began).Microseconds())/float64(b.N), "cpu-µs/op")
-				b.ReportMetric(float64(applied), "applied")
-			})
+					sendCarts(b, shopWith(b, season.terms)+"/coffer.v1.ReservationService/"+call, "application/"+encoding.name, body)
+				})
+			}
 		}
 	}
 }
 
-func largeCart(n int) *cofferv1.HoldCartRequest {
-	cart := &cofferv1.HoldCartRequest{OrderId: fmt.Sprint("order-", n), Currency: saleCart(0).GetCurrency()}
+// firstOrder is replaced by IDs of the same length.
+const firstOrder = "order-00000000"
+
+func sendCarts(b *testing.B, url, contentType string, body []byte) {
+	began := cpuTime(b)
+	for n := 0; b.Loop(); n++ {
+		cart := bytes.Replace(body, []byte(firstOrder), fmt.Appendf(nil, "order-%08d", n), 1)
+		req, _ := http.NewRequestWithContext(b.Context(), http.MethodPost, url, bytes.NewReader(cart))
+		req.Header.Set("Content-Type", contentType)
+		req.Header.Set("Coffer-Tenant", storetest.Budget("sale").Tenant)
+		req.Header.Set("Accept-Encoding", "identity")
+
+		res, err := http.DefaultClient.Do(req)
+		if err != nil {
+			b.Fatal(err)
+		}
+		answer, _ := io.ReadAll(res.Body)
+		res.Body.Close()
+
+		if hasSales := bytes.Contains(answer, []byte("discount:sale-")); res.StatusCode != http.StatusOK || hasSales == strings.HasSuffix(b.Name(), "none") {
+			b.Fatalf("the answer is %s: %.300q", res.Status, answer)
+		}
+	}
+	b.ReportMetric(float64((cpuTime(b)-began).Microseconds())/float64(b.N), "cpu-µs/op")
+}
+
+func largeCart() *cofferv1.HoldCartRequest {
+	cart := &cofferv1.HoldCartRequest{OrderId: firstOrder, Currency: saleCart(0).GetCurrency()}
 	for i := range ledger.MaxQuoteLines {
 		cart.Lines = append(cart.Lines, &cofferv1.CartLine{
 			LineId: fmt.Sprint("line-", i), Quantity: int64(1 + i%3), PriceMinor: new(int64(1000 + 37*i)), TaxPercent: 19, Shipping: i == 0,
@@ -87,7 +115,8 @@ func largeCart(n int) *cofferv1.HoldCartRequest {
 	return cart
 }
 
-func shopWith(b *testing.B, terms func(n int) *cofferv1.Discount) *client.Client {
+// shopWith returns the URL of a server whose tenant has 25 automatic campaigns, or none if terms is nil.
+func shopWith(b *testing.B, terms func(n int) *cofferv1.Discount) string {
 	st := storetest.New(b)
 	for n := 0; terms != nil && n < ledger.MaxAutomatic; n++ {
 		name := fmt.Sprint("sale-", n)
@@ -108,9 +137,7 @@ func shopWith(b *testing.B, terms func(n int) *cofferv1.Discount) *client.Client
 
 	hs := httptest.NewServer(s)
 	b.Cleanup(hs.Close)
-	c := client.New(hs.URL, client.WithTenant(storetest.Budget("sale").Tenant))
-	b.Cleanup(func() { c.Close() })
-	return c
+	return hs.URL
 }
 
 func cpuTime(b *testing.B) time.Duration {

@@ -29,6 +29,8 @@ type division struct {
 	kept *Table
 	// rest is what each column has yet to place.
 	rest []int64
+	// positions has the place of each line in the table.
+	positions map[string]int
 }
 
 // Divide returns the table of a cart. paid has the lines that the order has paid for already, and may be empty. No line is
@@ -61,12 +63,15 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 	})
 
 	d := &division{Table: &Table{Payers: []Payer{{Kind: Money}}}, benefits: benefits, rest: []int64{0}}
+	d.Lines, d.positions = slices.Grow(d.Lines, len(lines)), make(map[string]int, len(lines))
 
 	var kept []ledger.RefundLine
-	for _, l := range lines {
+	for i, l := range lines {
 		before := paid.Line(l.ID)
 		isCard := l.GiftCard || before != nil && before.GiftCard
-		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, GiftCard: isCard, Shares: []int64{l.Price}})
+		shares := append(make([]int64, 0, 1+len(benefits)), l.Price)
+		d.Lines = append(d.Lines, Line{ID: l.ID, Quantity: l.Quantity, Shipping: l.Shipping, GiftCard: isCard, Shares: shares})
+		d.positions[l.ID] = i
 
 		if units := min(l.Quantity, paid.Units(l.ID)); units > 0 {
 			kept = append(kept, ledger.RefundLine{ID: l.ID, Quantity: units})
@@ -85,15 +90,18 @@ func newDivision(lines []ledger.PricedLine, benefits []Benefit, paid *Table) *di
 // placeFixed places the amounts that the shop has stated, or else those that the benefit has paid before. An edit adds c,
 // and raises the coupon from 10 to 15. The lines a and b keep their 6 and 4, so that they return what was paid for them.
 func (d *division) placeFixed(b *Benefit) {
-	d.place(b, func(l *Line) int64 {
-		if len(b.Stated) == 0 {
-			return d.paidBefore(l, b.Benefit)
+	if len(b.Stated) == 0 {
+		d.place(b, func(l *Line) int64 { return d.paidBefore(l, b.Benefit) })
+		return
+	}
+
+	stated := make([]int64, len(d.Lines))
+	for _, q := range b.Stated {
+		if i, isListed := d.positions[q.ID]; isListed {
+			stated[i] = q.Amount
 		}
-		if i := slices.IndexFunc(b.Stated, func(q ledger.QuoteLine) bool { return q.ID == l.ID }); i >= 0 {
-			return b.Stated[i].Amount
-		}
-		return 0
-	})
+	}
+	d.placeWithin(b, stated)
 }
 
 // placeRest places what is left of a benefit on its own lines. It returns what a restricted benefit could not place.
@@ -161,17 +169,20 @@ func (d *division) paidBefore(l *Line, benefit string) int64 {
 
 // place places as much of a benefit as fits within a limit for each line, in proportion to those limits.
 func (d *division) place(b *Benefit, limit func(*Line) int64) {
-	column := d.Column(b.Benefit)
-	if d.rest[column] == 0 {
-		return
+	if d.rest[d.Column(b.Benefit)] != 0 {
+		d.placeWithin(b, d.each(limit))
+	}
+}
+
+// placeWithin is like place for a list of limits, which it overwrites.
+func (d *division) placeWithin(b *Benefit, limits []int64) {
+	if b.Kind != Points {
+		for i := range limits {
+			limits[i] = min(limits[i], room(&d.Lines[i]))
+		}
 	}
 
-	limits := d.each(func(l *Line) int64 {
-		if b.Kind == Points {
-			return limit(l)
-		}
-		return min(limit(l), l.Shares[MoneyColumn])
-	})
+	column := d.Column(b.Benefit)
 	d.add(column, ledger.Apportion(min(d.rest[column], sum(limits)), limits))
 }
 

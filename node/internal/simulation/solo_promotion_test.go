@@ -9,62 +9,102 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// promotionSale is a sale whose campaigns combine, and have funds for only some of its shoppers.
+// promotionSale is a sale whose campaigns have funds for only some of its shoppers.
 type promotionSale struct {
-	// tag keeps the automatic campaigns to the carts of this sale.
-	tag string
+	*solo
 	// funds is by campaign, and campaigns by benefit key.
 	funds     map[string]int64
 	campaigns map[string]string
+	// combines is set if all campaigns do. Otherwise a reload may swap a discount for a better one.
+	combines bool
 
 	// changes is odd while some node may have the old terms and another the new ones. final is set after the last change.
 	changes int
 	final   bool
 }
 
-// sellOutPromotions lets shoppers reload their carts while two automatic campaigns and a code run out, and marketing lowers
-// and raises a percentage. They then pay, and some return their socks.
-func sellOutPromotions(s *solo) {
-	const shoppers = 6
+func newPromotionSale(s *solo, combines bool) *promotionSale {
+	sale := &promotionSale{solo: s, funds: map[string]int64{}, campaigns: map[string]string{}, combines: combines}
 
-	sale := &promotionSale{tag: s.topic, funds: map[string]int64{}, campaigns: map[string]string{}}
-	launch := func(kind, suffix string, funds int64, d *cofferv1.Discount) string {
-		d.Combines, d.Requires, d.Automatic = true, []string{sale.tag}, kind == "discount"
-		name := s.ownBudget(suffix, funds, &cofferv1.CreateBudgetRequest{Discount: d, Buckets: pick[uint32](s.agent, 1, 3)})
-		sale.funds[name], sale.campaigns[kind+":"+name] = funds, name
-		return name
-	}
-	sitewide := launch("discount", "sitewide", 700, &cofferv1.Discount{Percent: 20})
-	launch("discount", "shipping", 120, &cofferv1.Discount{FreeShipping: true})
-	ten := launch("coupon", "ten", 300, &cofferv1.Discount{Percent: 10, Except: []string{"sale"}})
+	ten := sale.launch("coupon", "ten", 300, &cofferv1.Discount{Percent: 10, Except: []string{"sale"}})
 	must(s.operator, (*api).CreateCode, &cofferv1.CreateCodeRequest{Budget: ten, Code: "TEN-" + s.topic})
+	return sale
+}
+
+// launch creates a campaign for the carts of this sale, which have its topic as a tag.
+func (sale *promotionSale) launch(kind, suffix string, funds int64, d *cofferv1.Discount) string {
+	d.Combines, d.Requires, d.Automatic = sale.combines, []string{sale.topic}, kind == "discount"
+	name := sale.ownBudget(suffix, funds, &cofferv1.CreateBudgetRequest{Discount: d, Buckets: pick[uint32](sale.agent, 1, 3)})
+	sale.funds[name], sale.campaigns[kind+":"+name] = funds, name
+	return name
+}
+
+// discountChange gives an automatic campaign other terms.
+type discountChange struct {
+	campaign string
+	to       *cofferv1.Discount
+}
+
+// sellOutPromotions lets two automatic campaigns and a code that all combine run out, while marketing lowers and raises a
+// percentage.
+func sellOutPromotions(s *solo) {
+	sale := newPromotionSale(s, true)
+	sitewide := sale.launch("discount", "sitewide", 700, &cofferv1.Discount{Percent: 20})
+	sale.launch("discount", "shipping", 120, &cofferv1.Discount{FreeShipping: true})
+
+	sale.run(discountChange{sitewide, &cofferv1.Discount{Percent: 10}}, discountChange{sitewide, &cofferv1.Discount{Percent: 25}})
+}
+
+// sellOutSeason lets a sale for shoes, tiers, an amount for each sock, a gift and free shipping compete and run out, while
+// marketing changes the tiers and the gift.
+func sellOutSeason(s *solo) {
+	tiers := func(second int64) *cofferv1.Discount {
+		return &cofferv1.Discount{AmountMinor: 90, MinimumMinor: 700, Tiers: []*cofferv1.DiscountTier{{MinimumMinor: 1000, AmountMinor: second}}}
+	}
+	gift := func(percent float64) *cofferv1.Discount {
+		return &cofferv1.Discount{Get: 1, GiftTags: []string{"mug"}, MinimumMinor: 750, Percent: percent}
+	}
+
+	sale := newPromotionSale(s, false)
+	sale.launch("discount", "shoes", 350, &cofferv1.Discount{Percent: 20, Only: []string{"shoes"}})
+	sale.launch("discount", "socks", 100, &cofferv1.Discount{AmountMinor: 30, PerUnit: true, Only: []string{"sale"}})
+	sale.launch("discount", "shipping", 120, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 500})
+	steps, mug := sale.launch("discount", "tiers", 300, tiers(150)), sale.launch("discount", "gift", 250, gift(0))
+
+	sale.run(discountChange{steps, tiers(210)}, discountChange{mug, gift(50)})
+}
+
+// run lets shoppers reload their carts during the changes. They then pay, and some return their socks.
+func (sale *promotionSale) run(changes ...discountChange) {
+	const shoppers = 6
 
 	done := 0
 	for i := range shoppers {
-		shopper := s.another(fmt.Sprint("shopper", i))
-		s.spawn(shopper.id, s.home, roleShop, func(a *agent) {
+		shopper := sale.another(fmt.Sprint("shopper", i))
+		sale.spawn(shopper.id, sale.home, roleShop, func(a *agent) {
 			shopper.agent = a
 			sale.checkOut(shopper, sale.browse(shopper))
 			done++
 		})
 	}
 
-	for _, percent := range []float64{10, 25} {
-		s.pause(4*time.Second, 8*time.Second)
+	for i, change := range changes {
+		sale.pause(4*time.Second, 8*time.Second)
+		change.to.Combines, change.to.Automatic, change.to.Requires = sale.combines, true, []string{sale.topic}
+
 		sale.changes++
-		approved(s.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{
-			Budget: sitewide, IdempotencyKey: s.key(fmt.Sprint(percent)),
-			Discount: &cofferv1.Discount{Percent: percent, Combines: true, Automatic: true, Requires: []string{sale.tag}},
+		approved(sale.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{
+			Budget: change.campaign, IdempotencyKey: sale.key(fmt.Sprint("change", i)), Discount: change.to,
 		})
-		s.sleep(2 * time.Second)
+		sale.sleep(2 * time.Second)
 		sale.changes++
 	}
 	sale.final = true
 
-	s.until("all shoppers", func() bool { return done == shoppers })
+	sale.until("all shoppers", func() bool { return done == shoppers })
 	for name, funds := range sale.funds {
-		if b := s.balances(name); b.GetAvailableMinor() < 0 || b.GetCommittedMinor()-b.GetReversedMinor() > funds || b.GetCommittedMinor() == 0 {
-			s.abort("%s has %v, want that it has paid some of its %d", name, b, funds)
+		if b := sale.balances(name); b.GetAvailableMinor() < 0 || b.GetCommittedMinor()-b.GetReversedMinor() > funds || b.GetCommittedMinor() == 0 {
+			sale.abort("%s has %v, want that it has paid some of its %d", name, b, funds)
 		}
 	}
 }
@@ -72,13 +112,16 @@ func sellOutPromotions(s *solo) {
 // browse reloads a cart until the terms are final, and returns its last page.
 func (sale *promotionSale) browse(s *solo) (page *cofferv1.HoldCartResponse) {
 	cart := &cofferv1.HoldCartRequest{
-		OrderId: s.id, Customer: s.id, Currency: currency, Automatic: new(true), Tags: []string{sale.tag}, Ttl: durationpb.New(longHold),
-		Codes: []string{"TEN-" + sale.tag},
+		OrderId: s.id, Customer: s.id, Currency: currency, Automatic: new(true), Tags: []string{sale.topic}, Ttl: durationpb.New(longHold),
+		Codes: []string{"TEN-" + sale.topic},
 		Lines: []*cofferv1.CartLine{
-			{LineId: "shoes", PriceMinor: new(int64(800))},
+			{LineId: "shoes", PriceMinor: new(int64(800)), Tags: []string{"shoes"}},
 			{LineId: "socks", PriceMinor: new(int64(200)), Tags: []string{"sale"}},
 			{LineId: "post", PriceMinor: new(int64(50)), Shipping: true},
 		},
+	}
+	if !sale.combines {
+		cart.Lines = append(cart.Lines, &cofferv1.CartLine{LineId: "mug", PriceMinor: new(int64(100)), Tags: []string{"mug"}})
 	}
 
 	for last, pricedAt := false, 0; !last; s.pause(0, 3*time.Second) {
@@ -87,8 +130,11 @@ func (sale *promotionSale) browse(s *solo) (page *cofferv1.HoldCartResponse) {
 		page, _ = sendOnce(s.agent, (*api).HoldCart, cart)
 
 		sameTerms := pricedAt == sale.changes && pricedAt%2 == 0
-		if lost := missingBenefit(earlier, page); sameTerms && lost != "" {
+		if lost := missingBenefit(earlier, page); sameTerms && sale.combines && lost != "" {
 			s.abort("a reload has lost %s: %v became %v", lost, earlier.GetApplied(), page.GetApplied())
+		}
+		if costsMore := earlier != nil && page.GetDueMinor() > earlier.GetDueMinor(); sameTerms && !sale.combines && costsMore {
+			s.abort("a reload has raised the price: %v became %v", earlier.GetApplied(), page.GetApplied())
 		}
 		pricedAt = began
 	}

@@ -34,6 +34,9 @@ type Cart struct {
 	request *cofferv1.HoldCartRequest
 	// lines has those of the request, and those that a trial adds.
 	lines []*cofferv1.CartLine
+	// taxRates has the tax of each line in millionths, and highestTax the highest of them.
+	taxRates   []int64
+	highestTax int64
 	// benefits has the shop's own discounts, the codes, and then the wallet and the automatic campaigns.
 	benefits []*Benefit
 
@@ -82,7 +85,7 @@ func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
 
 	r := cmp.Or(
 		c.addAttribute(ledger.CustomerAttribute, m.GetCustomer()), c.addAttribute("address", m.GetAddress()),
-		c.checkLines(), discount.CheckTagSizes("tags", m.GetTags()), c.addDiscounts(),
+		c.readLines(), discount.CheckTagSizes("tags", m.GetTags()), c.addDiscounts(),
 	)
 	if r != nil {
 		return nil, r
@@ -104,7 +107,7 @@ func (c *Cart) addAttribute(name, value string) *ledger.Rejection {
 	return nil
 }
 
-func (c *Cart) checkLines() *ledger.Rejection {
+func (c *Cart) readLines() *ledger.Rejection {
 	if len(c.lines) > ledger.MaxQuoteLines {
 		return ledger.Invalid("lines", fmt.Sprint(len(c.lines)), fmt.Sprint(ledger.MaxQuoteLines), "exceeds the maximum count")
 	}
@@ -113,9 +116,13 @@ func (c *Cart) checkLines() *ledger.Rejection {
 		if price := l.GetPriceMinor(); price < 0 || price > maxPrice {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].price_minor", i), fmt.Sprint(price), fmt.Sprint("0 to ", int64(maxPrice)), "is out of range")
 		}
-		if _, valid := coupon.PartsPerMillion(l.GetTaxPercent()); !valid {
+
+		rate, valid := coupon.PartsPerMillion(l.GetTaxPercent())
+		if !valid {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].tax_percent", i), fmt.Sprint(l.GetTaxPercent()), "0 to 100, with up to four decimals", "is out of range")
 		}
+		c.taxRates, c.highestTax = append(c.taxRates, rate), max(c.highestTax, rate)
+
 		if r := discount.CheckTagSizes("tags", l.GetTags()); r != nil {
 			r.Field = fmt.Sprintf("lines[%d].tags", i)
 			return r

@@ -27,6 +27,16 @@ func (s lineSet) size() (n int) {
 	return n
 }
 
+// rank returns the number of the set's lines that come before a line.
+func (s lineSet) rank(line int) (n int) {
+	for other := range s.all() {
+		if other < line {
+			n++
+		}
+	}
+	return n
+}
+
 func (s lineSet) union(other lineSet) lineSet {
 	for i := range s {
 		s[i] |= other[i]
@@ -43,7 +53,14 @@ func (s lineSet) without(other lineSet) lineSet {
 
 func (s lineSet) within(other lineSet) lineSet { return s.without(s.without(other)) }
 
-func (s lineSet) overlaps(other lineSet) bool { return s.without(other) != s }
+func (s lineSet) overlaps(other lineSet) bool {
+	for i := range s {
+		if s[i]&other[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
 
 // all yields the positions in ascending order.
 func (s lineSet) all() iter.Seq[int] {

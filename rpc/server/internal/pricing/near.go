@@ -82,7 +82,7 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 	goals := filter(p.goals(), func(g goal) bool { return funds[g.budget] > 0 })
 
 	for _, g := range goals[:min(len(goals), maxNearMisses)] {
-		if amount := p.draft.try(g); amount > 0 && amount <= funds[g.budget] {
+		if amount := p.draft.trial(g); amount > 0 && amount <= funds[g.budget] {
 			misses = append(misses, &cofferv1.NearMiss{
 				Label: g.label, BenefitKey: g.key, MissingMinor: g.missing, Tier: g.tier, Message: g.sentence(p.Hold.GetCurrency()),
 			})
@@ -91,8 +91,8 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 	return misses
 }
 
-// try prices the cart with what it lacks for a goal. It returns what the campaign then gives, or 0 if not at that tier.
-func (c *Cart) try(g goal) int64 {
+// trial prices the cart with what it lacks for a goal. It returns what the campaign then gives, or 0 if not at that tier.
+func (c *Cart) trial(g goal) int64 {
 	d := c.withLines(g.lackingLines()).newDraft()
 	s, _ := d.chooseWithinRoom()
 
@@ -130,6 +130,7 @@ func (c *Cart) withLines(further []*cofferv1.CartLine) *Cart {
 
 	larger := *c
 	larger.lines, larger.indexed = slices.Concat(c.lines, further), &index
+	larger.taxRates = slices.Concat(c.taxRates, make([]int64, len(further)))
 	larger.addToIndex(len(c.lines))
 	return &larger
 }

@@ -21,10 +21,10 @@ type part struct {
 }
 
 // partsOf returns the parts of a promotion that give something.
-func (d *draft) partsOf(p *promotion) (parts []part) {
+func (d *draft) partsOf(p *promotion) (parts []*part) {
 	add := func(isShipping bool, r reduction) {
 		if lines := r.weights.lines; r.amount > 0 {
-			parts = append(parts, part{p, isShipping, lines, ratio{r.amount, sumOf(lines, d.own.open)}})
+			parts = append(parts, &part{p, isShipping, lines, ratio{r.amount, sumOf(lines, d.own.open)}})
 		}
 	}
 
@@ -33,15 +33,15 @@ func (d *draft) partsOf(p *promotion) (parts []part) {
 	return parts
 }
 
-func (t part) isExclusive() bool { return !t.of.terms.GetCombines() }
+func (t *part) isExclusive() bool { return !t.of.terms.GetCombines() }
 
-func (t part) isBundle() bool { return !t.isShipping && discount.IsBundle(t.of.terms) }
+func (t *part) isBundle() bool { return !t.isShipping && discount.IsBundle(t.of.terms) }
 
 // competes reports whether a part keeps its lines from others.
-func (t part) competes() bool { return t.isExclusive() || t.isBundle() }
+func (t *part) competes() bool { return t.isExclusive() || t.isBundle() }
 
 // competingParts returns the parts that a plan must order, the highest rate first.
-func competingParts(promotions []*promotion) (parts []part) {
+func competingParts(promotions []*promotion) (parts []*part) {
 	for _, p := range promotions {
 		for _, t := range p.parts {
 			if t.competes() {
@@ -50,33 +50,46 @@ func competingParts(promotions []*promotion) (parts []part) {
 		}
 	}
 
-	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Or(b.rate.compare(a.rate), compareInTie(a.of, b.of)) })
+	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Or(b.rate.compare(a.rate), compareInTie(a.of, b.of)) })
 	return parts
 }
 
 // withFront returns an order in which the parts of one promotion come first.
-func withFront(order []part, front *promotion) []part {
-	isOther := func(t part) bool { return t.of != front }
-	isFront := func(t part) bool { return t.of == front }
-	return slices.Concat(slices.DeleteFunc(slices.Clone(order), isOther), slices.DeleteFunc(slices.Clone(order), isFront))
+func withFront(order []*part, front *promotion) []*part {
+	moved := make([]*part, 0, len(order))
+	for _, isFront := range []bool{true, false} {
+		for _, t := range order {
+			if (t.of == front) == isFront {
+				moved = append(moved, t)
+			}
+		}
+	}
+	return moved
 }
 
 // claim has the lines that a plan gives to a promotion.
 type claim struct {
 	by              *promotion
 	goods, shipping lineSet
+	// most is what the promotion gives on them, unless another has lowered them first.
+	most int64
 }
 
-func (c *claim) linesOf(t part) *lineSet {
+func (c *claim) linesOf(t *part) *lineSet {
 	if t.isShipping {
 		return &c.shipping
 	}
 	return &c.goods
 }
 
+func (c *claim) take(t *part, lines lineSet, amount int64) {
+	*c.linesOf(t) = lines
+	c.most += amount
+}
+
 // excludes reports whether a claim has taken lines from the part of another promotion.
-func (c *claim) excludes(t part) bool {
-	winner := part{of: c.by, isShipping: t.isShipping}
+func (c *claim) excludes(t *part) bool {
+	winner := &part{of: c.by, isShipping: t.isShipping}
 	compete := t.isExclusive() && winner.isExclusive() || t.isBundle() && winner.isBundle()
 	return compete && c.linesOf(t).overlaps(t.lines)
 }
@@ -97,19 +110,19 @@ func (p plan) claimOf(by *promotion) *claim {
 // satisfies reports whether a promotion has all the lines that it would take alone.
 func (p plan) satisfies(by *promotion) bool {
 	c := p.claimOf(by)
-	lacksLines := func(t part) bool { return *c.linesOf(t) != t.lines }
+	lacksLines := func(t *part) bool { return *c.linesOf(t) != t.lines }
 	return c != nil && !slices.ContainsFunc(by.parts, lacksLines)
 }
 
 // makePlan gives each part of an order those of its lines that are still free. A part that competes, and is not in the
 // order, gets none.
-func (d *draft) makePlan(promotions []*promotion, order []part) plan {
+func (d *draft) makePlan(promotions []*promotion, order []*part) plan {
 	claims := make(plan, len(promotions))
 	for i, p := range promotions {
 		claims[i].by = p
 		for _, t := range p.parts {
 			if !t.competes() {
-				*claims[i].linesOf(t) = t.lines
+				claims[i].take(t, t.lines, t.rate.numerator)
 			}
 		}
 	}
@@ -129,8 +142,8 @@ func (d *draft) makePlan(promotions []*promotion, order []part) plan {
 			taken = taken.union(bundled)
 		}
 
-		lines := d.take(t, taken)
-		*c.linesOf(t) = lines
+		lines, amount := d.takenBy(t, taken)
+		c.take(t, lines, amount)
 
 		if t.isExclusive() {
 			exclusive = exclusive.union(lines)
@@ -142,11 +155,11 @@ func (d *draft) makePlan(promotions []*promotion, order []part) plan {
 	return claims
 }
 
-// take returns the lines that a part takes beside those that are taken. It takes none if it would give nothing on them: a
-// coat of 90.00 stays free for other discounts than "10.00 off from 100.00".
-func (d *draft) take(t part, taken lineSet) lineSet {
+// takenBy returns the lines that a part takes beside those that are taken, and what it gives on them. It takes none if it
+// would give nothing: a coat of 90.00 stays free for other discounts than "10.00 off from 100.00".
+func (d *draft) takenBy(t *part, taken lineSet) (lineSet, int64) {
 	if !t.lines.overlaps(taken) {
-		return t.lines
+		return t.lines, t.rate.numerator
 	}
 
 	var r reduction
@@ -157,7 +170,7 @@ func (d *draft) take(t part, taken lineSet) lineSet {
 	}
 
 	if r.amount == 0 {
-		return lineSet{}
+		return lineSet{}, 0
 	}
-	return r.weights.lines
+	return r.weights.lines, r.amount
 }

@@ -112,7 +112,7 @@ func (p *Priced) addDiscount(d *layer) {
 // addLines adds the tax on each discounted line.
 func (p *Priced) addLines() {
 	for i, l := range p.draft.lines {
-		tax := taxOn(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), l)
+		tax := p.draft.taxOn(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), i)
 
 		price := l.GetPriceMinor() + tax
 		p.prices[i].TaxMinor = tax
@@ -125,8 +125,8 @@ func (p *Priced) addLines() {
 }
 
 // taxOn returns the tax on the discounted price of a line, rounded half up.
-func taxOn(price int64, l *cofferv1.CartLine) int64 {
-	tax, hasHalf := percentOf(price, l.GetTaxPercent())
+func (c *Cart) taxOn(price int64, line int) int64 {
+	tax, hasHalf := partOf(price, c.taxRates[line])
 	if hasHalf {
 		tax++
 	}
@@ -177,10 +177,16 @@ func (p *Priced) addTenders() {
 	}
 }
 
-// percentOf returns a valid percentage of an amount, rounded down, and whether the rest is at least half a unit.
-func percentOf(amount int64, percent float64) (part int64, hasHalf bool) {
-	const million = 1_000_000
+// percentOf returns a valid percentage of an amount, rounded down.
+func percentOf(amount int64, percent float64) int64 {
 	rate, _ := coupon.PartsPerMillion(percent)
+	part, _ := partOf(amount, rate)
+	return part
+}
+
+// partOf returns up to a million millionths of an amount, rounded down, and whether the rest is at least half a unit.
+func partOf(amount, rate int64) (part int64, hasHalf bool) {
+	const million = 1_000_000
 
 	high, low := bits.Mul64(uint64(amount), uint64(rate))
 	quotient, rest := bits.Div64(high, low, million)

@@ -62,7 +62,7 @@ type promotion struct {
 	// Other promotions do not count.
 	price int64
 	// parts has what the promotion would take and give if it were alone.
-	parts []part
+	parts []*part
 }
 
 func (d *draft) promotionOf(b *Benefit) *promotion {
@@ -120,8 +120,12 @@ func (r reduction) shares() shares { return r.weights.divide(r.amount) }
 
 // offGoods returns what a promotion takes off some of its goods, given what is open of each line of the cart.
 func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
+	if lines.isEmpty() {
+		return reduction{}
+	}
+
 	tier := d.tierOn(p, lines)
-	if tier == nil || lines.isEmpty() {
+	if tier == nil {
 		return reduction{}
 	}
 
@@ -132,11 +136,11 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 	switch {
 	case p.isGift():
 		r.weights = d.cheapestUnits(lines, d.giftsEarned(p))
-		r.amount, _ = percentOf(r.weights.total(), percent)
+		r.amount = percentOf(r.weights.total(), percent)
 
 	case discount.IsBundle(p.terms):
 		r.weights = sharesOf(lines, open)
-		r.amount, _ = percentOf(d.cheapestUnits(lines, d.unitsEarned(p, lines)).total(), percent)
+		r.amount = percentOf(d.cheapestUnits(lines, d.unitsEarned(p, lines)).total(), percent)
 
 	case p.terms.GetPerUnit():
 		r.weights = d.offEachUnit(tier.GetAmountMinor(), sharesOf(lines, open))
@@ -148,7 +152,7 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 
 	case tier.GetPercent() > 0: // 10 % of 19.99 is 1.99
 		r.weights = sharesOf(lines, open)
-		r.amount, _ = percentOf(r.weights.total(), percent)
+		r.amount = percentOf(r.weights.total(), percent)
 	}
 
 	r.amount = capped(p.terms, r.amount)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/big"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -372,6 +373,54 @@ func TestOrderOfTypingChangesNoPrice(t *testing.T) {
 
 		s.promotions = rapid.Permutation(s.promotions).Draw(t, "order")
 		expectMessage(t, "the hold", s.cart(t).Price().Hold, first.Hold)
+	})
+}
+
+// everyPlan applies each plan that a choice is to try, and skips none. It returns the first stack that saves most.
+func everyPlan(d *draft) stack {
+	best := d.own
+	try := func(promotions []*promotion, order []*part) {
+		s, unable := d.apply(d.makePlan(oncePerCampaign(promotions), order))
+		for unable != nil {
+			promotions = without(promotions, unable.Benefit)
+			s, unable = d.apply(d.makePlan(oncePerCampaign(promotions), order))
+		}
+		if d.savedBy(s) > d.savedBy(best) {
+			best = s
+		}
+	}
+
+	fitting := filter(d.promotions, (*promotion).fits)
+	codes := filter(fitting, (*promotion).isExclusiveCode)
+	slices.SortFunc(codes, func(a, b *promotion) int { return strings.Compare(a.budget, b.budget) })
+
+	try(filter(fitting, func(p *promotion) bool { return !p.isExclusiveCode() }), nil)
+	for _, code := range slices.Concat([]*promotion{nil}, codes) {
+		promotions := filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
+		order := competingParts(promotions)
+
+		try(promotions, order)
+		for _, t := range order {
+			try(promotions, withFront(order, t.of))
+		}
+	}
+	for _, p := range fitting {
+		try([]*promotion{p}, p.parts)
+	}
+	return best
+}
+
+func TestSkippedPlansChangeNoPrice(t *testing.T) {
+	forAnySale(t, func(t *rapid.T, s sale) {
+		c := s.cart(t)
+		for _, b := range c.benefits {
+			if b.terms != nil && sometimes(t, "is short") {
+				b.ceiling = amounts.Draw(t, "ceiling")
+			}
+		}
+
+		p := c.Price()
+		expect(t, "what the lines cost", p.stack.open, everyPlan(p.draft).open)
 	})
 }
 

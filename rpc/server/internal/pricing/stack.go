@@ -86,7 +86,7 @@ func (d *draft) apply(claims plan) (s stack, unable *promotion) {
 		switch {
 		case c.by.affords(amount):
 			s.add(layer{c.by.Benefit, goods.shares(), shipping.shares(), c})
-		case slices.ContainsFunc(c.by.parts, part.competes):
+		case slices.ContainsFunc(c.by.parts, (*part).competes):
 			return stack{}, c.by
 		case amount > 0: // another code of its campaign may still be able to
 			unable = cmp.Or(unable, c.by)
@@ -123,12 +123,14 @@ func (s *stack) divideGifts() {
 	}
 }
 
-// due returns what the lines that take discounts cost with tax. The other lines cost the same in every stack.
-func (d *draft) due(s stack) (due int64) {
-	for i, l := range d.lines {
-		due += s.open[i] + taxOn(s.open[i], l)
+// savedBy returns by how much the promotions of a stack lower the total, with tax.
+func (d *draft) savedBy(s stack) (saved int64) {
+	for i, before := range d.own.open {
+		if after := s.open[i]; after != before {
+			saved += before - after + d.taxOn(before, i) - d.taxOn(after, i)
+		}
 	}
-	return due
+	return saved
 }
 
 // compareTurns orders promotions so that the order of typing changes neither the price nor the revision.

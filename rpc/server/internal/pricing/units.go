@@ -43,38 +43,45 @@ func (d *draft) giftsEarned(p *promotion) int64 {
 // Of two shirts for 60.00 and two socks for 20.00, the three cheapest are both socks and one shirt, for 20.00 and 30.00.
 func (d *draft) cheapestUnits(lines lineSet, n int64) shares {
 	var cheapest lineSet
-	prices := make([]int64, len(d.lines))
+	last, ofLast := 0, int64(0)
 
 	for _, line := range d.byUnitPrice() {
 		if n == 0 {
 			break
 		}
-		if !lines.has(line) {
-			continue
+		if lines.has(line) {
+			cheapest.add(line)
+			last, ofLast = line, min(n, unitsOf(d.lines[line]))
+			n -= ofLast
 		}
-
-		units := unitsOf(d.lines[line])
-		taken := min(n, units)
-		n -= taken
-
-		high, low := bits.Mul64(uint64(d.own.open[line]), uint64(taken))
-		price, _ := bits.Div64(high, low, uint64(units))
-		prices[line] = int64(price)
-		cheapest.add(line)
 	}
-	return sharesOf(cheapest, prices)
+
+	// Only the dearest of these lines can have further units.
+	prices := sharesOf(cheapest, d.own.open)
+	if !cheapest.isEmpty() {
+		high, low := bits.Mul64(uint64(d.own.open[last]), uint64(ofLast))
+		price, _ := bits.Div64(high, low, uint64(unitsOf(d.lines[last])))
+		prices.amounts[cheapest.rank(last)] = int64(price)
+	}
+	return prices
 }
 
 // sortByUnitPrice returns the lines that cost something, the cheapest unit first.
 func (d *draft) sortByUnitPrice() (sorted []int) {
+	unitPrices := make([]ratio, len(d.lines))
 	for line, price := range d.own.open {
 		if price > 0 {
 			sorted = append(sorted, line)
+			unitPrices[line] = ratio{price, unitsOf(d.lines[line])}
 		}
 	}
 
-	unitPrice := func(line int) ratio { return ratio{d.own.open[line], unitsOf(d.lines[line])} }
-	slices.SortFunc(sorted, func(a, b int) int { return cmp.Or(unitPrice(a).compare(unitPrice(b)), cmp.Compare(a, b)) })
+	slices.SortFunc(sorted, func(a, b int) int {
+		if order := unitPrices[a].compare(unitPrices[b]); order != 0 {
+			return order
+		}
+		return a - b
+	})
 	return sorted
 }
 
@@ -100,5 +107,8 @@ type ratio struct{ numerator, denominator int64 }
 func (a ratio) compare(b ratio) int {
 	aHigh, aLow := bits.Mul64(uint64(a.numerator), uint64(b.denominator))
 	bHigh, bLow := bits.Mul64(uint64(b.numerator), uint64(a.denominator))
-	return cmp.Or(cmp.Compare(aHigh, bHigh), cmp.Compare(aLow, bLow))
+	if aHigh != bHigh {
+		return cmp.Compare(aHigh, bHigh)
+	}
+	return cmp.Compare(aLow, bLow)
 }
