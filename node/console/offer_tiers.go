@@ -28,7 +28,7 @@ func tierFields(d *cofferv1.Discount, currency string) []field {
 		d = nil
 	}
 
-	kind := field{Name: "steps", Label: "Each step takes off", Options: []string{stepsOfAmounts, stepsOfPercents, stepsPerUnit}, Value: stepsOfAmounts, Wide: true}
+	kind := field{Name: "steps", Label: "Each step takes off", Options: []string{stepsOfAmounts, stepsOfPercents, stepsPerUnit}, Value: stepsOfAmounts, Optional: true, Wide: true}
 	switch {
 	case d.GetPercent() > 0:
 		kind.Value = stepsOfPercents

@@ -88,6 +88,7 @@ var solos = map[string]func(*solo){
 	"won disputes":           winDisputes,
 	"yearly usage":           totalUsage,
 	"promotions sold out":    sellOutPromotions,
+	"a season sold out":      sellOutSeason,
 	"unpaid gift cards":      unpaySoldCards,
 	"written-off rests":      writeOffRest,
 	"zero or absent fields":  leaveOutFields,

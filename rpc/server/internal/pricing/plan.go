@@ -40,6 +40,8 @@ func (t *part) isBundle() bool { return !t.isShipping && discount.IsBundle(t.of.
 // competes reports whether a part keeps its lines from others.
 func (t *part) competes() bool { return t.isExclusive() || t.isBundle() }
 
+func (p *promotion) competes() bool { return slices.ContainsFunc(p.parts, (*part).competes) }
+
 // competingParts returns the parts that a plan must order, the highest rate first.
 func competingParts(promotions []*promotion) (parts []*part) {
 	for _, p := range promotions {

@@ -1,6 +1,8 @@
 package pricing
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -16,12 +18,43 @@ func (d *draft) chooseWithinRoom() (s stack, crowdedOut []*Benefit) {
 	for {
 		s = d.choose(promotions)
 
-		smallest := s.smallestAutomatic()
-		if smallest == nil || d.hasRoomFor(s) {
+		surplus := d.surplusOf(s)
+		if len(surplus) == 0 {
 			return s, crowdedOut
 		}
-		promotions, crowdedOut = without(promotions, smallest), append(crowdedOut, smallest)
+
+		crowdedOut = append(crowdedOut, surplus...)
+		promotions = filter(promotions, func(p *promotion) bool { return !slices.Contains(surplus, p.Benefit) })
 	}
+}
+
+// surplusOf returns the smallest automatic discounts for which an order has no room. It stops at one that has taken lines,
+// because those may go to another discount, which is then no longer small.
+func (d *draft) surplusOf(s stack) (surplus []*Benefit) {
+	if s.smallestAutomatic() == nil {
+		return nil
+	}
+
+	sizes := make([]int, len(s.layers))
+	for i := range s.layers {
+		sizes[i] = d.quoteBytes(&s.layers[i])
+	}
+	s.layers = slices.Clone(s.layers)
+
+	for !d.hasRoomFor(sizes) {
+		smallest := s.smallestAutomatic()
+		if smallest == nil {
+			break
+		}
+
+		surplus = append(surplus, smallest)
+		i := slices.IndexFunc(s.layers, func(l layer) bool { return l.Benefit == smallest })
+		if s.layers[i].claim.by.competes() {
+			break
+		}
+		s.layers, sizes = slices.Delete(s.layers, i, i+1), slices.Delete(sizes, i, i+1)
+	}
+	return surplus
 }
 
 // smallestAutomatic returns the automatic campaign that gives least, or nil. In a tie it is the last one, so that the
@@ -36,10 +69,17 @@ func (s *stack) smallestAutomatic() (smallest *Benefit) {
 	return smallest
 }
 
-// hasRoomFor reports whether an order takes a stack together with the cart's gift cards and store credit.
-func (d *draft) hasRoomFor(s stack) bool {
+func (d *draft) quoteBytes(l *layer) (size int) {
+	for line := range l.shares() {
+		size += ledger.QuoteLineBytes(d.lines[line].GetLineId())
+	}
+	return size
+}
+
+// hasRoomFor reports whether an order takes discounts with quotes of these sizes, and the cart's gift cards and store credit.
+func (d *draft) hasRoomFor(quotes []int) bool {
 	tenders := len(d.tenders())
-	benefits := len(s.layers) + tenders
+	benefits := len(quotes) + tenders
 	if benefits > ledger.MaxCartBenefits {
 		return false
 	}
@@ -48,10 +88,8 @@ func (d *draft) hasRoomFor(s stack) bool {
 	for _, l := range d.lines {
 		size += ledger.PricedLineBytes(l.GetLineId(), benefits)
 	}
-	for _, l := range s.layers {
-		for line := range l.shares() {
-			size += ledger.QuoteLineBytes(d.lines[line].GetLineId())
-		}
+	for _, quote := range quotes {
+		size += quote
 	}
 	for _, id := range d.tenderScope() {
 		size += tenders * len(id)

@@ -86,7 +86,7 @@ func (d *draft) apply(claims plan) (s stack, unable *promotion) {
 		switch {
 		case c.by.affords(amount):
 			s.add(layer{c.by.Benefit, goods.shares(), shipping.shares(), c})
-		case slices.ContainsFunc(c.by.parts, (*part).competes):
+		case c.by.competes():
 			return stack{}, c.by
 		case amount > 0: // another code of its campaign may still be able to
 			unable = cmp.Or(unable, c.by)
