@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -19,7 +20,8 @@ type CreditSale struct {
 	Time   time.Time
 	Wallet ledger.BudgetID
 	Kind   report.Kind
-	// Seq is the transaction's last entry. Keys has the keys of its grants, voids and defunds.
+	// Seq is the transaction's last entry. Keys has the keys of its grants, voids and defunds, each followed by
+	// the caller's reference if it has one.
 	Seq      uint64
 	Keys     []string
 	Currency string
@@ -80,7 +82,7 @@ func scanCreditSales(wallet *ledger.Budget, first report.Kind, scan views.BlockS
 
 		for i := range b.Entries {
 			if e := &b.Entries[i]; slices.Contains(tradingEntries, e.Type) {
-				keys = append(keys, e.Cause)
+				keys = appendKeys(keys, e)
 			}
 		}
 		if endsTransaction := b.Wallet.Known; !endsTransaction {
@@ -89,7 +91,7 @@ func scanCreditSales(wallet *ledger.Budget, first report.Kind, scan views.BlockS
 
 		last, f := b.Entries[len(b.Entries)-1].Seq, &b.Flows
 		sale := CreditSale{
-			Time: b.Time, Wallet: wallet.ID, Kind: kindOfEntry(wallet, first, last), Seq: last, Keys: slices.Compact(keys),
+			Time: b.Time, Wallet: wallet.ID, Kind: kindOfEntry(wallet, first, last), Seq: last, Keys: keys,
 			Currency: b.Wallet.PriceCurrency, Sold: f[lots.Sold], Imported: f[lots.Imported], Issued: f[lots.Issued], TakenBack: f[lots.TakenBack],
 		}
 		keys = nil
@@ -99,6 +101,21 @@ func scanCreditSales(wallet *ledger.Budget, first report.Kind, scan views.BlockS
 		}
 		return visit(&sale)
 	})
+}
+
+// appendKeys adds an entry's key, and the reference of a void or its undo, unless keys has them.
+func appendKeys(keys []string, e *ledger.Entry) []string {
+	if !slices.Contains(keys, e.Cause) {
+		keys = append(keys, e.Cause)
+	}
+
+	// A correlation such as "$free" is the ledger's own mark.
+	isReversal := e.Type == ledger.EntryVoid || e.Type == ledger.EntryUndoVoid
+	isReference := isReversal && e.Correlation != "" && !strings.HasPrefix(e.Correlation, "$")
+	if isReference && !slices.Contains(keys, e.Correlation) {
+		keys = append(keys, e.Correlation)
+	}
+	return keys
 }
 
 // RevenueByWallet calls visit with each wallet's part of [Earnings.Revenue], by wallet and then by month.

@@ -11,6 +11,9 @@ import (
 
 func TestScanCreditSales(t *testing.T) {
 	fund := func(key string) ledger.Entry { return ledger.Entry{Type: ledger.EntryFund, Cause: key} }
+	void := func(key, reference string) ledger.Entry {
+		return ledger.Entry{Type: ledger.EntryVoid, Cause: key, Correlation: reference}
+	}
 	charge := ledger.Entry{Type: ledger.EntryCharge, Cause: "call"}
 
 	// Only the last block of a transaction has totals and flows.
@@ -32,6 +35,7 @@ func TestScanCreditSales(t *testing.T) {
 		{"two transactions", blocks{last(5, fund("a")), last(7, fund("b"))}, "[[a] sell 5 by entry 1 [b] sell 7 by entry 2]"},
 		{"three blocks of one", blocks{part(fund("a")), part(fund("b")), last(9, fund("c"))}, "[[a b c] sell 9 by entry 3]"},
 		{"a key in two blocks", blocks{part(fund("a")), last(9, fund("a"))}, "[[a] sell 9 by entry 2]"},
+		{"a reference", blocks{last(9, void("a", "re-1"), void("a", "re-1"), void("b", "$free"))}, "[[a re-1 b] sell 9 by entry 3]"},
 		{"a last block without a key", blocks{part(fund("a")), last(9, charge, charge)}, "[[a] sell 9 by entry 3]"},
 		{"after a transaction that sells nothing", blocks{part(fund("a")), last(0, fund("b")), last(9, fund("c"))}, "[[c] sell 9 by entry 3]"},
 		{"after a block without books", blocks{{Entries: []ledger.Entry{fund("a")}}, last(9, fund("b"))}, "[[b] sell 9 by entry 2]"},

@@ -53,7 +53,7 @@ func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *
 		Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo(),
 		Forgive: m.GetForgive(), Total: m.GetTotalMinor(),
 	})
-	c.Amount = m.GetAmountMinor()
+	c.Amount, c.Correlation = m.GetAmountMinor(), m.GetCorrelationId()
 
 	// A refund whose share of a pack rounds to 0 must not void the whole pack.
 	if m != nil && m.TotalMinor != nil && m.GetTotalMinor() == 0 {
@@ -81,7 +81,7 @@ func renewalOf(m *cofferv1.GrantRequest) *ledger.Renewal {
 // UndoVoidOf converts an UndoVoid request to a command.
 func UndoVoidOf(tenant string, m *cofferv1.UndoVoidRequest) (ledger.Command, *ledger.Rejection) {
 	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), UpTo: m.GetUpTo()})
-	c.Amount = m.GetAmountMinor()
+	c.Amount, c.Correlation = m.GetAmountMinor(), m.GetCorrelationId()
 	return c, nil
 }
 
