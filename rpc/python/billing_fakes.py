@@ -1,4 +1,4 @@
-"""The payment provider and the failing client of the tests of billing.py."""
+"""The payment provider and the failing client of the tests of Billing."""
 
 from __future__ import annotations
 
@@ -11,8 +11,7 @@ from datetime import timedelta
 from fractions import Fraction
 from typing import Any, Callable
 
-from billing import Payment, Reversal
-from coffer import Client
+from coffer import Client, Payment, Reversal
 
 TOP_UP = 500
 
@@ -32,7 +31,7 @@ class FakeProvider:
         self._lock = threading.Lock()
 
     def create(self, credits: int, price: int, paid: bool = True, valid_for: timedelta | None = None) -> str:
-        payment = Payment(self.id_prefix + uuid.uuid4().hex, self.wallet, credits, price, paid, valid_for, currency="usd")
+        payment = Payment(self.id_prefix + uuid.uuid4().hex, self.wallet, credits, price, "usd", paid, valid_for)
         self.payments[payment.id] = payment
         self.webhooks.append(payment.id)
         return payment.id
@@ -43,7 +42,7 @@ class FakeProvider:
 
     def reverse(self, payment_id: str, amount: int, reversal_id: str = "") -> None:
         earlier = self.payments[payment_id].reversals
-        self.change(payment_id, reversals=(*earlier, Reversal(reversal_id or f"r-{len(earlier)}", amount)))
+        self.change(payment_id, reversals=(*earlier, Reversal(reversal_id or f"r-{len(earlier)}", amount, refund=False)))
 
     def refund(self, payment_id: str, amount: int) -> None:
         earlier = self.payments[payment_id].reversals

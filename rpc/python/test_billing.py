@@ -1,4 +1,4 @@
-"""Tests billing.py against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer/internal/blackbox -run TestPythonBilling` starts one.
+"""Tests Billing against the development server at COFFER_TEST_SERVER. `go test ./cmd/coffer/internal/blackbox -run TestPythonBilling` starts one.
 
 COFFER_TEST_HISTORIES sets the number of random histories.
 """
@@ -15,9 +15,8 @@ from datetime import timedelta
 from typing import Any, Callable
 from unittest import mock
 
-from billing import RENEWAL_GRACE, Billing
 from billing_fakes import TOP_UP, Crash, Crashing, FakeProvider
-from coffer import Client, CofferError
+from coffer import RENEWAL_GRACE, Billing, Client, CofferError, Payment, Reversal
 
 SERVER = os.environ.get("COFFER_TEST_SERVER", "")
 SEEDS = int(os.environ.get("COFFER_TEST_HISTORIES", "40"))
@@ -40,7 +39,7 @@ class BillingCase(unittest.TestCase):
         self.wallet = f"w-{uuid.uuid4().hex}"
         self.coffer.credits.create_wallet(wallet=self.wallet, currency="CREDIT", policy={"alert_below_minor": ALERT})
         self.provider = FakeProvider(self.wallet)
-        self.billing = Billing(self.coffer, self.provider)
+        self.billing = Billing(self.coffer, self.provider, unit="CREDIT")
 
     def deliver(self) -> int:
         """Delivers each webhook twice, the newest first, and returns the balance."""
@@ -133,7 +132,7 @@ class Purchases(BillingCase):
     def test_concurrent_alerts_buy_once(self) -> None:
         def handle_alert(wallet: str) -> None:
             with contextlib.closing(Client(SERVER)) as coffer:
-                Billing(coffer, self.provider).top_up(wallet)
+                Billing(coffer, self.provider, unit="CREDIT").top_up(wallet)
 
         self.buy(100)
         for purchases, cost in (1, 60), (2, TOP_UP):
@@ -153,16 +152,41 @@ class Purchases(BillingCase):
         self.assertEqual(len(self.provider.top_ups), 3)
 
         self.provider.top_ups_before_today = 3
-        self.billing = Billing(self.coffer, self.provider, daily_top_ups=5)
+        self.billing = Billing(self.coffer, self.provider, unit="CREDIT", daily_top_ups=5)
         self.use_up_packs(12)
         self.assertEqual(len(self.provider.top_ups), 8)
 
-    def test_an_adapter_that_counts_no_top_ups_works_with_a_warning(self) -> None:
-        adapter = mock.Mock(wraps=self.provider, spec=["payment", "last_top_up", "has_reversal", "buy_top_up"])
-        self.billing = Billing(self.coffer, adapter)
-        with self.assertLogs("billing"):
-            self.use_up_packs(4)
-        self.assertEqual(len(self.provider.top_ups), 4)
+    def test_an_adapter_needs_the_methods_of_top_ups_only_for_those(self) -> None:
+        self.billing = Billing(self.coffer, mock.Mock(wraps=self.provider, spec=["payment", "has_reversal"]), unit="CREDIT")
+        self.buy(10)
+        self.assertEqual(self.balance(), 10)
+
+        with self.assertRaisesRegex(TypeError, "last_top_up, top_ups_today, buy_top_up"):
+            self.billing.top_up(self.wallet)
+
+    def test_mistakes_are_reported(self) -> None:
+        with self.assertRaisesRegex(ValueError, "credits is '100'"):
+            Payment("pay-1", "acme", "100", 2000, "USD", True)  # type: ignore[arg-type]
+        with self.assertRaisesRegex(ValueError, "refund is None"):
+            Reversal("r-1", 2000, None)  # type: ignore[arg-type]
+
+    def test_top_ups_wait_for_the_lowest_alert(self) -> None:
+        self.coffer.credits.update_wallet(wallet=self.wallet, more_alerts={"below_minor": [80, 20]}, idempotency_key=new_key())
+        self.buy(100)
+        for cost, purchases in (80, 0), (1, 1):
+            self.spend(cost)
+            self.billing.top_up(self.wallet)
+            self.assertEqual(len(self.provider.top_ups), purchases)
+
+    def test_no_top_up_follows_an_expiry(self) -> None:
+        self.buy(300, MONTH)
+        self.buy(30)
+        self.coffer.operator.advance_clock(duration=2 * MONTH, idempotency_key=new_key())
+        self.billing.top_up(self.wallet)
+
+        self.spend(1)
+        self.billing.top_up(self.wallet)
+        self.assertEqual(self.provider.top_ups, {})
 
     def test_holds_buy_nothing(self) -> None:
         self.buy(100)
@@ -337,7 +361,7 @@ class Purchases(BillingCase):
 
     def play(self, rng: random.Random) -> int:
         """Runs a random history until every webhook has succeeded once, and returns what was spent."""
-        provider, crashing = self.provider, Billing(Crashing(self.coffer, rng), self.provider)  # type: ignore[arg-type]
+        provider, crashing = self.provider, Billing(Crashing(self.coffer, rng), self.provider, unit="CREDIT")  # type: ignore[arg-type]
         disputes: list[tuple[str, int]] = []
         spent = 0
 

@@ -1,18 +1,19 @@
-"""Tests the renewals and refunds of billing.py. See test_billing.py for the server."""
+"""Tests the renewals and refunds of Billing. See test_billing.py for the server."""
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
-import dataclasses
+import csv
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from datetime import timedelta
 from typing import Any
 from unittest import mock
 
-from billing import FORGIVEN_FOR, RENEWAL_GRACE, RENEWAL_OVERLAP, Billing
 from billing_fakes import Crash
-from coffer import Client
+from coffer import RENEWAL_GRACE, AsyncBilling, AsyncClient, Billing, Client, Payment
+from test_asyncio import needs_aiohttp
 from test_billing import MONTH, SERVER, BillingCase, new_key
 
 
@@ -62,19 +63,18 @@ class Renewals(SubscriptionCase):
 
         self.invoice(1000, first, upgrade)
         self.deliver()
-        self.assertEqual(self.wait(RENEWAL_OVERLAP), 1070)
+        self.assertEqual(self.balance(), 1070)
         self.assert_webhooks_change_nothing()
 
     def test_a_late_webhook_does_not_start_a_replaced_period(self) -> None:
         first = self.invoice(1000)
         self.billing.sync(self.invoice(1000, first))
-        self.wait(RENEWAL_OVERLAP)
         self.assertEqual(self.deliver(), 1000)
 
     def test_an_unpaid_renewal_ends_nothing(self) -> None:
         self.provider.change(self.invoice(300, self.invoice(1000)), paid=False)
         self.deliver()
-        self.assertEqual(self.wait(RENEWAL_OVERLAP), 1000)
+        self.assertEqual(self.balance(), 1000)
 
     def test_a_renewal_follows_a_period_that_is_gone(self) -> None:
         endings = {
@@ -98,7 +98,6 @@ class Renewals(SubscriptionCase):
         self.deliver()
         self.invoice(300, first)
         self.deliver()
-        self.wait(RENEWAL_OVERLAP)
 
         self.provider.reverse(first, -2000)
         self.assertEqual(self.deliver(), 300)
@@ -108,19 +107,78 @@ class Renewals(SubscriptionCase):
         self.merge()
         self.invoice(300, first)
         self.deliver()
-        self.assertEqual(self.wait(RENEWAL_OVERLAP), 300)
+        self.assertEqual(self.balance(), 300)
 
-    def test_a_renewal_ends_transferred_credits(self) -> None:
+    def test_transferred_credits_last_until_their_own_expiry(self) -> None:
         first = self.buy(1000, MONTH)
         other = self.transfer(400, pack=500)
-        self.coffer.credits.transfer_credits(wallet=self.wallet, into=other, amount_minor=100, currency="CREDIT", idempotency_key=new_key())
         self.invoice(300, first)
-        self.deliver()
-        self.assertEqual(self.wait(RENEWAL_OVERLAP), 300)
+        self.assertEqual(self.deliver(), 300)
 
         self.wallet = other
-        self.assertEqual(self.balance(), 500)
+        self.assertEqual(self.balance(), 900)
+        self.assertEqual(self.wait(MONTH + timedelta(hours=1)), 500)
+
+    def test_unspent_credits_carry_over_and_keep_their_payment(self) -> None:
+        first = self.buy(2000, MONTH)
+        self.spend(600)
+        self.provider.change(self.invoice(2000, first), carry_up_to=1000)
+        self.assertEqual(self.deliver(), 3000)
+
+        self.provider.refund(first, 2000)
+        self.assertEqual(self.deliver(), 2000)
         self.assert_webhooks_change_nothing()
+
+    def test_the_webhook_of_a_third_period_may_come_first(self) -> None:
+        third = self.invoice(10, self.invoice(200, self.invoice(3000)))
+        for invoice in self.provider.payments:
+            self.provider.change(invoice, carry_up_to=500)
+
+        self.billing.sync(third)
+        self.assertEqual(self.balance(), 510)
+        self.assert_webhooks_change_nothing()
+
+    def test_a_renewal_takes_two_requests_and_a_reversal_one_more(self) -> None:
+        invoice = self.invoice(1000)
+        for _ in range(5):
+            self.deliver()
+            invoice = self.invoice(1000, invoice)
+        self.provider.refund(invoice, 1000)
+
+        with mock.patch.object(self.coffer._transport, "unary", wraps=self.coffer._transport.unary) as unary:
+            self.billing.sync(invoice)
+        self.assertEqual([call.args[0].split("/")[1] for call in unary.call_args_list], ["Preview", "Grant", "VoidGrant"])
+
+    def test_a_renewal_of_too_many_payments_is_granted(self) -> None:
+        self.invoice(1000, *(self.invoice(10) for _ in range(17)))
+        with self.assertLogs("coffer.billing"):
+            self.assertEqual(self.deliver(), 1010)
+
+    def test_payments_that_replace_each_other_are_reported(self) -> None:
+        first = self.invoice(1000)
+        self.provider.change(first, replaces=[self.invoice(1000, first)])
+        with self.assertRaisesRegex(ValueError, "replaces itself"):
+            self.billing.sync(first)
+
+    @needs_aiohttp
+    def test_concurrent_webhooks_under_asyncio(self) -> None:
+        payments = self.provider.payments
+
+        class Adapter:
+            async def payment(self, payment_id: str) -> Payment:
+                await asyncio.sleep(0)
+                return payments[payment_id]
+
+        async def handle_all() -> None:
+            async with AsyncClient(SERVER) as coffer:
+                billing = AsyncBilling(coffer, Adapter(), unit="CREDIT")
+                await asyncio.gather(*(billing.sync(payment_id) for payment_id in [*payments] * 4))
+
+        renewal = self.invoice(1000, self.invoice(1000))
+        self.provider.change(renewal, carry_up_to=300)
+        self.provider.refund(renewal, 1000)
+        asyncio.run(handle_all())
+        self.assertEqual(self.balance(), 800)
 
 
 class Refunds(SubscriptionCase):
@@ -142,9 +200,6 @@ class Refunds(SubscriptionCase):
             with self.subTest(used=used, refunded=refunded):
                 self.open_wallet()
                 self.provider.refund(self.month_and_pack(used), refunded)
-                self.assert_balance_is_bought(balance)
-
-                self.wait(FORGIVEN_FOR)
                 self.assert_balance_is_bought(balance)
 
     def test_a_refund_leaves_the_next_period_alone(self) -> None:
@@ -230,29 +285,15 @@ class Refunds(SubscriptionCase):
         self.provider.refund(month, -2000)
         self.assert_balance_is_bought(1650)
 
-    def test_a_crash_before_the_void_forgives_once(self) -> None:
-        for pause in timedelta(seconds=1), FORGIVEN_FOR / 2, FORGIVEN_FOR, timedelta(hours=1):
-            with self.subTest(pause=pause):
-                self.open_wallet()
-                self.provider.refund(self.month_and_pack(600), 2000)
-                with mock.patch.object(self.coffer.credits, "void_grant", side_effect=Crash), self.assertRaises(Crash):
-                    self.deliver()
-
-                self.wait(pause)
-                self.assert_balance_is_bought(1250)
-
     def test_concurrent_webhooks_forgive_once(self) -> None:
         def handle(payment_id: str) -> None:
             with contextlib.closing(Client(SERVER)) as coffer:
-                Billing(coffer, self.provider).sync(payment_id)
+                Billing(coffer, self.provider, unit="CREDIT").sync(payment_id)
 
         months = [self.buy(500, MONTH), self.month_and_pack(1500)]
         for month in months:
             self.provider.refund(month, 2000)
 
-        # The webhooks begin with a minute, which is part of the free credits' key.
-        second = int(self.coffer.operator.get_clock()["ledger_time"][17:19])
-        self.wait(timedelta(seconds=60 - second))
         with ThreadPoolExecutor(8) as pool:
             list(pool.map(handle, months * 4))
         self.assert_balance_is_bought(1250)
@@ -291,16 +332,13 @@ class Refunds(SubscriptionCase):
         self.provider.reverse(month, 1000)
         self.assert_balance_is_bought(750)
 
-    def test_an_adapter_that_begins_to_mark_refunds_changes_no_earlier_one(self) -> None:
-        for by_hand, balance in (1, 1450), (200, 1251), (900, 1150):
-            with self.subTest(by_hand=by_hand):
-                self.open_wallet()
-                month = self.month_and_pack(100)
-                self.void_by_hand(month, amount_minor=by_hand)
-                for amount in 400, 998, 602, -602:
-                    self.provider.reverse(month, amount)
-                self.assertEqual(self.deliver(), balance)
+    def test_exports_show_the_ids_of_reversals(self) -> None:
+        pack = self.buy(1000)
+        self.provider.reverse(pack, 2000, "dispute-1")
+        self.provider.reverse(pack, -2000, "won-1")
+        self.provider.refund(pack, 500)
+        self.deliver()
 
-                reversals = self.provider.payment(month).reversals
-                self.provider.change(month, reversals=(*(dataclasses.replace(r, refund=True) for r in reversals[:2]), *reversals[2:]))
-                self.assert_webhooks_change_nothing()
+        chunks = self.coffer.reports.export(dataset="EXPORT_DATASET_REVENUE_DETAILS", format="EXPORT_FORMAT_CSV", scope={"budget": self.wallet})
+        rows = csv.DictReader(b"".join(chunk["data"] for chunk in chunks).decode().splitlines())
+        self.assertEqual([row["keys"].split(", ")[-1] for row in rows], [f"payment/{pack}", "dispute-1", "won-1", "r-2"])

@@ -21,8 +21,8 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any, Callable
 from unittest import mock
 
-from coffer import AsyncClient, Client, CofferError, Region
-from meter import Meter
+from coffer import AsyncClient, Client, CofferError, Meter, Region
+from coffer._journal import FileJournal
 from test_asyncio import Blocking, needs_aiohttp
 from test_coffer import frame
 
@@ -234,16 +234,16 @@ class AsyncForkWithTLS(AsyncFork, ForkWithTLS):
 CRASH_AFTER_A_CHILD = """
 import os, sys
 from unittest import mock
-from meter import Meter
+from coffer import Meter
 
-meter = Meter(mock.Mock(), sys.argv[1])
+meter = Meter(mock.Mock(), unit="CREDIT", journal=sys.argv[1])
 if os.fork() == 0:
     if sys.argv[2] == "close":
         meter.close()
     sys.exit()
 
 os.wait()
-meter._db.execute("INSERT INTO overruns VALUES ('c-1', 'acme', 7)")
+meter.set_final_cost("c-1", 7)
 os._exit(0)
 """
 
@@ -256,9 +256,9 @@ class MeterFork(unittest.TestCase):
         return os.path.join(directory.name, "meter.db")
 
     def test_a_child_cannot_use_the_meter_of_its_parent(self) -> None:
-        with contextlib.closing(Meter(mock.Mock(), self.new_path())) as meter:
-            self.assertRegex(str(in_child(meter.overruns)), "^RuntimeError: .*after the fork")
-            self.assertEqual(meter.overruns(), [])
+        with contextlib.closing(Meter(mock.Mock(), unit="CREDIT", journal=self.new_path())) as meter:
+            self.assertRegex(str(in_child(meter.unsettled)), "^RuntimeError: .*after the fork")
+            self.assertEqual(meter.unsettled(), {})
 
     def test_a_child_that_ends_leaves_the_file_of_its_parent_intact(self) -> None:
         for ending in "exit", "close":
@@ -266,5 +266,5 @@ class MeterFork(unittest.TestCase):
                 path = self.new_path()
                 subprocess.run([sys.executable, "-c", CRASH_AFTER_A_CHILD, path, ending], check=True, cwd=os.path.dirname(os.path.abspath(__file__)))
 
-                with contextlib.closing(Meter(mock.Mock(), path)) as meter:
-                    self.assertEqual(meter.overruns(), [("c-1", "acme", 7)])
+                with contextlib.closing(FileJournal(path)) as journal:
+                    self.assertEqual(Meter(mock.Mock(), unit="CREDIT", journal=journal).unsettled(), {"c-1": 7})

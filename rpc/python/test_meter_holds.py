@@ -1,12 +1,12 @@
-"""Tests when meter.py holds credits, and for how long. See test_meter.py for the server."""
+"""Tests when a meter holds credits, and for how long. See test_meter.py for the server."""
 
 import asyncio
 import uuid
+from typing import Any
 from unittest import mock
 
 from coffer import CofferError
-from meter import Meter
-from test_meter import MeterCase
+from test_meter import LOG, NO_RESPONSE, OVERLOADED, MeterCase
 
 
 class Holds(MeterCase):
@@ -85,8 +85,7 @@ class Holds(MeterCase):
 
     async def test_a_kept_hold_outlasts_a_restart_and_the_default_ttl(self):
         job = await self.start_job()
-        self.meter.close()
-        self.meter = Meter(self.coffer, self.path)
+        self.restart()
         self.assertEqual(await self.held_after("1h"), 100)
 
         self.meter.set_final_cost(job, 0)
@@ -112,3 +111,95 @@ class Holds(MeterCase):
                 self.meter.add(job, 7)
                 self.meter.keep_hold(job)
         await self.assert_spent(7)
+
+
+class Outages(MeterCase):
+    async def asyncSetUp(self) -> None:
+        await super().asyncSetUp()
+        await self.grant(900)
+
+        quiet = mock.patch.object(LOG, "disabled", True)
+        quiet.start()
+        self.addCleanup(quiet.stop)
+
+    def down(self, error: CofferError = NO_RESPONSE) -> Any:
+        return mock.patch.object(self.coffer._transport, "unary", side_effect=error)
+
+    def charge(self, at_most: int, wallet: str = "") -> Any:
+        return self.meter.charge(wallet or self.wallet, at_most, {"member": "ann"}, outage_allowance=500)
+
+    async def assert_refused(self, at_most: int) -> None:
+        with self.assertRaises(CofferError):
+            async with self.charge(at_most):
+                self.fail("the call has started")
+
+    async def test_unbilled_and_running_calls_must_fit_the_allowance(self) -> None:
+        with self.down():
+            async with self.charge(500) as ended:
+                self.meter.add(ended, 40)
+
+            async with self.charge(300) as running:
+                await self.assert_refused(161)
+                async with self.charge(160) as last:
+                    self.meter.add(last, 7)
+                self.meter.add(running, 100)
+
+            self.restart()
+            await self.meter.flush()
+            await self.assert_refused(354)
+
+        await self.assert_spent(147)
+        rows = (await self.coffer.credits.statement(wallet=self.wallet, by_job=True))["rows"]
+        self.assertEqual([row["attributes"] for row in rows[2:]], [{"member": "ann"}] * 3)
+
+        with self.down():
+            async with self.charge(500):
+                pass
+
+    async def test_each_wallet_has_its_own_allowance(self) -> None:
+        with self.down():
+            async with self.charge(500) as first, self.charge(500, "other") as second:
+                self.assertNotEqual(first, second)
+
+    async def test_a_hold_that_has_arrived_is_released(self) -> None:
+        with self.after("hold", mock.Mock(side_effect=NO_RESPONSE)):
+            async with self.charge(500) as charge:
+                self.meter.add(charge, 40)
+        await self.assert_spent(40)
+
+    async def test_a_refusal_or_an_overload_is_no_outage(self) -> None:
+        with self.down(CofferError(OVERLOADED, 1, False)):
+            await self.assert_refused(1)
+
+        await self.use(1000)
+        await self.assert_refused(1)
+
+    async def test_a_task_counts_its_maximum_and_is_billed_by_another_process(self) -> None:
+        with self.down():
+            async with self.charge(400) as task:
+                self.meter.keep_hold(task)
+            await self.assert_refused(101)
+        await self.assert_spent(0)
+
+        self.meter = self.new_meter(self.path + "-other")
+        self.meter.set_final_cost(task, 300)
+        await self.assert_spent(300)
+
+    async def test_a_final_cost_follows_a_count_whose_response_was_lost(self) -> None:
+        with self.down():
+            async with self.charge(500) as charge:
+                self.meter.add(charge, 40)
+        with self.after("charge", mock.Mock(side_effect=NO_RESPONSE)):
+            await self.meter.flush()
+
+        self.meter.set_final_cost(charge, 30)
+        await self.assert_spent(30)
+
+    async def test_a_call_beyond_the_debt_cap_has_a_case(self) -> None:
+        await self.use(1000)
+        with self.down():
+            async with self.charge(500) as charge:
+                self.meter.add(charge, 40)
+
+        await self.assert_spent(1000)
+        self.assertEqual([case["amount_minor"] for case in await self.cases()], [40])

@@ -1,12 +1,10 @@
-"""Tests the tokens and the delivered charges of meter.py. See test_meter.py for the server."""
+"""Tests the tokens and the delivered charges of a meter. See test_meter.py for the server."""
 
 import asyncio
-import sqlite3
 import uuid
 from unittest import mock
 
 from coffer import CofferError
-from meter import Meter
 from test_meter import MeterCase
 
 USAGE = {"model": "small", "input_tokens": 1200, "output_tokens": 31}
@@ -31,8 +29,7 @@ class Tokens(UsageCase):
     async def test_one_settlement_states_the_cost_and_the_tokens_after_a_restart(self):
         async with self.meter.charge(self.wallet, 50) as charge:
             self.meter.set_final_cost(charge, 30, USAGE)
-        self.meter.close()
-        self.meter = Meter(self.coffer, self.path)
+        self.restart()
 
         with mock.patch.object(self.coffer.reservations, "get_reservation", side_effect=AssertionError):
             await self.assert_billed(30, TOKENS)
@@ -59,27 +56,26 @@ class Tokens(UsageCase):
 
     async def test_invalid_usage_stops_no_bill(self):
         await self.grant(100)
-        with self.assertLogs("meter"):
-            for usage in {"input_tokens": 1.5}, {"input_tokens": object()}, {"input_tokens": "many"}, {"tokens": 5}:
+        with self.assertLogs("coffer.meter"):
+            for usage in {"input_tokens": -1}, {"input_tokens": 1.5}, {"input_tokens": object()}, {"input_tokens": "many"}, {"tokens": 5}:
                 await self.state(await self.use(0), 10, usage)
                 await self.state(await self.use(5), 10, usage)
-        await self.assert_billed(80, {})
+        await self.assert_billed(100, {})
 
-    async def test_a_journal_of_release_0_8_is_settled(self):
-        counted, final = await self.use(0), await self.use(10)
+    async def test_an_unknown_field_costs_no_other_field(self) -> None:
+        with self.assertLogs("coffer.meter") as logs:
+            await self.state(await self.use(0), 10, {**USAGE, "reasoning_tokens": 5, "cache_read_tokens": None})
+        self.assertIn("['reasoning_tokens']", logs.output[0])
+        await self.assert_billed(10, TOKENS)
 
-        old = sqlite3.connect(self.path + "-old", isolation_level=None)
-        old.executescript(f"""
-            CREATE TABLE charges (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, due REAL);
-            CREATE TABLE overruns (id TEXT PRIMARY KEY, wallet TEXT NOT NULL, cost INTEGER NOT NULL);
-            CREATE TABLE finals (id TEXT PRIMARY KEY, cost INTEGER NOT NULL, owed INTEGER NOT NULL, due REAL, pause REAL, asked INTEGER);
-            INSERT INTO charges VALUES ('{counted}', 7, NULL);
-            INSERT INTO finals VALUES ('{final}', 30, 30, 0, 30, NULL);""")
-        old.close()
+    async def test_a_count_can_be_replaced_and_has_tokens(self) -> None:
+        async with self.meter.charge(self.wallet, 50, {"model": "small"}) as charge:
+            self.meter.set_count(charge, 40, {"input_tokens": 9999})
+            self.meter.set_count(charge, 20, {"input_tokens": 1200, "output_tokens": 31, "cost_micros": 12})
+            self.meter.add(charge, 5)
 
-        self.meter.close()
-        self.meter = Meter(self.coffer, self.path + "-old")
-        await self.assert_billed(37, {})
+        await self.assert_billed(25, TOKENS)
+        self.assertEqual([total["usage"]["cost_micros"] for total in await self.totals()], [12])
 
 
 class Delivered(UsageCase):
@@ -90,17 +86,14 @@ class Delivered(UsageCase):
     async def unpaid_call(self):
         """Returns a call that has paid 10 of 200, and its one case."""
         charge = await self.use(10)
-        with self.assertLogs("meter"):
+        with self.assertLogs("coffer.meter"):
             for _ in range(3):
                 await self.state(charge, 200, USAGE)
-        self.assertEqual(self.meter.unsettled(), {charge: 190})
+        self.assertEqual(self.meter.unsettled(), {})
 
         (case,) = await self.cases()
         self.assertEqual(case["amount_minor"], 190)
         return charge, case
-
-    async def cases(self):
-        return (await self.coffer.cases.list_cases(state="CASE_STATE_OPEN"))["cases"]
 
     def rejecting_usage(self):
         """Rejects the usage of each bill as invalid."""
@@ -123,15 +116,6 @@ class Delivered(UsageCase):
         await self.state(charge, 120, USAGE)
         await self.assert_billed(120, TOKENS)
 
-    async def test_a_difference_beyond_the_debt_cap_is_billed_once_there_is_room(self):
-        await self.unpaid_call()
-        await self.grant(1000)
-        with mock.patch("meter.time", time=lambda: 2**40):
-            await self.meter.flush()
-
-        await self.assert_billed(200, TOKENS)
-        self.assertEqual(await self.cases(), [])
-
     async def test_a_difference_that_was_reclaimed_is_not_billed_again(self):
         charge, case = await self.unpaid_call()
         await self.grant(1000)
@@ -140,16 +124,17 @@ class Delivered(UsageCase):
         await self.state(charge, 200, USAGE)
         await self.assert_billed(200, TOKENS)
 
-    async def test_another_cost_leaves_no_case_that_would_bill_more(self):
-        charge, _ = await self.unpaid_call()
+    async def test_another_cost_adds_nothing_to_the_case(self) -> None:
+        charge, case = await self.unpaid_call()
         await self.grant(1000)
 
-        await self.state(charge, 150, USAGE)
-        await self.assert_billed(150, TOKENS)
-        self.assertEqual(await self.cases(), [])
+        with self.assertLogs("coffer.meter"):
+            await self.state(charge, 150, USAGE)
+        await self.assert_spent(10)
+        self.assertEqual(await self.cases(), [case])
 
     async def test_a_call_whose_usage_is_rejected_is_billed_without_tokens(self):
-        with self.rejecting_usage(), self.assertLogs("meter"):
+        with self.rejecting_usage(), self.assertLogs("coffer.meter"):
             for count in 0, 5, 10:
                 await self.state(await self.use(count), 10, USAGE)
             await self.assert_billed(30, {})
@@ -189,16 +174,29 @@ class ChangedWallets(UsageCase):
         await self.state(settled, 90)
         await self.assert_balance(760)
 
+    async def test_a_difference_follows_a_merge_that_overtakes_it(self) -> None:
+        charge, send = await self.use(10), self.coffer.credits.charge
+
+        async def merge_and_send(**fields):
+            await self.merge()
+            return await send(**fields)
+
+        with mock.patch.object(self.coffer.credits, "charge", merge_and_send), self.assertLogs("coffer.meter"):
+            await self.state(charge, 30)
+        await self.state(charge, 30)
+        await self.assert_balance(70)
+
     async def test_calls_are_billed_after_an_erasure_and_keep_their_model(self):
         await self.coffer.limits.create_limit(limit={"limit": "cap", "currency": "CREDIT", "max": 500, "by": ["team", "member"]})
         await self.coffer.credits.update_wallet(wallet=self.wallet, idempotency_key=self.wallet, limits={"names": ["cap"]})
         corrected, with_case = await self.call_of_ann(10), await self.call_of_ann(10)
-        with self.assertLogs("meter"):
+        with self.assertLogs("coffer.meter"):
             await self.state(with_case, 200)
 
         await self.erase()
         await self.grant(1000)
         await self.state(corrected, 90)
+        await self.coffer.credits.reclaim(job_id=f"{with_case}-final-1")
         await self.state(with_case, 200)
 
         await self.assert_balance(810)
@@ -208,11 +206,12 @@ class ChangedWallets(UsageCase):
 
     async def test_a_difference_with_a_case_follows_a_merge(self):
         charge = await self.use(10)
-        with self.assertLogs("meter"):
+        with self.assertLogs("coffer.meter"):
             await self.state(charge, 200)
         await self.merge()
         await self.grant(1000)
 
+        await self.coffer.credits.reclaim(job_id=f"{charge}-final-1")
         await self.state(charge, 200)
         await self.assert_balance(900)
 

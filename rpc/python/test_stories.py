@@ -1,4 +1,4 @@
-"""Plays ../testdata/credit-stories.txt with billing.py and meter.py. See test_meter.py for the server."""
+"""Plays ../testdata/credit-stories.txt with Billing and AsyncMeter. See test_meter.py for the server."""
 
 import asyncio
 import contextlib
@@ -11,11 +11,9 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from billing import Billing
 from billing_fakes import Crash, FakeProvider
-from coffer import Client, CofferError
-from meter import Meter
-from test_meter import NO_RESPONSE, SERVER, MeterCase
+from coffer import Billing, Client, CofferError
+from test_meter import LOG, NO_RESPONSE, SERVER, MeterCase
 
 STORIES = Path(__file__).parent.parent / "testdata" / "credit-stories.txt"
 PRICE, TAX = 2400, 400
@@ -32,10 +30,11 @@ class Stories(MeterCase):
         lines = [line for line in STORIES.read_text().splitlines() if line and not line.startswith("#")]
         outcomes, net_cash = Counter(), {}
         first_day = (await self.coffer.operator.get_clock())["ledger_time"][:10]
+        clock = mock.patch("coffer._calls.time", monotonic=lambda: time.monotonic() + self.waited)
 
         for line in lines:
             seed, steps = line.split(": ")
-            with self.subTest(seed=seed), mock.patch("meter.log"), mock.patch("meter.time", time=lambda: time.time() + self.waited):
+            with self.subTest(seed=seed), mock.patch.object(LOG, "disabled", True), clock:
                 await self.begin(seed)
                 for step in steps.split("; "):
                     name, *words = step.split()
@@ -65,61 +64,41 @@ class Stories(MeterCase):
             await step
         await self.step_refund(0, PRICE)
 
-    async def assert_amounts(self, *amounts):
-        self.assertEqual(tuple(row["amount_minor"] for row in await self.rows()), amounts)
-
-    async def test_a_refund_whose_free_credits_need_approval_takes_only_unspent_credits(self):
+    async def test_a_refund_that_needs_approval_waits_and_then_forgives(self):
         await self.refund_a_used_month()
-        await self.coffer.credits.create_wallet(wallet="other", currency="CREDIT")
-        await self.coffer.credits.transfer_credits(wallet=self.wallet, into="other", amount_minor=100, currency="CREDIT", idempotency_key="t")
-        await self.require_approval_of("FUND", above=500)
-
-        with self.assertLogs("billing") as logs:
-            await self.step_webhook(0)
-        await self.step_webhook(0)
-
-        self.assertRegex(logs.output[0], "600 credits stay booked as revenue")
-        self.assertEqual(await self.decide("approve"), 0)
-        await self.assert_amounts(1000, 1000, -600, -100, -300)
-        self.assertEqual((await self.coffer.credits.get_wallet(wallet="other"))["wallet"]["balance_minor"], 0)
-
-    async def test_a_refund_whose_void_needs_approval_takes_only_unspent_credits(self):
-        await self.refund_a_used_month()
-        await self.require_approval_of("DEFUND")
+        await self.require_approval_of("DEFUND", above=999)
 
         for _ in range(2):
-            with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"), mock.patch("billing.log"):
+            with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"):
                 await self.step_webhook(0)
         self.assertEqual(await self.decide("approve"), 1)
 
         await self.step_webhook(0)
-        await self.assert_amounts(1000, 1000, -600, -400)
+        self.assertEqual((await self.rows())[-1]["balance_minor"], 1000)
 
-    async def test_a_renewal_leaves_a_period_whose_end_needs_approval(self):
+    async def test_a_renewal_that_needs_approval_waits(self):
         await self.begin("approval")
-        await self.require_approval_of("UPDATE_GRANT")
+        await self.require_approval_of("FUND", above=1000)
         await self.step_renew()
-        await self.step_renew()
+        await self.step_renew(300)
 
-        with self.assertLogs("billing"):
+        with self.assertRaisesRegex(CofferError, "APPROVAL_REQUIRED"):
             await self.step_webhook(1)
-        self.assertEqual(await self.decide("approve"), 0)
-        await self.assert_amounts(1000, 1000)
+        self.assertEqual(await self.decide("approve"), 1)
+
+        await self.step_webhook(1)
+        self.assertEqual((await self.rows())[-1]["balance_minor"], 1300)
 
     async def begin(self, seed):
         self.wallet = f"story-{seed}"
         await self.coffer.credits.create_wallet(wallet=self.wallet, currency="CREDIT", policy={"debt_cap_minor": 300})
 
         self.provider = FakeProvider(self.wallet)
-        self.billing = Billing(self.service, self.provider)
-        self.payments, self.period, self.costs, self.waited = [], [], {}, 0
+        self.billing = Billing(self.service, self.provider, unit="CREDIT")
+        self.payments, self.period, self.counted, self.costs, self.waited = [], [], [], {}, 0
 
         self.path = os.path.join(os.path.dirname(self.path), self.wallet)
         self.restart()
-
-    def restart(self):
-        self.meter.close()
-        self.meter = Meter(self.coffer, self.path)
 
     def pay(self, **fields):
         self.payments.append(self.provider.create(1000, PRICE))
@@ -129,8 +108,8 @@ class Stories(MeterCase):
     async def step_pack(self):
         self.pay()
 
-    async def step_renew(self):
-        self.period = [self.pay(valid_for=timedelta(days=35), replaces=tuple(self.period))]
+    async def step_renew(self, carry=0):
+        self.period = [self.pay(valid_for=timedelta(days=35), replaces=tuple(self.period), carry_up_to=carry)]
 
     async def step_upgrade(self):
         self.period.append(self.pay(valid_for=timedelta(days=35)))
@@ -161,19 +140,37 @@ class Stories(MeterCase):
         try:
             yield
         except CofferError as error:
-            self.assertEqual(error.reason, "INSUFFICIENT_BUDGET")
+            if error.reason != "INSUFFICIENT_BUDGET":
+                raise
 
     def state(self, charge, cost):
         self.meter.set_final_cost(charge, cost, USAGE)
         self.costs[charge] = cost
 
+    async def step_uncapped(self):
+        await self.coffer.credits.update_wallet(wallet=self.wallet, clear_debt_cap=True, idempotency_key=self.wallet)
+
     async def step_call(self, hold, count, final=None):
         with self.unless_refused():
-            async with self.meter.charge(self.wallet, hold) as charge:
+            async with self.meter.charge(self.wallet, hold, outage_allowance=1000) as charge:
                 self.meter.add(charge, count)
                 self.costs[charge] = count
-            if final is not None:
+
+            if final is None:
+                self.counted.append(charge)
+            else:
                 self.state(charge, final)
+
+    async def step_unheld(self, hold, count, final=None):
+        with self.outage(first_lost=1):
+            try:
+                await self.step_call(hold, count, final)
+            except CofferError as error:
+                self.assertIs(error, NO_RESPONSE)
+
+    async def step_late(self, final):
+        if self.counted:
+            self.state(self.counted.pop(), final)
 
     async def step_killed(self, hold, count):
         with self.unless_refused(), mock.patch.object(self.meter, "_end"):
@@ -187,7 +184,7 @@ class Stories(MeterCase):
             self.restart()
             self.state(charge, final)
 
-    async def step_flush(self, first_lost=float("inf")):
+    def outage(self, first_lost):
         numbers, send = itertools.count(1), self.coffer._transport.unary
 
         async def send_until_the_outage(*request):
@@ -199,7 +196,10 @@ class Stories(MeterCase):
                     await send(*request)
             raise NO_RESPONSE
 
-        with mock.patch.object(self.coffer._transport, "unary", send_until_the_outage):
+        return mock.patch.object(self.coffer._transport, "unary", send_until_the_outage)
+
+    async def step_flush(self, first_lost=float("inf")):
+        with self.outage(first_lost):
             await self.meter.flush()
 
     async def step_wait(self, hours):
@@ -211,24 +211,34 @@ class Stories(MeterCase):
             self.billing.sync(payment_id)
         await self.step_wait(24)
         await self.meter.flush()
+        await self.step_wait(24)
 
     async def rows(self):
         return (await self.coffer.credits.statement(wallet=self.wallet, by_job=True, page_size=1000))["rows"]
 
     async def check_calls(self):
-        """Returns how many calls are billed, and how many have a case."""
-        rows = await self.rows()
-        cases = (await self.coffer.cases.list_cases(state="CASE_STATE_OPEN", budget=self.wallet, kind="UNPAID_WORK"))["cases"]
+        """Returns how many calls are billed, and how many have a case. Then repairs the cases, after which all are billed."""
+        billed, cases = await self.billed(), await self.cases()
         outcomes = Counter()
 
         for charge, cost in self.costs.items():
-            billed = -sum(row["amount_minor"] for row in rows if row["job_id"].startswith(charge))
-            own_cases = sum(case["order_id"].startswith(charge) for case in cases)
+            has_case = any(case["order_id"].startswith(charge) for case in cases)
+            self.assertLessEqual(billed[charge], cost)
+            self.assertTrue(billed[charge] == cost or has_case, f"{charge} has paid {billed[charge]} of {cost}")
+            outcomes["case" if has_case else "billed"] += 1
 
-            self.assertLessEqual(billed, cost)
-            self.assertEqual(own_cases, 1 if billed < cost else 0, f"{charge} has paid {billed} of {cost}")
-            outcomes["case" if own_cases else "billed"] += 1
+        await self.coffer.credits.grant(wallet=self.wallet, amount_minor=100_000, currency="CREDIT", free=True, idempotency_key=f"room/{self.wallet}")
+        for case in cases:
+            await self.coffer.credits.reclaim(job_id=case["order_id"])
+        await self.meter.flush()
+
+        self.assertEqual(await self.billed(), self.costs)
+        self.assertEqual(self.meter.unsettled(), {})
         return outcomes
+
+    async def billed(self):
+        rows = await self.rows()
+        return {charge: -sum(row["amount_minor"] for row in rows if row["job_id"].startswith(charge)) for charge in self.costs}
 
     async def check_repeated_webhooks(self):
         before = await self.rows()

@@ -11,10 +11,20 @@ coffer.v1.messages. Amounts are ints in minor units. Times ("2026-05-31T12:00:00
 """
 
 from ._async_client import AsyncClient
+from ._billing import AsyncBilling, Billing
 from ._client import Client
 from ._error import CofferError
+from ._journal import AsyncJournal, Journal, MemoryJournal
+from ._meter import AsyncMeter, Meter
 from ._options import Region
+from ._pages import async_pages, pages
+from ._payment import RENEWAL_GRACE, AsyncProvider, AsyncTopUpProvider, Payment, Provider, Reversal, TopUpProvider
+from ._usage import anthropic_usage, openai_usage
 from ._webhook import verify_webhook
 from .v1.orders import CartDiscount, CartLine, RefundLine
 
-__all__ = ["AsyncClient", "CartDiscount", "CartLine", "Client", "CofferError", "RefundLine", "Region", "verify_webhook"]
+__all__ = [
+    "AsyncBilling", "AsyncClient", "AsyncJournal", "AsyncMeter", "AsyncProvider", "AsyncTopUpProvider", "Billing", "CartDiscount", "CartLine", "Client",
+    "CofferError", "Journal", "MemoryJournal", "Meter", "Payment", "Provider", "RENEWAL_GRACE", "RefundLine", "Region", "Reversal", "TopUpProvider",
+    "anthropic_usage", "async_pages", "openai_usage", "pages", "verify_webhook",
+]

@@ -54,7 +54,7 @@ export interface Options extends Partial<RetryOptions> {
 export class Coffer {
   /** The calls of a checkout, with plain objects and numbers. */
   readonly orders: Orders;
-  /** The everyday calls of usage credits, with plain objects and numbers. */
+  /** The everyday calls of usage credits and gift cards, with plain objects and numbers. */
   readonly wallets: Wallets;
 
   readonly approvals: Client<typeof ApprovalService>;

@@ -80,3 +80,8 @@ export class CofferError extends Error {
     return this.detail.limits;
   }
 }
+
+/** Reports whether Coffer has rejected a call. With reasons, it must have given one of them. */
+export function isRejected(error: unknown, ...reasons: string[]): error is CofferError {
+  return error instanceof CofferError && !error.unanswered && (reasons.length === 0 || reasons.includes(error.reason));
+}

@@ -15,6 +15,7 @@ export type WalletPolicyInput = Partial<Omit<Plain<api.WalletPolicy>, "overCommi
 };
 
 export type CreateWalletInput = Input<Omit<api.CreateWalletRequest, "policy">, "wallet" | "currency"> & { policy?: WalletPolicyInput };
+export type UpdateWalletInput = Input<Omit<api.UpdateWalletRequest, "overCommit">, "wallet" | "idempotencyKey"> & Pick<WalletPolicyInput, "overCommit">;
 export type GetWalletInput = Input<api.GetWalletRequest, "wallet">;
 export type StatementInput = Input<api.StatementRequest, "wallet">;
 export type GrantInput = Input<api.GrantRequest, "wallet" | "amountMinor" | "currency" | "idempotencyKey">;
@@ -27,13 +28,16 @@ export type ReleaseHoldInput = Input<api.ReleaseHoldRequest, "jobId">;
 export type ChargeInput = Input<Omit<api.ChargeRequest, "usage">, "jobId" | "wallet" | "amountMinor" | "currency"> & { usage?: UsageInput };
 export type RefundInput = Input<api.RefundRequest, "jobId">;
 export type ReclaimInput = Input<api.CreditServiceReclaimRequest, "jobId">;
+export type SellGiftCardInput = Input<api.SellGiftCardRequest, "amountMinor" | "currency" | "idempotencyKey">;
+export type ExtendGiftCardInput = Input<api.ExtendGiftCardRequest, "wallet" | "idempotencyKey">;
+export type ReplaceGiftCardInput = Input<api.ReplaceGiftCardRequest, "wallet" | "idempotencyKey">;
 export type GetJobInput = Input<api.GetJobRequest, "jobId">;
 
 /** A plain response that always has its wallet. */
 type WithWallet<Response extends { wallet?: api.Wallet }> = Plain<Response> & { wallet: With<Plain<api.Wallet>, "policy"> };
 
 /**
- * The everyday calls of usage credits. They take and return plain objects, with numbers for amounts and strings for enums.
+ * The everyday calls of usage credits and gift cards. They take and return plain objects, with numbers for amounts and strings for enums.
  * Each ends after 5 seconds, unless the client has a `deadlineMs` or the call has a `timeoutMs`.
  */
 export class Wallets {
@@ -51,6 +55,11 @@ export class Wallets {
   /** Creates an empty wallet. */
   async createWallet(request: CreateWalletInput, options?: Options): Promise<WithWallet<api.CreateWalletResponse>> {
     return (await this.call(methods.createWallet, request, options)) as WithWallet<api.CreateWalletResponse>;
+  }
+
+  /** Changes a wallet's policy, alerts or limits. */
+  async updateWallet(request: UpdateWalletInput, options?: Options): Promise<WithWallet<api.UpdateWalletResponse>> {
+    return (await this.call(methods.updateWallet, request, options)) as WithWallet<api.UpdateWalletResponse>;
   }
 
   /** Returns a wallet with its balance and grants. */
@@ -73,7 +82,7 @@ export class Wallets {
     return (await this.call(methods.updateGrant, request, options)) as WithWallet<api.UpdateGrantResponse>;
   }
 
-  /** Takes back a grant, or `amountMinor` of its credits. */
+  /** Takes back a grant, or a part of its credits. Set `forgive` for a refund. */
   async voidGrant(request: VoidGrantInput, options?: Options): Promise<WithWallet<api.VoidGrantResponse>> {
     return (await this.call(methods.voidGrant, request, options)) as WithWallet<api.VoidGrantResponse>;
   }
@@ -81,6 +90,21 @@ export class Wallets {
   /** Returns the credits that voids have taken, or `amountMinor` of them. */
   async undoVoid(request: UndoVoidInput, options?: Options): Promise<WithWallet<api.UndoVoidResponse>> {
     return (await this.call(methods.undoVoid, request, options)) as WithWallet<api.UndoVoidResponse>;
+  }
+
+  /** Creates a gift card once its buyer has paid. Anyone who knows the `code` can spend the card, so do not log it. */
+  async sellGiftCard(request: SellGiftCardInput, options?: Options): Promise<WithWallet<api.SellGiftCardResponse>> {
+    return (await this.call(methods.sellGiftCard, request, options)) as WithWallet<api.SellGiftCardResponse>;
+  }
+
+  /** Changes the end of a gift card, also after it has passed. */
+  async extendGiftCard(request: ExtendGiftCardInput, options?: Options): Promise<WithWallet<api.ExtendGiftCardResponse>> {
+    return (await this.call(methods.extendGiftCard, request, options)) as WithWallet<api.ExtendGiftCardResponse>;
+  }
+
+  /** Revokes the codes of a gift card, and returns its new code. */
+  async replaceGiftCard(request: ReplaceGiftCardInput, options?: Options): Promise<WithWallet<api.ReplaceGiftCardResponse>> {
+    return (await this.call(methods.replaceGiftCard, request, options)) as WithWallet<api.ReplaceGiftCardResponse>;
   }
 
   /** Holds the most that work can cost, before it starts. */
@@ -122,7 +146,7 @@ export class Wallets {
 /** Rejects an amount that is null or undefined, as after a failed lookup. The API would read it as 0, which bills nothing or refunds everything. */
 function checkAmount(request: object): void {
   for (const [name, amount] of Object.entries(request ?? {})) {
-    const isAmount = name === "amountMinor" || name === "amount_minor";
+    const isAmount = /^(amount|total)(Minor|_minor)$/.test(name);
     if (isAmount && (amount === null || amount === undefined)) {
       throw new CofferError(invalidArgument(`${name} is ${amount} (allowed: an integer, in minor units)`), 0, false);
     }

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { create, type DescMethod } from "@bufbuild/protobuf";
 import type { Transport } from "@connectrpc/connect";
 
-import { type ChargeRequest, JobState } from "../src/index.js";
+import { type ChargeRequest, JobState, type SellGiftCardRequest } from "../src/index.js";
 import { Wallets } from "../src/wallets.js";
 
 /** Returns calls that all get this response, and what they have sent. */
@@ -36,8 +36,13 @@ test("the calls of wallets have the API's names and a default deadline", async (
   await wallets.refund({ jobId: "j-1" });
   await wallets.reclaim({ jobId: "j-1" });
   await wallets.getJob({ jobId: "j-1" });
+  await wallets.updateWallet({ wallet: "acme", idempotencyKey: "k-1", moreAlerts: { belowMinor: [500] } });
+  await wallets.sellGiftCard({ amountMinor: 5000, currency: "USD", idempotencyKey: "k-1" });
+  await wallets.extendGiftCard({ wallet: "card-1", idempotencyKey: "k-1", neverExpires: true });
+  await wallets.replaceGiftCard({ wallet: "card-1", idempotencyKey: "k-1" });
 
-  const names = "CreateWallet GetWallet Statement Grant UpdateGrant VoidGrant UndoVoid Hold Settle ReleaseHold Charge Refund Reclaim GetJob";
+  const names = "CreateWallet GetWallet Statement Grant UpdateGrant VoidGrant UndoVoid Hold Settle ReleaseHold Charge Refund Reclaim GetJob"
+    + " UpdateWallet SellGiftCard ExtendGiftCard ReplaceGiftCard";
   assert.deepEqual(sent.map(({ name, timeoutMs }) => [name, timeoutMs]), names.split(" ").map((name) => [name, 5000]));
 });
 
@@ -59,11 +64,21 @@ test("a charge's attempts are plain", async () => {
   assert.equal(job.chargedMinor, 40);
 });
 
+test("a gift card is sold with plain objects", async () => {
+  const { wallets, sent } = answering({ code: "GIFT-1", wallet: { balanceMinor: 5000n } });
+  const card = await wallets.sellGiftCard({ amountMinor: 5000, currency: "USD", idempotencyKey: "sale-1", expiresIn: "60s" });
+
+  assert.equal((sent[0]!.input as SellGiftCardRequest).expiresIn?.seconds, 60n);
+  assert.equal(card.code, "GIFT-1");
+  assert.equal(card.wallet.balanceMinor, 5000);
+});
+
 test("an amount that is missing or no integer is not sent", async () => {
   const { wallets, sent } = answering({});
   for (const amountMinor of [undefined, null, Number.NaN, 12.5] as number[]) {
     await assert.rejects(wallets.settle({ jobId: "j-1", amountMinor }), { attempts: 0, unanswered: false });
     await assert.rejects(wallets.refund({ jobId: "j-1", amountMinor }), { attempts: 0, unanswered: false });
+    await assert.rejects(wallets.voidGrant({ wallet: "acme", grant: "g-1", idempotencyKey: "k-1", totalMinor: amountMinor }), { attempts: 0 });
   }
   assert.deepEqual(sent, []);
 });

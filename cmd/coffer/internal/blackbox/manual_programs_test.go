@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -50,12 +51,12 @@ type manualProgram struct {
 }
 
 var manualPrograms = []manualProgram{
-	{"README.md", "python", runPython, nil},
+	{"README.md", "python", runPythonApart, nil},
 	{"docs/integrate.md", "python", runPython, nil},
 	{"docs/integrate.md", "ts", runTypeScript, nil},
 	{"docs/recipes/checkout-go.md", "go", runGo, nil},
 	{"docs/recipes/model-calls.md", "python", runAsyncPython, nil},
-	{"docs/recipes/selling-credits.md", "python", runPython, nil},
+	{"docs/recipes/selling-credits.md", "python", runPythonApart, nil},
 
 	{"docs/recipes/checkout.md", "python", runPython, []string{"SUMMER"}},
 	{"docs/recipes/checkout.md", "ts", runTypeScript, []string{"SUMMER"}},
@@ -97,7 +98,7 @@ func TestManualPrograms(t *testing.T) {
 	}
 }
 
-// The sample that meters model calls bills each once, despite cancellations, outages and a crash.
+// The meter bills each call once, despite cancellations, outages and a crash.
 func TestPythonMeter(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
@@ -113,24 +114,29 @@ func TestPythonMeter(t *testing.T) {
 		}
 		args = append(args, "COFFER_TEST_TOKEN_"+strings.ToUpper(role)+"="+strings.TrimSpace(token.String()))
 	}
-	s := dev(t, io.Discard, "--temp", "--tokens", tokens)
 
-	args = append(args, "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest")
+	// The stories advance the clock by years, which is slow on a server that has the tenants of the other tests.
+	for _, modules := range [][]string{
+		{"test_meter", "test_meter_faults", "test_meter_holds", "test_meter_journals", "test_meter_recipe", "test_meter_usage"},
+		{"test_stories"},
+	} {
+		s := dev(t, io.Discard, "--temp", "--tokens", tokens)
+		unittest := []string{"COFFER_TEST_SERVER=" + s.url, python, "-m", "unittest"}
 
-	for _, module := range []string{"test_meter", "test_meter_holds", "test_meter_usage", "test_stories"} {
-		out := foreign(t, "Python", append(args, module)...)
+		out := foreign(t, "Python", slices.Concat(args, unittest, modules)...)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}
 }
 
-// The sample that sells credits leaves each wallet with what was paid for, in any order of webhooks and despite crashes.
+// Billing leaves each wallet with what was paid for, in any order of webhooks and despite crashes.
 func TestPythonBilling(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
+	python := pythonWithAiohttp(t)
 	s := dev(t, io.Discard, "--temp")
 
 	for _, module := range []string{"test_billing", "test_billing_refunds", "test_billing_upgrade"} {
-		out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, "python3", "-m", "unittest", module)
+		out := foreign(t, "Python", "env", "PYTHONPATH=python", "COFFER_TEST_SERVER="+s.url, python, "-m", "unittest", module)
 		contains(t, out, "\nOK\n") // and so nothing was skipped
 	}
 }
@@ -145,11 +151,23 @@ func runGo(t *testing.T, source string) string {
 	return foreign(t, "Go", "go", "run", file)
 }
 
-// runAsyncPython runs a program that needs aiohttp, in a directory of its own.
+// runPythonApart runs a program in a directory of its own.
+func runPythonApart(t *testing.T, source string) string {
+	t.Helper()
+	return runApart(t, "python3", source)
+}
+
+// runAsyncPython is like runPythonApart, for a program that needs aiohttp.
 func runAsyncPython(t *testing.T, source string) string {
 	t.Helper()
-	const script = `export PYTHONPATH="$PWD/python" && cd "$0" && exec "$@"`
-	return foreign(t, "Python", "sh", "-c", script, t.TempDir(), pythonWithAiohttp(t), "-c", source)
+	return runApart(t, pythonWithAiohttp(t), source)
+}
+
+// runApart also offers the samples that the last release's manual had its readers copy.
+func runApart(t *testing.T, python, source string) string {
+	t.Helper()
+	const script = `export PYTHONPATH="$PWD/python:$PWD/testdata/released" PYTHONDONTWRITEBYTECODE=1 && cd "$0" && exec "$@"`
+	return foreign(t, "Python", "sh", "-c", script, t.TempDir(), python, "-c", source)
 }
 
 // pythonWithAiohttp returns an interpreter that has aiohttp, or skips the test. Debian's package serves only the

@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 Response = TypeVar("Response")
 
+# The rejections of a field that the server or its store is too old for, or that is invalid.
+NOT_ACCEPTED = {"INVALID_ARGUMENT", "UPGRADE_REQUIRED"}
+
 log = logging.getLogger("meter")
 
 
@@ -26,7 +29,7 @@ class Refund(NamedTuple):
 
 
 async def settle(coffer: AsyncClient, charge_id: str, cost: int, usage: ModelUsage | None) -> SettleResponse:
-    return await _send_with_usage(functools.partial(coffer.credits.settle, job_id=charge_id, amount_minor=cost), usage)
+    return await _send_with(functools.partial(coffer.credits.settle, job_id=charge_id, amount_minor=cost), usage=usage)
 
 
 async def charge_difference(coffer: AsyncClient, charges: list[Reservation], amount: int, usage: ModelUsage | None) -> None:
@@ -45,8 +48,8 @@ async def charge_difference(coffer: AsyncClient, charges: list[Reservation], amo
     # With the call's attributes, the difference counts against the same limits, and the same grants may pay.
     call = charges[0]
     charge = functools.partial(_charge_with_placeholders, coffer, call["attributes"], job_id=difference_id(call["order_id"], len(charges)),
-                               wallet=await _current(coffer, call["budget"]), amount_minor=amount, currency=call["currency"], delivered=True)
-    await _send_with_usage(charge, usage)
+                               wallet=await _current(coffer, call["budget"]), amount_minor=amount, currency=call["currency"])
+    await _send_with(charge, delivered=True, usage=usage)
 
 
 async def _charge_with_placeholders(coffer: AsyncClient, attributes: dict[str, str], **fields: Any) -> None:
@@ -66,15 +69,17 @@ async def _current(coffer: AsyncClient, wallet: str) -> str:
     return await _current(coffer, successor) if successor else wallet
 
 
-async def _send_with_usage(send: Callable[..., Awaitable[Response]], usage: ModelUsage | None) -> Response:
-    """Sends a bill with its usage, or without it if the usage is invalid."""
-    if usage:
+async def _send_with(send: Callable[..., Awaitable[Response]], **optional: Any) -> Response:
+    """Sends a bill with optional fields. While Coffer does not accept them, it drops the last one and tries again."""
+    fields = {name: value for name, value in optional.items() if value}
+
+    while fields:
         try:
-            return await send(usage=usage)
+            return await send(**fields)
         except CofferError as error:
-            if error.reason != "INVALID_ARGUMENT":
+            if error.reason not in NOT_ACCEPTED:
                 raise
-            log.warning("billing without usage: %s", error)
+            log.warning("billing without %s: %s", fields.popitem()[0], error)
     return await send()
 
 

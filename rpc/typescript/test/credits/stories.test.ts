@@ -1,15 +1,15 @@
-/** Plays rpc/testdata/credit-stories.txt with billing.ts and meter.ts. */
+/** Plays rpc/testdata/credit-stories.txt with Billing and Meter. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { CofferError } from "@coffer-ledger/client";
 
-import { Dev } from "../test/dev.js";
-import { Link } from "../test/link.js";
+import { Dev } from "../dev.js";
+import { Link } from "../link.js";
 import { month, reverse, Team } from "./team.fixture.js";
 
-const stories = readFileSync(new URL("../../../testdata/credit-stories.txt", import.meta.url), "utf8").split("\n").filter((line) => /^\d/.test(line));
+const stories = readFileSync(new URL("../../../../testdata/credit-stories.txt", import.meta.url), "utf8").split("\n").filter((line) => /^\d/.test(line));
 const usage = { model: "small", outputTokens: 7 };
 
 type Step = (first: number, second: number, third: number) => unknown;
@@ -18,8 +18,13 @@ type Step = (first: number, second: number, third: number) => unknown;
 function stepsOf(team: Team, link: Link, costs: Map<string, number>, wait: Step): Record<string, Step> {
   const { wallet, payments } = team;
   let period: string[] = [];
+  const counted: string[] = [];
 
-  const unlessRefused = (error: unknown) => assert.equal((error as CofferError).reason, "INSUFFICIENT_BUDGET", String(error));
+  const unlessRefused = (error: unknown): undefined => {
+    if ((error as CofferError).reason !== "INSUFFICIENT_BUDGET") {
+      throw error;
+    }
+  };
   const count = (id: string, cost: number) => {
     team.meter.add(id, cost);
     costs.set(id, cost);
@@ -34,18 +39,29 @@ function stepsOf(team: Team, link: Link, costs: Map<string, number>, wait: Step)
     await action().catch((error) => assert.ok(link.down && error instanceof CofferError && error.unanswered, error));
     link.restore();
   };
+  const call = async (atMost: number, cost: number, final?: number) => {
+    const id = await team.meter.charge({ wallet, atMost, outageAllowance: 1000 }, (id) => count(id, cost)).catch(unlessRefused);
+    if (id && final === undefined) {
+      counted.push(id);
+    } else if (id) {
+      state(id, final!);
+    }
+  };
 
   return {
+    uncapped: () => team.operator.wallets.updateWallet({ wallet, idempotencyKey: wallet, clearDebtCap: true }),
     pack: () => team.pay(),
-    renew() {
-      period = [team.pay({ validForSeconds: month, replaces: period }).id];
+    renew(carryUpTo) {
+      period = [team.pay({ validForSeconds: month, replaces: period, carryUpTo }).id];
     },
     upgrade: () => period.push(team.pay({ validForSeconds: month }).id),
     refund: (payment, amount) => reverse(payments[payment]!, amount, true),
     dispute: (payment, amount) => reverse(payments[payment]!, amount),
     win: (payment, amount) => reverse(payments[payment]!, -amount),
     webhook: (payment, lastRequest) => losingFrom(lastRequest, () => team.billing.sync(payments[payment]!.id)),
-    call: (atMost, cost, final) => team.meter.charge({ wallet, atMost }, (id) => count(id, cost)).then((id) => final === undefined || state(id, final), unlessRefused),
+    call,
+    unheld: (atMost, cost, final) => losingFrom(1, () => call(atMost, cost, final)),
+    late: (final) => counted.length > 0 && state(counted.pop()!, final),
     async killed(atMost, cost) {
       await new Promise((counted, failed) => {
         const neverEnds = (id: string) => new Promise(() => counted(count(id, cost)));
@@ -67,6 +83,24 @@ function stepsOf(team: Team, link: Link, costs: Map<string, number>, wait: Step)
     flush: (firstLost) => losingFrom(firstLost, () => team.meter.flush()),
     wait,
   };
+}
+
+/** Returns what each of the calls has paid, with its correction. */
+async function billedOf(team: Team, calls: Map<string, number>): Promise<Map<string, number>> {
+  const rows = await team.rows();
+  const billed = (id: string) => rows.filter((row) => row.jobId.startsWith(id)).reduce((sum, row) => sum - row.amountMinor, 0);
+  return new Map([...calls.keys()].map((id) => [id, billed(id)]));
+}
+
+/** Makes room in the wallet, and collects its cases. */
+async function repair(team: Team): Promise<void> {
+  const { operator, wallet } = team;
+  await operator.wallets.grant({ wallet, amountMinor: 100_000, currency: "CREDIT", free: true, idempotencyKey: `room/${wallet}` });
+
+  for (const { orderId } of await team.cases()) {
+    await operator.wallets.reclaim({ jobId: orderId });
+  }
+  await team.meter.flush();
 }
 
 test("each call is billed once, and the books match the cash", async (t) => {
@@ -108,17 +142,22 @@ test("each call is billed once, and the books match the cash", async (t) => {
       await syncAll();
       await wait(24);
       await team.meter.flush();
+      await wait(24);
 
-      const [rows, cases] = [await team.rows(), await team.cases()];
+      const [billed, cases] = [await billedOf(team, costs), await team.cases()];
       for (const [id, cost] of costs) {
-        const billed = rows.filter((row) => row.jobId.startsWith(id)).reduce((sum, row) => sum - row.amountMinor, 0);
-        const ownCases = cases.filter(({ orderId }) => orderId.startsWith(id)).length;
+        const hasCase = cases.some(({ orderId }) => orderId.startsWith(id));
+        const paid = billed.get(id)!;
 
-        assert.ok(billed <= cost, `${id} has paid ${billed} of ${cost}`);
-        assert.equal(ownCases, billed < cost ? 1 : 0, `the cases of ${id}, which has paid ${billed} of ${cost}`);
-        outcomes[ownCases ? "withCase" : "billed"]++;
+        assert.ok(paid === cost || (paid < cost && hasCase), `${id} has paid ${paid} of ${cost}`);
+        outcomes[hasCase ? "withCase" : "billed"]++;
       }
 
+      await repair(team);
+      assert.deepEqual(await billedOf(team, costs), costs);
+      assert.equal(team.meter.unsettled().size, 0);
+
+      const rows = await team.rows();
       await syncAll([...team.payments].reverse());
       assert.deepEqual(await team.rows(), rows);
     });

@@ -2,17 +2,17 @@
 
 Each call is held in Coffer before it starts. What it owes is written to a SQLite file as it runs, and a background task
 settles it from there. So neither a cancelled request, nor an outage of Coffer, nor a crash of the process loses a charge.
+
+Below store format 9, the meter bills without tokens, and a difference needs room like any new charge.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-import ctypes
 import functools
 import json
 import logging
-import os
 import sqlite3
 import time
 import uuid
@@ -44,10 +44,9 @@ class Meter:
     """Holds and settles the charges of one process. Give each process its own file, on a disk that outlives it."""
 
     def __init__(self, coffer: AsyncClient, path: str) -> None:
-        self._pid = os.getpid()
         self._coffer = coffer
         self._credits = coffer.credits
-        self._file = sqlite3.connect(path, isolation_level=None, timeout=0)
+        self._db = sqlite3.connect(path, isolation_level=None, timeout=0)
 
         # A second process would settle the calls that this one is still running, so it must fail to open the file.
         self._db.execute("PRAGMA locking_mode = EXCLUSIVE")
@@ -185,23 +184,7 @@ class Meter:
 
     def close(self) -> None:
         """Closes the file. The next process settles what is left in it."""
-        if not self._is_inherited():
-            self._file.close()
-
-    def __del__(self) -> None:
-        # A child that closes the file, even by exiting, deletes the log to which its parent still writes. The extra
-        # reference keeps Python from closing it.
-        if self._is_inherited():
-            ctypes.pythonapi.Py_IncRef(ctypes.py_object(self._file))
-
-    def _is_inherited(self) -> bool:
-        return os.getpid() != self._pid
-
-    @property
-    def _db(self) -> sqlite3.Connection:
-        if self._is_inherited():
-            raise RuntimeError("this meter belongs to the parent process: create a meter with its own file after the fork")
-        return self._file
+        self._db.close()
 
     @functools.cached_property
     def _flushing(self) -> asyncio.Lock:

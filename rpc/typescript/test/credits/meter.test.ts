@@ -2,16 +2,14 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { appendFileSync, readFileSync } from "node:fs";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import { ErasureState, type WalletPolicyInput } from "@coffer-ledger/client";
+import { ApprovalOperation, Coffer, ErasureState, MemoryJournal, Meter, type WalletPolicyInput } from "@coffer-ledger/client";
 
-import { Dev } from "../test/dev.js";
-import { Journal } from "./journal.js";
-import { Meter } from "./meter.js";
+import { Dev } from "../dev.js";
+import { Link } from "../link.js";
 import { Team } from "./team.fixture.js";
 
 const dev = await Dev.start({ faults: false, restorable: true });
@@ -33,6 +31,11 @@ function startTask({ meter, wallet }: Team, atMost: number, attributes?: Record<
   });
 }
 
+async function totals({ operator, wallet }: Team): Promise<unknown[]> {
+  const { totals } = await operator.wallets.statement({ wallet, totalBy: "model" });
+  return totals.map((total) => [total.value, total.spentMinor, total.usage?.inputTokens]);
+}
+
 async function erase(member: string): Promise<void> {
   const erasureId = randomUUID();
   await dev.coffer.customers.eraseCustomer({ erasureId, customer: member, attribute: "member", ignoreBalances: true });
@@ -43,7 +46,7 @@ async function erase(member: string): Promise<void> {
 
 test("a gateway is killed during ten calls", async (t) => {
   const team = await teamWith(1000);
-  team.meter.close();
+  team.journal.close();
 
   const program = fileURLToPath(new URL("gateway.fixture.js", import.meta.url));
   const env = { ...process.env, COFFER_TOKEN: dev.operatorToken };
@@ -52,11 +55,11 @@ test("a gateway is killed during ten calls", async (t) => {
   t.after(() => gateway.kill());
   await Promise.race([once(gateway.stdout, "data"), exit]);
 
-  assert.throws(() => new Meter(team.operator, team.path), /give each process its own journal/);
+  assert.throws(() => new Meter(team.operator, { unit: "CREDIT", journal: team.path }), /give each process its own journal/);
   gateway.kill("SIGKILL");
   await exit;
 
-  const meter = new Meter(team.operator, team.path);
+  const meter = new Meter(team.operator, { unit: "CREDIT", journal: team.path });
   assert.equal(meter.unsettled().size, 10);
   await meter.flush();
 
@@ -137,55 +140,58 @@ test("a failed call pays its count, or nothing", async () => {
   assert.equal(await team.balance(), 992);
 });
 
-test("a cost beyond the hold is billed as delivered, and its tokens count once", async () => {
-  const team = await teamWith(100, { debtCapMinor: 50 });
-  const { meter, wallet } = team;
-  await meter.charge({ wallet, atMost: 100, attributes: { member: "ann" } }, (id) => {
+test("a wallet without a policy pays a cost beyond the hold, with one hold and one settlement", async (t) => {
+  const team = await teamWith(100);
+  const link = new Link();
+  const coffer = new Coffer({ baseUrl: await link.start(dev.baseUrl), token: dev.operatorToken, deadlineMs: 60_000 });
+  t.after(() => link.stop());
+
+  const meter = new Meter(coffer, { unit: "CREDIT", journal: new MemoryJournal() });
+  await meter.charge({ wallet: team.wallet, atMost: 100 }, (id) => {
     meter.add(id, 10);
-    meter.setFinalCost(id, 130, { model: "small", inputTokens: 1200 });
+    meter.setFinalCost(id, 5000, { model: "small", inputTokens: 1200 });
+    meter.add(id, 10);
   });
-  await meter.flush();
+  await meter.close();
 
-  const rows = (await team.rows()).slice(1);
-  assert.deepEqual(rows.map((row) => [row.amountMinor, row.attributes.member]), [[-100, "ann"], [-30, "ann"]]);
-
-  const { totals } = await team.operator.wallets.statement({ wallet, totalBy: "model" });
-  assert.deepEqual(totals.map((total) => [total.value, total.spentMinor, total.usage?.inputTokens]), [["small", 130, 1200]]);
+  assert.deepEqual(link.calls, ["Hold", "Settle"]);
+  assert.deepEqual(await totals(team), [["small", 5000, 1200]]);
 });
 
-test("a cost beyond the debt cap has a case, and is billed once when there is room", async (t) => {
+test("a cost beyond the debt cap is left to its case", async (t) => {
   t.mock.method(console, "warn", () => {});
-  const team = await teamWith(100);
-  const id = await startTask(team, 100);
-  team.meter.setFinalCost(id, 130);
-  await team.meter.flush();
+  const team = await teamWith(100, { debtCapMinor: 0 });
+  const jobId = await team.use(130);
+  assert.equal(team.meter.unsettled().size, 0);
 
-  assert.deepEqual((await team.cases()).map((open) => open.amountMinor), [30n]);
-  assert.deepEqual([...team.meter.unsettled()], [[id, 30]]);
+  await dev.advance(1n);
+  assert.deepEqual((await team.cases()).map((open) => open.amountMinor), [130n]);
 
   await team.buy();
-  team.restart();
-  await team.meter.flush();
-  assert.deepEqual(await team.amounts(), [100, -100, 1000, -30]);
-  assert.equal(team.meter.unsettled().size, 0);
+  await team.operator.wallets.reclaim({ jobId });
+  await team.state(jobId, 130);
+  assert.equal(await team.balance(), 970);
 });
 
-for (const hasCase of [false, true]) {
-  test(`a cost beyond the hold follows a merge${hasCase ? " that comes after its case" : ""}`, async (t) => {
-    t.mock.method(console, "warn", () => {});
-    const [team, successor] = [await teamWith(100), await teamWith(1000)];
-    team.meter.setFinalCost(await startTask(team, 100), 250);
-    if (hasCase) {
-      await team.meter.flush();
-    }
+test("a cost beyond over_commit is retried", async (t) => {
+  t.mock.method(console, "warn", () => {});
+  const team = await teamWith(1000, { overCommit: { percent: 10 } });
+  const id = await team.use(130);
+  assert.deepEqual([...team.meter.unsettled()], [[id, 130]]);
 
-    await dev.coffer.credits.mergeWallets({ wallet: team.wallet, into: successor.wallet, idempotencyKey: team.wallet });
-    team.restart();
-    await team.meter.flush();
+  await team.operator.wallets.updateWallet({ wallet: team.wallet, idempotencyKey: id, overCommit: { percent: 30 } });
+  await team.meter.close();
+  assert.equal(await team.balance(), 870);
+});
 
-    assert.deepEqual([await successor.balance(), team.meter.unsettled().size, await team.cases()], [850, 0, []]);
-  });
-}
+test("a difference follows a merge", async () => {
+  const [team, successor] = [await teamWith(100), await teamWith(1000)];
+  const id = await team.use(100);
+  await dev.coffer.credits.mergeWallets({ wallet: team.wallet, into: successor.wallet, idempotencyKey: team.wallet });
+
+  await team.state(id, 250);
+  assert.equal(await successor.balance(), 850);
+});
 
 test("calls are billed after an erasure, and keep their model", async () => {
   const team = await teamWith(1000);
@@ -198,14 +204,11 @@ test("calls are billed after an erasure, and keep their model", async () => {
   await meter.charge({ wallet, atMost: 100, attributes }, (id) => meter.setFinalCost(id, 20));
   await meter.flush();
 
-  // The process dies after it has settled the hold of a split bill.
-  const [id, usage] = [await startTask(team, 100, attributes), { model: "small" }];
-  await team.operator.wallets.settle({ jobId: id, amountMinor: 100, usage });
-  appendFileSync(team.path, `\n${JSON.stringify([id, { cost: 130, usage, final: true, split: true }])}`);
+  const id = await startTask(team, 100, attributes);
+  await team.state(id, 100, { model: "small" });
   await erase("bob");
 
-  team.restart();
-  await team.meter.flush();
+  await team.state(id, 130);
   const last = (await team.rows()).at(-1);
   assert.deepEqual([last?.amountMinor, last?.attributes.member], [-30, "unknown"]);
 
@@ -213,41 +216,71 @@ test("calls are billed after an erasure, and keep their model", async () => {
   assert.deepEqual(totals.map((total) => [total.value, total.spentMinor]), [["small", 160]]);
 });
 
-test("invalid usage does not stop a bill", async (t) => {
+test("an invalid field of a usage stops no bill, and costs no other field", async (t) => {
   t.mock.method(console, "warn", () => {});
   const team = await teamWith(1000);
-  for (const inputTokens of [-1, 0.5]) {
-    team.meter.setFinalCost(await startTask(team, 100), 40, { inputTokens });
+  for (const invalid of [{ outputTokens: -1 }, { outputTokens: 0.5 }, { outputTokens: 5n }, { reasoningTokens: 5 }]) {
+    await team.state(await startTask(team, 100), 40, { model: "small", inputTokens: 100, ...(invalid as object) });
   }
-  await team.meter.flush();
 
-  assert.deepEqual(await team.amounts(), [1000, -40, -40]);
+  assert.deepEqual(await totals(team), [["small", 160, 400]]);
 });
 
-test("a settled call is not corrected", async (t) => {
-  const warn = t.mock.method(console, "warn", () => {});
-  const team = await teamWith(1000);
-  const id = await startTask(team, 100);
-  for (const cost of [40, 40, 90]) {
-    team.meter.setFinalCost(id, cost);
+for (const cost of [90, 40, 10, 0]) {
+  test(`a call that has paid 40 is corrected to ${cost} once, and gets its tokens`, async (t) => {
+    const warn = t.mock.method(console, "warn", () => {});
+    const team = await teamWith(1000);
+    const other = new Meter(team.operator, { unit: "CREDIT", journal: new MemoryJournal() });
+    const usage = { model: "small", inputTokens: 1200 };
+
+    const id = await team.meter.charge({ wallet: team.wallet, atMost: 100, attributes: { model: "small" } }, (id) => {
+      team.meter.add(id, 40);
+      return id;
+    });
     await team.meter.flush();
-  }
 
-  assert.deepEqual(await team.amounts(), [1000, -40]);
-  assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0]), [`charge ${id} is settled for 40, and is not corrected to 90`]);
-  assert.equal(team.meter.unsettled().size, 0);
+    other.setFinalCost(id, cost, usage);
+    await Promise.all([team.state(id, cost, usage), other.flush()]);
+    await team.state(id, cost, usage);
+    await team.state(id, 70);
+
+    assert.deepEqual(await totals(team), [["small", cost, 1200]]);
+    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0]), [`charge ${id} is corrected to ${cost}, and is not corrected again to 70`]);
+    assert.equal(team.meter.unsettled().size, 0);
+  });
+}
+
+test("a refund that awaits approval is the one correction", async (t) => {
+  t.mock.method(console, "warn", () => {});
+  const strict = await Dev.start({ faults: false }); // a policy applies to all wallets
+  t.after(() => strict.stop());
+
+  const team = await Team.create(strict);
+  await team.buy();
+  await strict.coffer.approvals.setApprovalPolicy({ policy: { rules: [{ operation: ApprovalOperation.JOB_REFUND }] } });
+
+  const id = await team.use(50);
+  await team.state(id, 20);
+  assert.deepEqual([...team.meter.unsettled()], [[id, 20]]);
+
+  await team.state(id, 90);
+  const { approvals } = await strict.coffer.approvals.listApprovals({});
+  assert.deepEqual(approvals.map((request) => request.amountMinor), [30n]);
+  assert.equal(await team.balance(), 950);
 });
 
-test("the journal drops outdated lines, and survives an incomplete one", async (t) => {
-  t.mock.method(console, "warn", () => {});
-  const path = `${(await Team.create(dev)).path}-other`;
-  const journal = new Journal<{ cost: number }>(path);
-  for (let cost = 1; cost <= 10_001; cost++) {
-    journal.set("a", { cost });
-  }
-  journal.close();
-  assert.equal(readFileSync(path, "utf8"), '\n["a",{"cost":10000}]\n["a",{"cost":10001}]');
+test("closing ends run, and bills a running call", async () => {
+  const team = await teamWith(1000);
+  const { meter, wallet } = team;
+  const running = meter.run();
 
-  appendFileSync(path, '\n["a",{"co\n["b",{"cost":2}]');
-  assert.deepEqual(new Journal(path).entries(), [["a", { cost: 10_001 }], ["b", { cost: 2 }]]);
+  await meter.charge({ wallet, atMost: 100 }, async (id) => {
+    meter.add(id, 7);
+    await meter.close();
+    assert.throws(() => meter.add(id, 1), /closed/);
+  });
+  await running;
+
+  assert.equal(await team.balance(), 993);
+  await assert.rejects(team.use(1), /closed/);
 });

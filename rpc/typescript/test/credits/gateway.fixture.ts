@@ -1,10 +1,8 @@
 /** A gateway that starts ten calls, counts 40 for each, reports that on stdout, and then waits to be killed. */
-import { Coffer } from "@coffer-ledger/client";
-
-import { Meter } from "./meter.js";
+import { Coffer, Meter } from "@coffer-ledger/client";
 
 const [baseUrl = "", wallet = "", path = ""] = process.argv.slice(2);
-const meter = new Meter(new Coffer({ baseUrl, token: process.env.COFFER_TOKEN, deadlineMs: 60_000 }), path);
+const meter = new Meter(new Coffer({ baseUrl, token: process.env.COFFER_TOKEN, deadlineMs: 60_000 }), { unit: "CREDIT", journal: path });
 let counted = 0;
 
 for (let i = 0; i < 10; i++) {

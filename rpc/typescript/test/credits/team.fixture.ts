@@ -5,35 +5,35 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import { CaseState, Coffer, type WalletPolicyInput } from "@coffer-ledger/client";
+import { Billing, CaseState, Coffer, Meter, type ProviderPayment as Payment, type TopUpProvider, type UsageInput, type WalletPolicyInput } from "@coffer-ledger/client";
 
-import type { Dev } from "../test/dev.js";
-import { Billing, type Payment, type Provider } from "./billing.js";
-import { Meter } from "./meter.js";
+import { FileJournal } from "../../src/journal.js";
+import type { Dev } from "../dev.js";
 
 const folder = mkdtempSync(join(tmpdir(), "coffer-meter-"));
 process.once("exit", () => rmSync(folder, { recursive: true }));
 
 export const month = 35 * 86_400;
 
-export class Team implements Provider {
+export class Team implements TopUpProvider {
   readonly wallet = randomUUID();
   readonly path = join(folder, this.wallet);
   readonly payments: Payment[] = [];
   readonly topUps = new Map<string, Payment>();
-  /** Its calls bypass the samples' link. */
+  /** Its calls bypass the link of `coffer`. */
   readonly operator: Coffer;
   readonly billing: Billing;
+  journal = new FileJournal(this.path);
   meter: Meter;
 
-  /** The client of the samples. */
+  /** The client of the meter and the billing. */
   readonly coffer: Coffer;
 
   private constructor(dev: Dev, baseUrl: string) {
     this.operator = new Coffer({ baseUrl: dev.baseUrl, token: dev.operatorToken, deadlineMs: 120_000 });
     this.coffer = new Coffer({ baseUrl, token: dev.operatorToken, maxAttempts: 1, attemptTimeoutMs: 60_000, deadlineMs: 60_000 });
-    this.billing = new Billing(this.coffer, this);
-    this.meter = new Meter(this.coffer, this.path);
+    this.billing = new Billing(this.coffer, this, { unit: "CREDIT" });
+    this.meter = new Meter(this.coffer, { unit: "CREDIT", journal: this.journal });
   }
 
   static async create(dev: Dev, policy: WalletPolicyInput = {}, baseUrl = dev.baseUrl): Promise<Team> {
@@ -60,13 +60,30 @@ export class Team implements Provider {
     await this.operator.wallets.charge({ jobId: randomUUID(), wallet: this.wallet, amountMinor, currency: "CREDIT" });
   }
 
+  /** Runs a call with a count, tries to settle it, and returns its ID. */
+  async use(cost: number, atMost = 100): Promise<string> {
+    const id = await this.meter.charge({ wallet: this.wallet, atMost }, (id) => {
+      this.meter.add(id, cost);
+      return id;
+    });
+    await this.meter.flush();
+    return id;
+  }
+
+  async state(id: string, cost: number, usage?: UsageInput): Promise<void> {
+    this.meter.setFinalCost(id, cost, usage);
+    await this.meter.flush();
+  }
+
   async transfer(into: Team, amountMinor: bigint): Promise<void> {
     await this.operator.credits.transferCredits({ wallet: this.wallet, into: into.wallet, amountMinor, currency: "CREDIT", idempotencyKey: randomUUID() });
   }
 
+  /** Replaces the meter as after the death of its process, without a last flush. */
   restart(): void {
-    this.meter.close();
-    this.meter = new Meter(this.coffer, this.path);
+    this.journal.close();
+    this.journal = new FileJournal(this.path);
+    this.meter = new Meter(this.coffer, { unit: "CREDIT", journal: this.journal });
   }
 
   async balance(): Promise<number> {

@@ -3,7 +3,7 @@ import { after, test } from "node:test";
 
 import { ApprovalOperation, ApprovalState } from "@coffer-ledger/client";
 
-import { Dev } from "../test/dev.js";
+import { Dev } from "../dev.js";
 import { month, reverse, Team } from "./team.fixture.js";
 
 const dev = await Dev.start({ faults: false });
@@ -39,14 +39,15 @@ for (const [name, isRefund, balance] of [["a refund leaves the pack alone", true
   });
 }
 
-test("a renewal ends transferred credits", async () => {
-  const [team, other] = [await Team.create(dev), await Team.create(dev)];
-  const first = await team.buy({ validForSeconds: month });
-  await team.transfer(other, 400n);
+test("unspent credits carry over, even if the third period's webhook comes first", async () => {
+  const team = await Team.create(dev);
+  const first = team.pay({ validForSeconds: month, credits: 3000 });
+  const second = team.pay({ validForSeconds: month, credits: 200, replaces: [first.id], carryUpTo: 500 });
+  await team.buy({ validForSeconds: month, credits: 10, replaces: [second.id], carryUpTo: 600 });
 
-  await team.buy({ validForSeconds: month, replaces: [first.id] });
-  await dev.advance(1n);
-  assert.deepEqual([await team.balance(), await other.balance()], [1000, 0]);
+  await team.billing.sync(second.id);
+  await team.billing.sync(first.id);
+  assert.equal(await team.balance(), 610);
 });
 
 test("a refund forgives in each wallet that it reaches", async () => {
@@ -82,44 +83,43 @@ for (const crashes of [false, true]) {
   });
 }
 
-test("no step that needs approval is requested, except a void of unspent credits", async (t) => {
-  const warn = t.mock.method(console, "warn", () => {});
+test("a refund that needs approval waits", async (t) => {
   const strict = await Dev.start({ faults: false }); // a policy applies to all wallets
   t.after(() => strict.stop());
 
-  const [team, other] = [await Team.create(strict), await Team.create(strict)];
-  const [first, second] = [await team.buy({ validForSeconds: month }), await team.buy({ validForSeconds: month })];
+  const team = await Team.create(strict);
+  const period = await team.buy({ validForSeconds: month });
   await team.spend(600);
-  await team.transfer(other, 100n);
+  await strict.coffer.approvals.setApprovalPolicy({ policy: { rules: [{ operation: ApprovalOperation.DEFUND, aboveMinor: 999n, currency: "CREDIT" }] } });
 
-  const rules = [
-    { operation: ApprovalOperation.FUND, aboveMinor: 400n, currency: "CREDIT" },
-    { operation: ApprovalOperation.UPDATE_GRANT },
-    { operation: ApprovalOperation.DEFUND, aboveMinor: 999n, currency: "CREDIT" },
-  ];
-  await strict.coffer.approvals.setApprovalPolicy({ policy: { rules } });
-  const requested = async () => (await strict.coffer.approvals.listApprovals({ state: ApprovalState.OPEN })).approvals.map((request) => request.amountMinor);
+  reverse(period, 2400, true);
+  for (let i = 0; i < 2; i++) {
+    await assert.rejects(team.billing.sync(period.id), { reason: "APPROVAL_REQUIRED" });
+  }
 
-  await t.test("a refund takes only unspent credits", async () => {
-    reverse(first, 2160, true);
-    await team.billing.sync(first.id);
-    await team.billing.sync(first.id);
+  const { approvals } = await strict.coffer.approvals.listApprovals({ state: ApprovalState.OPEN });
+  assert.equal(approvals.length, 1);
+  assert.equal(await team.balance(), 400);
+});
 
-    assert.deepEqual([await team.balance(), await other.balance(), await requested()], [1000, 0, []]);
-    assert.match(warn.mock.calls[0]?.arguments[0], /500 credits stay booked as revenue/);
-  });
+test("a won dispute returns only what it has taken", async () => {
+  const team = await Team.create(dev);
+  const pack = await team.buy();
+  await team.operator.wallets.voidGrant({ wallet: team.wallet, grant: `payment/${pack.id}`, amountMinor: 1, idempotencyKey: pack.id });
 
-  await t.test("a renewal leaves the last period", async () => {
-    await team.buy({ validForSeconds: month, credits: 300, replaces: [second.id] });
-    await strict.advance(1n);
-    assert.deepEqual([await team.balance(), await requested()], [1300, []]);
-  });
+  for (const [amount, balance] of [[2400, 0], [-2400, 999]] as const) {
+    reverse(pack, amount);
+    await team.billing.sync(pack.id);
+    assert.equal(await team.balance(), balance);
+  }
+});
 
-  await t.test("a void waits", async () => {
-    reverse(second, 2400, true);
-    await assert.rejects(team.billing.sync(second.id), { reason: "APPROVAL_REQUIRED" });
-    assert.deepEqual([await team.balance(), await requested()], [1300, [1000n]]);
-  });
+test("a payment with a mistake is reported", async () => {
+  const team = await Team.create(dev);
+  await assert.rejects(team.buy({ credits: "1000" as never }), /credits of payment .* is "1000"/);
+  await assert.rejects(team.buy({ reversals: [{ id: "r-1", amount: 5 } as never] }), /refund of payment .* is undefined/);
+  await assert.rejects(team.buy({ id: "loop", replaces: ["loop"] }), /replaces itself/);
+  assert.equal(await team.balance(), 0);
 });
 
 test("credits that support has voided by hand are taken once", async () => {
@@ -163,13 +163,33 @@ test("a void buys no top-up", async () => {
   assert.equal(team.topUps.size, 0);
 });
 
-test("a reversal has the key that billing.py gives it", async () => {
+test("an expiry buys no top-up", async () => {
+  const team = await Team.create(dev, { alertBelowMinor: 100 });
+  await team.buy({ validForSeconds: 60 });
+  await dev.advance(1n);
+
+  await team.billing.topUp(team.wallet);
+  assert.equal(team.topUps.size, 0);
+});
+
+test("top-ups wait for the lowest alert", async () => {
+  const team = await Team.create(dev, { alertBelowMinor: 500, moreAlertsBelowMinor: [100, 800] });
+  await team.buy();
+
+  for (const [cost, purchases] of [[900, 0], [1, 1]] as const) {
+    await team.spend(cost);
+    await team.billing.topUp(team.wallet);
+    assert.equal(team.topUps.size, purchases);
+  }
+});
+
+test("a reversal has the key that the Python client gives it", async () => {
   const team = await Team.create(dev);
   const pack = await team.buy({ id: "paiement-é" });
   reverse(pack, 480);
   await team.billing.sync(pack.id);
 
   const idempotencyKey = "reversal/a0a54f11-9247-5210-8649-2638cbf46cdf";
-  const request = { wallet: team.wallet, grant: "payment/paiement-é", amountMinor: 200, upTo: true, intoDebt: true, idempotencyKey };
+  const request = { wallet: team.wallet, grant: "payment/paiement-é", totalMinor: 200, idempotencyKey };
   assert.equal((await team.operator.wallets.voidGrant(request)).replayed, true);
 });
