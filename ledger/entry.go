@@ -45,8 +45,8 @@ const (
 	EntryHold
 	EntrySettle
 	EntryBreakage // the unspent remainder of an expired grant
-	EntryIssue    // a plan or a scheduled grant added credits
-	EntryRollover // one of a pair that moves unspent credits to a plan's next grant
+	EntryIssue    // a plan, a scheduled grant or an overage grant added credits
+	EntryRollover // one of a pair that moves unspent credits to a plan's next grant, or to a renewal
 	EntryVoid     // a grant was voided
 	EntrySchedule // a plan, a scheduled grant or a grant's expiry changed
 	EntryUndoVoid // the void of a grant was undone

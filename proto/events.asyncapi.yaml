@@ -165,14 +165,14 @@ components:
         - {const: coffer.budget.defunded.v1, description: "Funds were withdrawn. There is one event per bucket."}
         - {const: coffer.budget.frozen.v1, description: "The budget was frozen and accepts no reservations until it is unfrozen."}
         - {const: coffer.budget.funded.v1, description: "Funds were added. There is one event per bucket."}
-        - {const: coffer.budget.grant_issued.v1, description: "A plan or a scheduled grant added credits to a wallet. data.cause is the grant's name."}
+        - {const: coffer.budget.grant_issued.v1, description: "A plan, a scheduled grant or an overage grant added credits to a wallet. data.cause is the grant's name. For an overage, data.correlation_id is $overage, and data.delta.funded_minor is the credits to invoice, which may be 0."}
         - {const: coffer.budget.grant_restored.v1, description: "The void of a grant was undone. There is one event for each grant, and for the general balance, to which credits returned."}
-        - {const: coffer.budget.grant_rolled_over.v1, description: "Unspent credits passed to a plan's next period. One event debits the old grant, and the next credits the new one."}
+        - {const: coffer.budget.grant_rolled_over.v1, description: "Unspent credits passed to a plan's next period, or to a renewal. One event debits the old grant, and the next credits the new one."}
         - {const: coffer.budget.grant_scheduled.v1, description: "A plan was set or ended, a grant was scheduled, or a grant's expiry changed. No credits moved."}
         - {const: coffer.budget.grant_voided.v1, description: "A grant was voided. There is one event for each grant, and for the general balance, from which credits were taken."}
         - {const: coffer.budget.noted.v1, description: "An event that moves no money was recorded, such as the opening of a case. data.note is its kind, and data.correlation_id its subject."}
         - {const: coffer.budget.resharded.v1, description: "The number of buckets for new reservations changed."}
-        - {const: coffer.budget.threshold_reached.v1, description: "The budget reached the alert threshold in data.threshold."}
+        - {const: coffer.budget.threshold_reached.v1, description: "The budget reached the alert threshold in data.threshold, or a wallet with a threshold refused a hold or a charge."}
         - {const: coffer.budget.unfrozen.v1, description: "The budget was unfrozen and accepts reservations again."}
         - {const: coffer.budget.updated.v1, description: "The budget's policy, name or period changed. ListBudgetChanges returns the details."}
         - {const: coffer.customer.erased.v1, description: "An erasure was completed. This Milestone has no order, and its correlation_id is the erasure's ID. The customer's orders in the store now have that ID in the attribute erased."}
@@ -379,7 +379,7 @@ components:
           description: The threshold that was reached, such as "spent:80" (percent of the funds), "balance:2000" (a wallet fell below that many minor units) or "dry:2h0m0s" (the time until the budget is exhausted at its current rate).
           type: string
         reached_by:
-          description: For a wallet's low balance, "holds" if releasing its holds would end it, and otherwise "spending". Each is sent at most once between two grants.
+          description: For a wallet, "spending" if it is below the threshold, or "refusal", without a threshold, if it has refused a hold or a charge. Each threshold, and a refusal, is sent at most once between two grants. Events from before 0.10.0 may have "holds".
           type: string
         scope:
           description: For the threshold of a shared budget, "share" if one region's share has reached it, and "all_regions" if their total has.

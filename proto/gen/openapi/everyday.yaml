@@ -2937,7 +2937,7 @@ components:
       additionalProperties: true
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. 0 disables the alert.
+          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2966,7 +2966,7 @@ components:
         over_commit:
           $ref: '#/components/schemas/OverCommit'
         overdraft_minor:
-          description: How far below zero charges, holds and settlements may take the balance.
+          description: How far below zero new charges and holds may take the balance.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -3152,6 +3152,8 @@ paths:
         Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State the price too, because Coffer computes your revenue from it.
 
         Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+
+        To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
       operationId: grant
       requestBody:
         content:
@@ -3278,7 +3280,7 @@ paths:
       description: |-
         Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer answers: the customer pays only once.
 
-        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if their grant has expired meanwhile.
+        By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has expired meanwhile.
 
         A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
       operationId: settle

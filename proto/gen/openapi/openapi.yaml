@@ -2383,7 +2383,7 @@ components:
         policy:
           allOf:
             - $ref: '#/components/schemas/WalletPolicy'
-          description: The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
+          description: The rules for debt and settlements. By default, a wallet in a custom unit bills all finished work.
         wallet:
           description: The wallet's name, or with of_customer, a customer's id.
           maxLength: 257
@@ -10834,7 +10834,7 @@ components:
     UndoVoidRequest:
       properties:
         amount_minor:
-          description: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be void as a whole, and its partial voids stand.
+          description: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be void as a whole, and its partial voids stand. A void with total_minor is partial, even for the whole amount.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -11304,7 +11304,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         up_to:
-          description: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires into_debt.
+          description: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires into_debt or forgive.
           type: boolean
         wallet:
           maxLength: 257
@@ -11623,7 +11623,7 @@ components:
     WalletPolicy:
       properties:
         alert_below_minor:
-          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. 0 disables the alert.
+          description: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold or charge after a grant. 0 disables the alert.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -11660,7 +11660,7 @@ components:
             - $ref: '#/components/schemas/OverCommit'
           description: How far a settlement may exceed its hold. If unset, it may do so by any amount.
         overdraft_minor:
-          description: How far below zero charges, holds and settlements may take the balance.
+          description: How far below zero new charges and holds may take the balance.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -13053,6 +13053,8 @@ paths:
         Grant adds credits to a wallet. Call it once the customer has paid, with the payment's id as idempotency_key. State the price too, because Coffer computes your revenue from it.
 
         Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+
+        To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
       operationId: CreditGrant
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -13341,7 +13343,7 @@ paths:
       description: |-
         Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer answers: the customer pays only once.
 
-        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if their grant has expired meanwhile.
+        By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has expired meanwhile.
 
         A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
       operationId: CreditSettle
@@ -13497,7 +13499,7 @@ paths:
   /coffer.v1.CreditService/VoidGrant:
     post:
       description: |-
-        VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count as breakage.
+        VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to. What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count as breakage. For a refund, set forgive, so that the customer owes nothing.
 
         A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for nothing later, so a late settlement takes other credits or becomes debt.
       operationId: CreditVoidGrant

@@ -97,7 +97,7 @@ const (
 	StatementRowKind_STATEMENT_ROW_KIND_EXPIRY StatementRowKind = 6
 	// Expired credits have come back, for a late success, an extension or a void.
 	StatementRowKind_STATEMENT_ROW_KIND_RESTORED StatementRowKind = 7
-	// One of a pair that moves credits to a plan's next period.
+	// One of a pair that moves credits to a plan's next period, or to a renewal.
 	StatementRowKind_STATEMENT_ROW_KIND_ROLLOVER StatementRowKind = 8
 	// Credits came from other_wallet, or went there.
 	StatementRowKind_STATEMENT_ROW_KIND_TRANSFER StatementRowKind = 9
@@ -265,7 +265,7 @@ func (JobState) EnumDescriptor() ([]byte, []int) {
 
 type WalletPolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How far below zero charges, holds and settlements may take the balance.
+	// How far below zero new charges and holds may take the balance.
 	OverdraftMinor int64 `protobuf:"varint,1,opt,name=overdraft_minor,json=overdraftMinor,proto3" json:"overdraft_minor,omitempty"`
 	// How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
 	//
@@ -282,7 +282,8 @@ type WalletPolicy struct {
 	// spendable for 30 days, and other credits expire immediately.
 	RefundGrace *durationpb.Duration `protobuf:"bytes,6,opt,name=refund_grace,json=refundGrace,proto3" json:"refund_grace,omitempty"`
 	// Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That
-	// happens at most once between two grants. 0 disables the alert.
+	// happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold
+	// or charge after a grant. 0 disables the alert.
 	AlertBelowMinor int64 `protobuf:"varint,7,opt,name=alert_below_minor,json=alertBelowMinor,proto3" json:"alert_below_minor,omitempty"`
 	// Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
 	// overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
@@ -1154,7 +1155,7 @@ type CreateWalletRequest struct {
 	// An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number of decimals,
 	// from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
-	// The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
+	// The rules for debt and settlements. By default, a wallet in a custom unit bills all finished work.
 	Policy *WalletPolicy `protobuf:"bytes,3,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The names of the limits that apply to spending from this wallet.
 	Limits []string `protobuf:"bytes,4,rep,name=limits,proto3" json:"limits,omitempty"`
@@ -1618,7 +1619,7 @@ type VoidGrantRequest struct {
 	// what a void with keep_spent has left.
 	IntoDebt bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
 	// Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
-	// into_debt.
+	// into_debt or forgive.
 	UpTo bool `protobuf:"varint,7,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
 	// If true, the void reaches what into_debt does and takes back that price, but the customer owes nothing for the
 	// credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
@@ -1820,7 +1821,7 @@ type UndoVoidRequest struct {
 	// The grant that was voided; see VoidGrantRequest.grant.
 	Grant string `protobuf:"bytes,3,opt,name=grant,proto3" json:"grant,omitempty"`
 	// If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be
-	// void as a whole, and its partial voids stand.
+	// void as a whole, and its partial voids stand. A void with total_minor is partial, even for the whole amount.
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
 	UpTo bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`

@@ -258,9 +258,10 @@ const (
 	// A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none remained. A
 	// positive amount restores expired credits to pay for a job's late success.
 	EntryType_ENTRY_TYPE_BREAKAGE EntryType = 36
-	// A plan or a scheduled grant added credits to a wallet. The entry's cause is the grant's name.
+	// A plan, a scheduled grant or an overage grant added credits to a wallet. The entry's cause is the grant's name.
 	EntryType_ENTRY_TYPE_ISSUE EntryType = 37
-	// Unspent credits passed to a plan's next period. One entry debits the old grant, and the next credits the new one.
+	// Unspent credits passed to a plan's next period, or to a renewal. One entry debits the old grant, and the next credits
+	// the new one.
 	EntryType_ENTRY_TYPE_ROLLOVER EntryType = 38
 	// A grant was voided. There is one entry for each grant, and for the general balance, from which credits were taken.
 	EntryType_ENTRY_TYPE_VOID EntryType = 39

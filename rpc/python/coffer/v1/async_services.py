@@ -547,8 +547,7 @@ class CreditService(AsyncService):
         currency: An ISO 4217 code or a custom unit, such as CREDIT. A custom unit can end in a slash and its number
         of decimals, from 0 to 9: the minor unit of USD/6 is a millionth of a dollar.
 
-        policy: The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the
-        hold.
+        policy: The rules for debt and settlements. By default, a wallet in a custom unit bills all finished work.
 
         limits: The names of the limits that apply to spending from this wallet.
 
@@ -592,6 +591,8 @@ class CreditService(AsyncService):
         Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before
         the wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the
         grant that paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+
+        To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
 
         wallet: The wallet's name.
 
@@ -691,7 +692,7 @@ class CreditService(AsyncService):
         """VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
         What was spent of it is collected from the wallet's other credits, and the rest becomes debt, even beyond
         the debt cap. Credits that expired or were defunded are not collected, but the expired ones no longer count
-        as breakage.
+        as breakage. For a refund, set forgive, so that the customer owes nothing.
 
         A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits
         pay for nothing later, so a late settlement takes other credits or becomes debt.
@@ -711,7 +712,7 @@ class CreditService(AsyncService):
         keep_spent, but reaches what a void with keep_spent has left.
 
         up_to: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It
-        requires into_debt.
+        requires into_debt or forgive.
 
         forgive: If true, the void reaches what into_debt does and takes back that price, but the customer owes
         nothing for the credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
@@ -758,7 +759,8 @@ class CreditService(AsyncService):
         grant: The grant that was voided; see VoidGrantRequest.grant.
 
         amount_minor: If set, gives back this much of what partial voids have taken. It must be positive. Without
-        it, the grant must be void as a whole, and its partial voids stand.
+        it, the grant must be void as a whole, and its partial voids stand. A void with total_minor is partial, even
+        for the whole amount.
 
         up_to: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be
         nothing.
@@ -1461,10 +1463,9 @@ class CreditService(AsyncService):
         """Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until
         Coffer answers: the customer pays only once.
 
-        A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must
-        also fit the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default,
-        a settlement after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held
-        credits still pay if their grant has expired meanwhile.
+        By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has
+        ended. What the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if
+        their grant has expired meanwhile.
 
         A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less.
         If the hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the

@@ -472,10 +472,11 @@ EntryType = Literal[
     # A wallet's grant expired. The entry removes the grant's remaining credits and is written even if none
     # remained. A positive amount restores expired credits to pay for a job's late success.
     "ENTRY_TYPE_BREAKAGE",
-    # A plan or a scheduled grant added credits to a wallet. The entry's cause is the grant's name.
+    # A plan, a scheduled grant or an overage grant added credits to a wallet. The entry's cause is the grant's
+    # name.
     "ENTRY_TYPE_ISSUE",
-    # Unspent credits passed to a plan's next period. One entry debits the old grant, and the next credits the new
-    # one.
+    # Unspent credits passed to a plan's next period, or to a renewal. One entry debits the old grant, and the next
+    # credits the new one.
     "ENTRY_TYPE_ROLLOVER",
     # A grant was voided. There is one entry for each grant, and for the general balance, from which credits were
     # taken.
@@ -742,7 +743,7 @@ class RecoverShareResponse(TypedDict):
 
 
 class WalletPolicy(TypedDict, total=False):
-    #: How far below zero charges, holds and settlements may take the balance.
+    #: How far below zero new charges and holds may take the balance.
     overdraft_minor: int
     #: How far below zero the cost of delivered work may take the balance. Must be at least overdraft_minor.
     #:
@@ -759,7 +760,8 @@ class WalletPolicy(TypedDict, total=False):
     #: spendable for 30 days, and other credits expire immediately.
     refund_grace: Duration
     #: Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount.
-    #: That happens at most once between two grants. 0 disables the alert.
+    #: That happens at most once between two grants. A wallet with a threshold also emits the event for its first
+    #: refused hold or charge after a grant. 0 disables the alert.
     alert_below_minor: int
     #: Whether a settlement above its hold may take the balance down to the debt cap, while new work stays within
     #: overdraft_minor. A late settlement may then exceed its hold too. Defaults to true.
@@ -1075,7 +1077,7 @@ StatementRowKind = Literal[
     "STATEMENT_ROW_KIND_EXPIRY",
     # Expired credits have come back, for a late success, an extension or a void.
     "STATEMENT_ROW_KIND_RESTORED",
-    # One of a pair that moves credits to a plan's next period.
+    # One of a pair that moves credits to a plan's next period, or to a renewal.
     "STATEMENT_ROW_KIND_ROLLOVER",
     # Credits came from other_wallet, or went there.
     "STATEMENT_ROW_KIND_TRANSFER",
@@ -3279,7 +3281,7 @@ class VoidGrantRequest(TypedDict, total=False):
     #: reaches what a void with keep_spent has left.
     into_debt: bool
     #: Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
-    #: into_debt.
+    #: into_debt or forgive.
     up_to: bool
     #: If true, the void reaches what into_debt does and takes back that price, but the customer owes nothing for
     #: the credits that are spent or held. Set it for a refund. It excludes keep_spent and into_debt.
@@ -3416,7 +3418,8 @@ class UndoVoidRequest(TypedDict, total=False):
     #: The grant that was voided; see VoidGrantRequest.grant.
     grant: str
     #: If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant
-    #: must be void as a whole, and its partial voids stand.
+    #: must be void as a whole, and its partial voids stand. A void with total_minor is partial, even for the whole
+    #: amount.
     amount_minor: int
     #: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
     up_to: bool

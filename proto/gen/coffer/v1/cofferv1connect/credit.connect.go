@@ -265,11 +265,13 @@ type CreditServiceClient interface {
 	// Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the
 	// wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
 	// paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+	//
+	// To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
-	// ones no longer count as breakage.
+	// ones no longer count as breakage. For a refund, set forgive, so that the customer owes nothing.
 	//
 	// A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
 	// nothing later, so a late settlement takes other credits or becomes debt.
@@ -361,10 +363,9 @@ type CreditServiceClient interface {
 	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
 	// answers: the customer pays only once.
 	//
-	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
-	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
-	// after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
-	// their grant has expired meanwhile.
+	// By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What
+	// the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
+	// expired meanwhile.
 	//
 	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
 	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.
@@ -396,11 +397,13 @@ type CreditServiceHandler interface {
 	// Credits with an expiry, a priority or kinds are tracked as a separate grant. Such grants are spent before the
 	// wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
 	// paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
+	//
+	// To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
 	Grant(context.Context, *v1.GrantRequest) (*v1.GrantResponse, error)
 	// VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
 	// What was spent of it is collected from the wallet's other credits, and the rest
 	// becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
-	// ones no longer count as breakage.
+	// ones no longer count as breakage. For a refund, set forgive, so that the customer owes nothing.
 	//
 	// A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
 	// nothing later, so a late settlement takes other credits or becomes debt.
@@ -492,10 +495,9 @@ type CreditServiceHandler interface {
 	// Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
 	// answers: the customer pays only once.
 	//
-	// A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
-	// the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
-	// after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
-	// their grant has expired meanwhile.
+	// By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What
+	// the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
+	// expired meanwhile.
 	//
 	// A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
 	// hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.

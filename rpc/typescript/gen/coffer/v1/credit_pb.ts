@@ -23,7 +23,7 @@ export const file_coffer_v1_credit: GenFile = /*@__PURE__*/
  */
 export type WalletPolicy = Message<"coffer.v1.WalletPolicy"> & {
   /**
-   * How far below zero charges, holds and settlements may take the balance.
+   * How far below zero new charges and holds may take the balance.
    *
    * @generated from field: int64 overdraft_minor = 1;
    */
@@ -70,7 +70,8 @@ export type WalletPolicy = Message<"coffer.v1.WalletPolicy"> & {
 
   /**
    * Emits budget.threshold_reached when spending takes the balance, with the held credits, below this amount. That
-   * happens at most once between two grants. 0 disables the alert.
+   * happens at most once between two grants. A wallet with a threshold also emits the event for its first refused hold
+   * or charge after a grant. 0 disables the alert.
    *
    * @generated from field: int64 alert_below_minor = 7;
    */
@@ -583,7 +584,7 @@ export type CreateWalletRequest = Message<"coffer.v1.CreateWalletRequest"> & {
   currency: string;
 
   /**
-   * The rules for debt and settlements. By default, a wallet allows neither debt nor a cost above the hold.
+   * The rules for debt and settlements. By default, a wallet in a custom unit bills all finished work.
    *
    * @generated from field: coffer.v1.WalletPolicy policy = 3;
    */
@@ -901,7 +902,7 @@ export type VoidGrantRequest = Message<"coffer.v1.VoidGrantRequest"> & {
 
   /**
    * Makes amount_minor a maximum, so the call takes what is left of the grant, which may be nothing. It requires
-   * into_debt.
+   * into_debt or forgive.
    *
    * @generated from field: bool up_to = 7;
    */
@@ -1007,7 +1008,7 @@ export type UndoVoidRequest = Message<"coffer.v1.UndoVoidRequest"> & {
 
   /**
    * If set, gives back this much of what partial voids have taken. It must be positive. Without it, the grant must be
-   * void as a whole, and its partial voids stand.
+   * void as a whole, and its partial voids stand. A void with total_minor is partial, even for the whole amount.
    *
    * @generated from field: optional int64 amount_minor = 4;
    */
@@ -3253,7 +3254,7 @@ export enum StatementRowKind {
   RESTORED = 7,
 
   /**
-   * One of a pair that moves credits to a plan's next period.
+   * One of a pair that moves credits to a plan's next period, or to a renewal.
    *
    * @generated from enum value: STATEMENT_ROW_KIND_ROLLOVER = 8;
    */
@@ -3431,6 +3432,8 @@ export const CreditService: GenService<{
    * wallet's general balance, by lowest priority value and then by earliest expiry. Refunds return to the grant that
    * paid. When a grant expires, a BREAKAGE entry removes its remaining credits.
    *
+   * To renew a subscription, name the last period's grant in replaces. To bill a debt, set overage.
+   *
    * @generated from rpc coffer.v1.CreditService.Grant
    */
   grant: {
@@ -3442,7 +3445,7 @@ export const CreditService: GenService<{
    * VoidGrant takes back one grant, at any age, and also from the wallets that its credits have moved to.
    * What was spent of it is collected from the wallet's other credits, and the rest
    * becomes debt, even beyond the debt cap. Credits that expired or were defunded are not collected, but the expired
-   * ones no longer count as breakage.
+   * ones no longer count as breakage. For a refund, set forgive, so that the customer owes nothing.
    *
    * A void also takes held credits. After a transfer, each wallet owes what it has spent itself. Voided credits pay for
    * nothing later, so a late settlement takes other credits or becomes debt.
@@ -3685,10 +3688,9 @@ export const CreditService: GenService<{
    * Settle bills the actual cost of the work, and returns the rest of its hold to the wallet. Retry until Coffer
    * answers: the customer pays only once.
    *
-   * A cost above the hold is rejected with OVER_COMMIT unless the wallet's policy allows it. The excess must also fit
-   * the wallet's limits, and its balance plus overdraft; see WalletPolicy.settle_into_debt. By default, a settlement
-   * after the hold has ended is charged even beyond a limit, but not beyond the debt cap. Held credits still pay if
-   * their grant has expired meanwhile.
+   * By default, the cost may exceed the hold and the wallet's limits by any amount, also after the hold has ended. What
+   * the wallet lacks becomes debt, up to its debt cap; see WalletPolicy. Held credits still pay if their grant has
+   * expired meanwhile.
    *
    * A rejected settlement keeps the hold and records its cost. Repeat it once there is room, or settle for less. If the
    * hold ends first, an UNPAID_WORK case opens. Reclaim, or the repair of that case, then charges the recorded cost.

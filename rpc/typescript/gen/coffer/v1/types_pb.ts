@@ -1507,14 +1507,15 @@ export enum EntryType {
   BREAKAGE = 36,
 
   /**
-   * A plan or a scheduled grant added credits to a wallet. The entry's cause is the grant's name.
+   * A plan, a scheduled grant or an overage grant added credits to a wallet. The entry's cause is the grant's name.
    *
    * @generated from enum value: ENTRY_TYPE_ISSUE = 37;
    */
   ISSUE = 37,
 
   /**
-   * Unspent credits passed to a plan's next period. One entry debits the old grant, and the next credits the new one.
+   * Unspent credits passed to a plan's next period, or to a renewal. One entry debits the old grant, and the next credits
+   * the new one.
    *
    * @generated from enum value: ENTRY_TYPE_ROLLOVER = 38;
    */
