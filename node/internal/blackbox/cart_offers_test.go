@@ -1,0 +1,79 @@
+package blackbox
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
+)
+
+func TestEveryCartOfABurstSaysWhyItLostASale(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.New(t))
+	w.launch("SALE", 100, &cofferv1.Discount{Percent: 20, Automatic: true})
+
+	for i := range 5 {
+		w.check(w.client.PriceCart(w.Context(), shoesAndSocks(fmt.Sprint("looker-", i), "")))
+		w.hold(shoesAndSocks(fmt.Sprint("o-", i), fmt.Sprint("c-", i)), 10500, notAvailable)
+	}
+
+	for i := range 5 {
+		w.wantRows(w.client, fmt.Sprint("o-", i), "1 the discount of campaign SALE was refused: not enough funds are left for it")
+	}
+	w.wantCounts("SALE", "5 INSUFFICIENT_BUDGET/")
+}
+
+func TestCartSaysWhichSaleItHadNoRoomFor(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.New(t))
+	for i := range int64(ledger.MaxCartBenefits + 1) {
+		w.launch(fmt.Sprint("S", i), 1000, &cofferv1.Discount{AmountMinor: 1 + i, Automatic: true, Combines: true})
+	}
+
+	// 2 + 3 + … + 17 = 152
+	w.hold(shoesAndSocks("o", "ann"), 10500-152, cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS)
+	w.wantRows(w.client, "o", "1 the discount of campaign S0 was refused: the cart has too many discounts, and this is its smallest")
+}
+
+func TestNearMissesOfAGuestReadNothing(t *testing.T) {
+	inFarShop(t, func(s *farShop) {
+		s.launch("SALE", ampleFunds, &cofferv1.Discount{Percent: 20, Automatic: true})
+		s.launch("POST", 500, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 5000, Automatic: true})
+
+		product := shoes("", true)
+		s.view(800, product)
+		s.wantCost("a second view", s.view(800, product), cartCost{})
+
+		res, err := s.carts.PriceCart(s.Context(), product)
+		if misses := res.GetNearMisses(); err != nil || len(misses) != 1 || misses[0].GetMissingMinor() != 4000 {
+			t.Errorf("the near misses are %v (%v), want one of 4000", misses, err)
+		}
+	})
+}
+
+func TestNewTermsWaitForTheRaise(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.NewAtFormat(t, schema.Format10-1))
+	w.launch("SALE", 100, &cofferv1.Discount{Percent: 20, Automatic: true})
+
+	for name, d := range map[string]*cofferv1.Discount{
+		"tiers":    {Percent: 10, Tiers: []*cofferv1.DiscountTier{{MinimumMinor: 1, Percent: 20}}},
+		"a gift":   {Get: 1, GiftTags: []string{"mug"}},
+		"per unit": {AmountMinor: 1, PerUnit: true},
+	} {
+		update := &cofferv1.UpdateBudgetRequest{Budget: "SALE", IdempotencyKey: name, Discount: d}
+		_, createErr := w.client.CreateBudget(w.Context(), &cofferv1.CreateBudgetRequest{Budget: "NEW", Currency: "BRL", Discount: d})
+		_, updateErr := w.client.UpdateBudget(w.Context(), update)
+		_, previewErr := w.client.Preview(w.Context(), &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: update}})
+
+		for call, err := range map[string]error{"CreateBudget": createErr, "UpdateBudget": updateErr, "Preview": previewErr} {
+			if code := client.ReasonOf(err); code != ledger.UpgradeRequired {
+				t.Errorf("%s with %s is answered with %q (%v), want UPGRADE_REQUIRED", call, name, code, err)
+			}
+		}
+	}
+}
