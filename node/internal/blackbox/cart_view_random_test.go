@@ -139,6 +139,7 @@ func (s *viewWalk) viewAndHold(m *cofferv1.HoldCartRequest) *cofferv1.HoldCartRe
 
 	want := proto.CloneOf(held)
 	want.Revision, want.Hold, want.ExpireTime = 0, nil, nil
+	want.NearMisses = view.GetNearMisses() // only a view has them
 	if !proto.Equal(view, want) {
 		s.Fatalf("the cart %v\nhas the view %v\nand the hold %v", m, view, want)
 	}
