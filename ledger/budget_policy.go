@@ -50,9 +50,9 @@ type Policy struct {
 	// the same name and separate funds.
 	Region string
 	// AlertBelow and each of MoreAlerts make a wallet write a THRESHOLD entry when spending takes it below that amount; see
-	// [Budget.Alerts]. Zero disables an alert.
+	// [Budget.Alerts]. Zero and nil disable them.
 	AlertBelow int64
-	MoreAlerts MoreAlerts
+	MoreAlerts *MoreAlerts
 	// Discount is what a campaign takes off a cart, as canonical text that the ledger does not interpret.
 	Discount string
 }
@@ -137,7 +137,7 @@ var budgetFields = [...]budgetField{
 	fieldOf("policy.settle_into_debt", func(b *Budget) *bool { return &b.Policy.SettleIntoDebt }, strconv.FormatBool).withZero(ZeroSettleIntoDebt),
 	fieldOf("discount", func(b *Budget) *string { return &b.Policy.Discount }, func(s string) string { return s }),
 	fieldOf("discount.automatic", func(b *Budget) *bool { return &b.Policy.Automatic }, strconv.FormatBool),
-	fieldOf("policy.more_alerts_below_minor", func(b *Budget) *MoreAlerts { return &b.Policy.MoreAlerts }, MoreAlerts.String),
+	fieldOf("policy.more_alerts_below_minor", func(b *Budget) **MoreAlerts { return &b.Policy.MoreAlerts }, (*MoreAlerts).String),
 }
 
 // The number of leading elements of budgetFields that version 1 of the canonical form includes, by command.

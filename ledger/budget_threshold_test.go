@@ -39,7 +39,7 @@ func TestChangesAreFields(t *testing.T) {
 		LateCommit: LateCase, Exhaustion: Strict, OnUnavailable: SkipBenefit, OverCommit: OverCommit{Percent: 1, Amount: 2}, ReversalSink: BudgetID{Key: "s"},
 		MaxLifetime: time.Hour, DisplayName: "n", Starts: start, Ends: start.Add(1), AlertSpent: 3, AlertDry: time.Minute, Risk: RiskStrict, Retention: time.Hour, Region: "eu",
 		Overdraft: 4, DebtCap: 5, RefundGrace: time.Second, AlertBelow: 6, SettleIntoDebt: true, Discount: `{"percent":10}`, Automatic: true,
-		MoreAlerts: MoreAlerts{7},
+		MoreAlerts: &MoreAlerts{7},
 	}}
 	named := map[Changes]string{
 		ChangeLateCommit: "policy.late_commit", ChangeExhaustion: "policy.exhaustion", ChangeOnUnavailable: "policy.on_unavailable",

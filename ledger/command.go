@@ -103,6 +103,8 @@ func (o Op) appliesToCharges() (toCharges, toOrdersToo bool) {
 // out-of-range values.
 type Command struct {
 	Op Op
+	// CodeType is what Code must be. It is not part of the canonical request.
+	CodeType CodeType
 	// Attempt is the number of the reservation's attempt that the command acts on; 0 means 1.
 	Attempt uint32
 	// Key identifies the reservation of a command on an order.
@@ -145,8 +147,6 @@ type Command struct {
 	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
 	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string
-	// CodeType is what that code must be. It is not part of the canonical request.
-	CodeType CodeType
 	// Attributes, sorted by name, identify the customer or other subject whose limits a new attempt counts against.
 	Attributes []Attribute
 	// Quote is the optional pricing of the benefit. A Commit's quote replaces the Reserve's.
@@ -159,8 +159,6 @@ type Command struct {
 	Terms *Terms
 	// Price is what the credits of a Fund, or of each period of a plan, have sold for. It is no term of theirs.
 	Price Price
-	// Renewal is set for a Fund that ends other grants.
-	Renewal *Renewal
 	// Kinds (sorted) and Priority are the terms of a grant; see [Grant].
 	Kinds    []string
 	Priority uint16

@@ -95,8 +95,8 @@ func (c *Command) readable(field, canonical string) string {
 	switch {
 	case field == "price":
 		return c.Price.readable()
-	case field == "replaces" && c.Renewal != nil:
-		items = c.Renewal.Replaces
+	case field == "replaces" && c.Renewal() != nil:
+		items = c.Renewal().Replaces
 	case field == "lines" && c.Op == OpReverse:
 		for _, l := range c.Lines {
 			items = append(items, fmt.Sprintf("%s: %d", l.ID, l.Quantity))

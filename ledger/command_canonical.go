@@ -200,7 +200,7 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpFund:
 		values = []string{itoa(c.TTL.Milliseconds()), itoa(int64(c.Priority)), strings.Join(c.Kinds, ","), formatTime(c.terms().Starts), formatTime(c.terms().Ends)}
 		values = append(values, flagValue(c.terms().Free), milliseconds(c.terms().Notice), c.terms().PaidBy, c.terms().Order, c.Price.canonical())
-		replaces, carryUpTo := c.Renewal.canonical()
+		replaces, carryUpTo := c.Renewal().canonical()
 		values = append(values, replaces, carryUpTo, flagValue(c.terms().Overage))
 	case OpRefundOrder:
 		values = c.refundRequest().addedValues()

@@ -326,7 +326,7 @@ func (c *Command) validateKind() *Rejection {
 		{"policy.overdraft_minor", p.Overdraft},
 		{"policy.debt_cap_minor", p.DebtCap},
 		{"policy.alert_below_minor", p.AlertBelow},
-		{"policy.more_alerts_below_minor", p.MoreAlerts[0]}, // the largest
+		{"policy.more_alerts_below_minor", cmp.Or(p.MoreAlerts.List()...)}, // the highest
 	} {
 		if c.Kind != KindWallet && f.v != 0 {
 			return Invalid(f.name, itoa(f.v), "0", "is for wallets only")

@@ -13,36 +13,44 @@ const CauseLowBalance = KeyThreshold + "balance:"
 // causeRefusal is the cause of the alert on a refused hold or charge (store format 10).
 const causeRefusal = CauseLowBalance + "refusal"
 
-// MoreAlerts holds a wallet's further thresholds, the highest first, and then zeros (store format 10).
+// MoreAlerts holds a wallet's further thresholds, the highest first, and then zeros (store format 10). A value is never
+// modified. Its methods accept nil, which stands for none.
 type MoreAlerts [3]int64
 
-// NewMoreAlerts returns the given thresholds, each once.
-func NewMoreAlerts(thresholds []int64) (more MoreAlerts, _ *Rejection) {
+// NewMoreAlerts returns the given thresholds, each once, or nil.
+func NewMoreAlerts(thresholds []int64) (*MoreAlerts, *Rejection) {
 	const field = "more_alerts_below_minor"
 
+	var more MoreAlerts
 	distinct := slices.Compact(slices.Sorted(slices.Values(thresholds)))
 	switch {
+	case len(distinct) == 0:
+		return nil, nil
 	case len(distinct) > len(more):
-		return more, Invalid(field, strconv.Itoa(len(distinct)), "up to "+strconv.Itoa(len(more)), "exceeds the maximum count")
-	case len(distinct) > 0 && distinct[0] <= 0:
-		return more, checkAmount(field, distinct[0])
+		return nil, Invalid(field, strconv.Itoa(len(distinct)), "up to "+strconv.Itoa(len(more)), "exceeds the maximum count")
+	case distinct[0] <= 0:
+		return nil, checkAmount(field, distinct[0])
 	}
 
 	slices.Reverse(distinct)
 	copy(more[:], distinct)
-	return more, nil
+	return &more, nil
 }
 
-func (m MoreAlerts) check() *Rejection {
+func (m *MoreAlerts) check() *Rejection {
 	sorted, r := NewMoreAlerts(m.List())
-	if r == nil && sorted != m {
+	if r == nil && !slices.Equal(sorted.List(), m.List()) {
 		return Invalid("more_alerts_below_minor", m.String(), "each once, the highest first", "is repeated or out of order")
 	}
 	return r
 }
 
 // List returns the thresholds without the zeros.
-func (m MoreAlerts) List() (thresholds []int64) {
+func (m *MoreAlerts) List() (thresholds []int64) {
+	if m == nil {
+		return nil
+	}
+
 	for _, threshold := range m {
 		if threshold != 0 {
 			thresholds = append(thresholds, threshold)
@@ -51,7 +59,7 @@ func (m MoreAlerts) List() (thresholds []int64) {
 	return thresholds
 }
 
-func (m MoreAlerts) String() string {
+func (m *MoreAlerts) String() string {
 	var texts []string
 	for _, threshold := range m.List() {
 		texts = append(texts, itoa(threshold))
@@ -81,7 +89,7 @@ type Alerted struct {
 
 // has reports whether a threshold of the policy has alerted.
 func (a *Alerted) has(p *Policy, threshold int64) bool {
-	i := slices.Index(p.MoreAlerts[:], threshold)
+	i := slices.Index(p.MoreAlerts.List(), threshold)
 	return threshold == p.AlertBelow && a.Spending || i >= 0 && a.More[i]
 }
 
@@ -89,7 +97,7 @@ func (a *Alerted) add(p *Policy, threshold int64) {
 	if threshold == p.AlertBelow {
 		a.Holds, a.Spending = true, true
 	}
-	if i := slices.Index(p.MoreAlerts[:], threshold); i >= 0 {
+	if i := slices.Index(p.MoreAlerts.List(), threshold); i >= 0 {
 		a.More[i] = true
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 // hasGrantTerms reports whether a FUND creates a grant rather than adding unrestricted funds.
 func (c *Command) hasGrantTerms() bool {
-	return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 || c.Terms != nil || c.Renewal != nil
+	return c.TTL != 0 || c.Priority != 0 || len(c.Kinds) > 0 || c.Terms != nil
 }
 
 // checkTerms validates the terms of a grant.
@@ -63,7 +63,7 @@ func grant(v *BudgetView, c *Command) BudgetDecision {
 
 	startsLater := c.terms().Starts.After(v.Now)
 	switch {
-	case startsLater && c.Renewal != nil:
+	case startsLater && c.Renewal() != nil:
 		return BudgetDecision{Rejection: Invalid("start_time", formatTime(c.Terms.Starts), "up to "+formatTime(v.Now), "is in the future, which replaces excludes")}
 	case startsLater:
 		return scheduleGrant(v, c, expires)

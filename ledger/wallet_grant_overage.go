@@ -17,7 +17,7 @@ func (c *Command) checkOverage() *Rejection {
 	switch {
 	case !t.Overage:
 		return nil
-	case hasOtherTerms || c.Renewal != nil:
+	case hasOtherTerms:
 		return Invalid("overage", "true", "with a price and start_time only", "cannot be combined with other terms")
 	case !c.Price.Stated():
 		return Invalid("overage", "true", "with price_minor", "needs a price")

@@ -28,7 +28,7 @@ func (r *Renewal) canonical() (replaces, carryUpTo string) {
 }
 
 func (c *Command) checkRenewal() *Rejection {
-	switch r := c.Renewal; {
+	switch r := c.Renewal(); {
 	case r == nil:
 		return nil
 	case len(r.Replaces) == 0:
@@ -41,7 +41,7 @@ func (c *Command) checkRenewal() *Rejection {
 		return Invalid("replaces", Excerpt(r.Replaces[0]), "none", "cannot be combined with order_id or campaign")
 	}
 
-	for _, name := range c.Renewal.Replaces {
+	for _, name := range c.Renewal().Replaces {
 		if r := checkID("replaces", name); r != nil {
 			return r
 		}

@@ -38,6 +38,8 @@ type Terms struct {
 	Total int64
 	// Overage makes the amount of a grant a maximum, of which it grants what the wallet owes (store format 10).
 	Overage bool
+	// Renewal is set for a grant that ends others.
+	Renewal *Renewal
 	// Free marks the credits of a grant or plan as not paid for.
 	Free bool
 	// Replaced makes a void take back the grant's expired credits too, because a new grant stands for all of it.
@@ -71,17 +73,20 @@ func (c *Command) terms() Terms {
 // Format10Feature names what the command uses of store format 10, or returns "".
 func (c *Command) Format10Feature() string {
 	switch t := c.terms(); {
-	case c.Renewal != nil:
+	case t.Renewal != nil:
 		return "a grant that replaces others"
 	case t.Overage:
 		return "an overage grant"
 	case t.Forgive || t.Total != 0:
 		return "a void that forgives or states a total"
-	case c.Policy.MoreAlerts != MoreAlerts{}:
+	case c.Policy.MoreAlerts != nil:
 		return "a second alert"
 	}
 	return ""
 }
+
+// Renewal returns what a Fund says of the grants that it replaces, or nil.
+func (c *Command) Renewal() *Renewal { return c.terms().Renewal }
 
 // onGrants reports whether o acts on one of a wallet's grants or plans.
 func (o Op) onGrants() bool { return o >= OpVoidGrant && o <= OpEndPlan || o == OpUndoVoid }

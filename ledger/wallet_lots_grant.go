@@ -35,8 +35,8 @@ func addCredits(v *BudgetView, c *Command, g Grant) BudgetDecision {
 
 	var staying []*lots.Lot
 	var effects GrantEffects
-	if c.Renewal != nil {
-		staying, effects = w.endReplaced(c.Renewal)
+	if c.Renewal() != nil {
+		staying, effects = w.endReplaced(c.Renewal())
 	}
 
 	l := w.lots.Add(w.home.name, arrival)
@@ -49,7 +49,7 @@ func addCredits(v *BudgetView, c *Command, g Grant) BudgetDecision {
 	switch {
 	case !arrival.Plain && w.home.Lots.Full():
 		return walletFull("wallet", v.Budget)
-	case c.Renewal != nil:
+	case c.Renewal() != nil:
 		return d.withEffects(effects)
 	}
 	return d

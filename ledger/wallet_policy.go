@@ -55,7 +55,7 @@ func (f budgetField) withZero(setting StatedZeros) budgetField {
 // WithoutMarks returns the command as release 0.9.0 records it: without stated zeros, and without the removal of further
 // alerts, which that release has none of. It returns c itself if that is the same.
 func (c *Command) WithoutMarks() *Command {
-	removesMoreAlerts := c.Changes&ChangeMoreAlerts != 0 && c.Policy.MoreAlerts == MoreAlerts{}
+	removesMoreAlerts := c.Changes&ChangeMoreAlerts != 0 && c.Policy.MoreAlerts == nil
 	if c.Policy.Zeros == 0 && !removesMoreAlerts {
 		return c
 	}

@@ -14,7 +14,7 @@ func CreatedValue(v *BudgetView, c *Command, d *BudgetDecision) int64 {
 	case OpCreate:
 		return c.Policy.Overdraft
 	case OpFund:
-		if e := d.Result.Effects; c.Renewal != nil {
+		if e := d.Result.Effects; c.Renewal() != nil {
 			return addCapped(c.Amount, e.Carried+e.Ended)
 		}
 		return c.Amount

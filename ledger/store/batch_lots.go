@@ -48,7 +48,7 @@ func (b *batch) touchAttempts(res *ledger.Reservation) {
 
 func (b *batch) touchGrant(c *ledger.Command) {
 	budget, wallet := b.books.WalletWithRows(c.Budget)
-	if wallet == nil || c.NamedGrant() == "" && c.Renewal == nil {
+	if wallet == nil || c.NamedGrant() == "" && c.Renewal() == nil {
 		return
 	}
 

@@ -167,8 +167,8 @@ func (v *visit) limit() (*page, error) {
 		return nil, err
 	}
 	d := &limitData{Limit: res.GetLimit(), Text: limitText(res.GetLimit()), Alerts: percentsText(res.GetLimit().GetAlertPercents())}
-	if alertsOnHolds := d.Limit.AlertOnSpend != nil && !d.Limit.GetAlertOnSpend(); d.Alerts != "" && !alertsOnHolds {
-		d.Alerts += ", but not by a hold"
+	if alertsOnHolds := d.Limit.AlertOnSpend != nil && !d.Limit.GetAlertOnSpend(); d.Alerts != "" && alertsOnHolds {
+		d.Alerts += ", also by a hold"
 	}
 
 	cli, attrs := "coffer limit get "+shellQuote(id), map[string]string{}

@@ -218,7 +218,7 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.Grant:
 		return grant(c, len(s.Lots)+1, e)
 	case model.Renew:
-		c.Budget, c.Renewal = wallets[e.Wallet], &ledger.Renewal{Replaces: []string{terms.Name}, CarryUpTo: int64(e.Rollover)}
+		c.Budget, terms.Renewal = wallets[e.Wallet], &ledger.Renewal{Replaces: []string{terms.Name}, CarryUpTo: int64(e.Rollover)}
 		terms.Name = ""
 		return grant(c, len(s.Lots)+1, e)
 	case model.BillOverage:

@@ -89,7 +89,7 @@ func walletLine(c ledger.Command) line {
 
 	switch c.Op {
 	case ledger.OpFund:
-		renewal := cmp.Or(c.Renewal, &ledger.Renewal{})
+		renewal := cmp.Or(c.Renewal(), &ledger.Renewal{})
 		return words("wallet grant", wallet).flag("starts", terms.Starts).flag("expires", terms.Ends).flag("free", terms.Free).
 			flag("priority", c.Priority).flag("for", strings.Join(c.Kinds, ",")).flag("overage", terms.Overage).
 			flag("replaces", strings.Join(renewal.Replaces, ",")).flag("carry", renewal.CarryUpTo)

@@ -197,7 +197,7 @@ const (
 	approvalAmends                  // Terms.Amends and Terms.Cleared (format 10)
 	approvalCards                   // the gift cards of a return (format 10)
 	approvalBilling                 // Policy.Zeros and Policy.MoreAlerts (format 10)
-	approvalRenewal                 // Command.Renewal (format 10)
+	approvalRenewal                 // Terms.Renewal (format 10)
 	approvalOverage                 // Terms.Overage (format 10)
 	approvalForgive                 // Terms.Forgive (format 10)
 	approvalTotal                   // Terms.Total (format 10)

@@ -75,12 +75,12 @@ func (d *dec) receiptBilling(r *ledger.BudgetReceipt) {
 // proposedBilling writes what a proposed command says of renewals, overage, forgiveness and a wallet's policy.
 func (e *enc) proposedBilling(c *ledger.Command) {
 	e.billing(approvalBilling, &c.Policy)
-	e.tagged(approvalRenewal, c.Renewal != nil, func() {
-		e.strs(c.Renewal.Replaces)
-		e.svarint(c.Renewal.CarryUpTo)
-	})
 
 	if t := c.Terms; t != nil {
+		e.tagged(approvalRenewal, t.Renewal != nil, func() {
+			e.strs(t.Renewal.Replaces)
+			e.svarint(t.Renewal.CarryUpTo)
+		})
 		e.mark(approvalOverage, t.Overage)
 		e.mark(approvalForgive, t.Forgive)
 		e.tagged(approvalTotal, t.Total != 0, func() { e.svarint(t.Total) })
@@ -89,11 +89,11 @@ func (e *enc) proposedBilling(c *ledger.Command) {
 
 func (d *dec) proposedBilling(c *ledger.Command) {
 	d.billing(approvalBilling, &c.Policy)
-	d.tagged(approvalRenewal, func() {
-		c.Renewal = &ledger.Renewal{Replaces: d.strs(ledger.MaxReplaced), CarryUpTo: d.svarint()}
-	})
 
 	if t := c.Terms; t != nil {
+		d.tagged(approvalRenewal, func() {
+			t.Renewal = &ledger.Renewal{Replaces: d.strs(ledger.MaxReplaced), CarryUpTo: d.svarint()}
+		})
 		t.Overage, t.Forgive = d.mark(approvalOverage), d.mark(approvalForgive)
 		d.tagged(approvalTotal, func() { t.Total = d.svarint() })
 	}

@@ -52,16 +52,21 @@ func (d *dec) alert(t tag, p *ledger.Policy) {
 
 // billing writes a wallet's stated zeros and further alerts.
 func (e *enc) billing(t tag, p *ledger.Policy) {
-	e.tagged(t, p.Zeros != 0 || p.MoreAlerts != ledger.MoreAlerts{}, func() {
+	e.tagged(t, p.Zeros != 0 || p.MoreAlerts != nil, func() {
 		e.uvarint(uint64(p.Zeros))
-		e.sparse(p.MoreAlerts[:])
+		e.sparse(p.MoreAlerts.List())
 	})
 }
 
 func (d *dec) billing(t tag, p *ledger.Policy) {
 	d.tagged(t, func() {
 		p.Zeros = ledger.StatedZeros(d.bounded(uint64(ledger.AllStatedZeros)))
-		d.sparse(p.MoreAlerts[:])
+
+		var more ledger.MoreAlerts
+		d.sparse(more[:])
+		if more != (ledger.MoreAlerts{}) {
+			p.MoreAlerts = &more
+		}
 	})
 }
 

@@ -89,7 +89,7 @@ var usedBy = map[string][]ledger.Op{
 
 	"BudgetGuessed": ops("RESERVE"),
 
-	"Renewal":         ops("FUND"),
+	"Terms.Renewal":   ops("FUND"),
 	"Price":           ops("FUND SET_PLAN"),
 	"Terms":           ops("FUND DEFUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
 	"Terms.Name":      ops("FUND VOID_GRANT UNDO_VOID UPDATE_GRANT SET_PLAN END_PLAN CLOSE TRANSFER_CREDITS"),
@@ -291,7 +291,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
 		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
-		rejectedInRedemption := path == "Renewal" || path == "Terms.Overage"
+		rejectedInRedemption := path == "Terms.Renewal" || path == "Terms.Overage"
 		return notInRequest || rejectedInRedemption || listed && !slices.Contains(users, ledger.OpFund)
 	}
 

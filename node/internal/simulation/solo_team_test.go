@@ -15,9 +15,9 @@ import (
 // then has a settlement rejected whose hold ends afterwards.
 func capMembers(s *solo) {
 	const day = 24 * time.Hour
-	limit, wallet := s.topic, s.ownWallet(nil)
+	limit, wallet := s.topic, s.ownWallet(&cofferv1.WalletPolicy{OverCommit: &cofferv1.OverCommit{}})
 	must(s.operator, (*api).CreateLimit, &cofferv1.Limit{
-		Limit: limit, Currency: currency, By: []string{"member"}, Max: new(int64(10)), AlertPercents: []uint32{80},
+		Limit: limit, Currency: currency, By: []string{"member"}, Max: new(int64(10)), AlertPercents: []uint32{80}, AlertOnSpend: new(false),
 		Per: cofferv1.LimitPeriod_LIMIT_PERIOD_DAY, PerCount: 300, AnchorTime: timestamppb.New(s.now().Add(-day)),
 	})
 	must(s.operator, (*api).UpdateBudget, &cofferv1.UpdateBudgetRequest{

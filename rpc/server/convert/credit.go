@@ -74,15 +74,19 @@ func CreateWalletOf(tenant string, m *cofferv1.CreateWalletRequest) (ledger.Comm
 func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.Rejection) {
 	c := ledger.Command{
 		Op: ledger.OpFund, Budget: ledger.ParseBudget(tenant, m.GetWallet()), ID: m.GetIdempotencyKey(), Amount: m.GetAmountMinor(), Currency: m.GetCurrency(),
-		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()), Renewal: renewalOf(m),
+		Priority: uint16(min(m.GetPriority(), math.MaxUint16)), Kinds: sortedNames(m.GetKinds()),
 	}
 	starts, badStart := TimeOf("start_time", m.GetStartTime())
 	expires, badExpiry := TimeOf("expire_time", m.GetExpireTime())
 	notice, badNotice := DurationOf("notice", m.GetNotice())
-	hasTimes := !starts.IsZero() || !expires.IsZero() || notice != 0
-	if hasTimes || m.GetFree() || m.GetOrderId() != "" || m.GetOverage() {
-		c.Terms = &ledger.Terms{Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice, Order: m.GetOrderId(), Overage: m.GetOverage()}
+
+	terms := ledger.Terms{
+		Starts: starts, Ends: expires, Free: m.GetFree(), Notice: notice, Order: m.GetOrderId(), Overage: m.GetOverage(), Renewal: renewalOf(m),
 	}
+	if terms != (ledger.Terms{}) {
+		c.Terms = &terms
+	}
+
 	var r *ledger.Rejection
 	c.TTL, r = DurationOf("expires_in", m.GetExpiresIn())
 

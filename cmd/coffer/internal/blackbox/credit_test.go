@@ -94,9 +94,9 @@ func TestPlansAndGrantChanges(t *testing.T) {
 	s.cli(t, "charge", "settle", "j", "--amount", "0")
 	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--dry-run"), "coffer.budget.grant_voided.v1")
 	contains(t, s.cli(t, "wallet", "void", "acme", "trial", "--keep-spent"), "3.00 CREDIT/2 removed")
-	s.runLine(t, "wallet update acme --settle-into-debt", "settlements may go down to the debt cap")
-	if out := s.runLine(t, "wallet update acme --settle-into-debt=false"); strings.Contains(out, "settlements may") {
-		t.Errorf("the option is still on:\n%s", out)
+	s.runLine(t, "wallet update acme --settle-into-debt=false", "must fit the overdraft")
+	if out := s.runLine(t, "wallet update acme --settle-into-debt"); strings.Contains(out, "must fit") {
+		t.Errorf("the option is still off:\n%s", out)
 	}
 	contains(t, s.cli(t, "wallet", "update", "acme", "--overdraft", "0.25", "--over-percent", "5"), "overdraft 0.25 CREDIT/2")
 	checkAudit(t, s.cli(t, "audit"))
