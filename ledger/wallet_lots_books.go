@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
@@ -21,6 +22,24 @@ func (b *Bucket) Books() *lots.Books {
 		return &noBooks
 	}
 	return &b.Lots.Books
+}
+
+// CheckDeferred returns an error unless the flows in the books of a wallet in a custom unit leave what its lots and its
+// scheduled grants defer. A wallet in a currency also defers credits without a price, at face value.
+func (b *Bucket) CheckDeferred(unit string) error {
+	books := b.Books()
+
+	deferred := books.Priced
+	for _, p := range b.Plans() {
+		if p.Sold {
+			deferred += p.Price.Amount
+		}
+	}
+
+	if IsCurrency(unit) || books.Deferred() == deferred {
+		return nil
+	}
+	return fmt.Errorf("its sales less its revenue, breakage and voids leave %d, but its grants defer %d", books.Deferred(), deferred)
 }
 
 // hasBooks reports whether the command's wallet has books, or is about to open them.

@@ -136,7 +136,8 @@ func TestWalksWithoutADebtCap(t *testing.T) {
 	t.Parallel()
 	policies := []model.Policy{{InCredits: true, SettleIntoDebt: true}, {InCredits: true, Overdraft: 4, Grace: 1}}
 	eachWalk(t, policies, func(w *walk) {
-		w.compare(walkEvents, slices.Concat(everything, billing, metering))
+		priced := model.Event{Kind: model.Grant, Amount: 3, Price: 1000, Terms: model.Terms{Ends: 3}}
+		w.compare(walkEvents, slices.Concat(everything, billing, metering, events{priced}))
 		w.check(w.compareReports(w.state))
 	})
 }

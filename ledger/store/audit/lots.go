@@ -148,6 +148,9 @@ func (a *audit) visitWalletLots(k *bucketAudit) {
 	if unspent, debt := k.Lots.Unspent(), k.Lots.Debt(); unspent-debt != k.Available {
 		a.reportLots(&k.bucketRef, fmt.Sprintf("it has %d in lots and %d of debt, but %d available", unspent, debt, k.Available))
 	}
+	if err := k.CheckDeferred(k.budget.Currency); err != nil {
+		a.reportLots(&k.bucketRef, err)
+	}
 }
 
 func (a *audit) visitLot(k *bucketAudit, l *lots.Lot) {

@@ -1,11 +1,16 @@
 package blackbox
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/approval"
+	"github.com/coffer-ledger/coffer/ledger/internal/lots"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
 func settlement(id string, amount int64, partial bool) ledger.Command {
@@ -74,4 +79,28 @@ func TestRulesOnFundingCountTheOverdraftAndNotTheCap(t *testing.T) {
 	w.Must(update("cap", ledger.ChangeDebtCap))
 	w.Refused(ledger.ApprovalRequired, update("overdraft", ledger.ChangeOverdraft))
 	w.Audit()
+}
+
+func TestAuditFindsRevenueThatNoGrantHasEarned(t *testing.T) {
+	w := newImportWorld(t)
+	create, pack := wallet("acme", ledger.Policy{}), grant("pack", 100, 0, 0)
+	create.Currency, pack.Currency, pack.Price = "CREDIT", "CREDIT", ledger.Price{Amount: 500, Currency: "USD"}
+	w.Must(create, pack)
+
+	id := ledger.BucketID{Budget: create.Budget}
+	key := w.Keys.Bucket(id)
+	b, err := schema.DecodeBucket(id, w.Rows(kv.KeyRange(key))[0].Value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Lots.Books.Totals[lots.Revenue]++
+	w.Set(key, schema.EncodeBucket(&b))
+
+	report, err := w.Auditor().Audit(t.Context(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := storetest.Failures(report), "leave 499, but its grants defer 500"; !strings.Contains(got, want) {
+		t.Errorf("the audit says %q, want %q", got, want)
+	}
 }
