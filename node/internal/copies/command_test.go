@@ -290,7 +290,7 @@ func TestGrantIsForwarded(t *testing.T) {
 	})
 	skip := func(path string) bool {
 		users, listed := usedBy[path]
-		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "Price", "CallerKey"}, path)
+		notInRequest := slices.Contains([]string{"Correlation", "Term", "NeedsLive", "Terms.Name", "Terms.Order", "CallerKey"}, path)
 		rejectedInRedemption := path == "Terms.Renewal" || path == "Terms.Overage"
 		return notInRequest || rejectedInRedemption || listed && !slices.Contains(users, ledger.OpFund)
 	}
