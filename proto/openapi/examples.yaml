@@ -1102,11 +1102,11 @@
                 "policy": {
                   "overdraft_minor": "0",
                   "debt_cap_minor": "0",
-                  "over_commit": {"percent": 0, "amount_minor": "0"},
                   "late_settle": "LATE_COMMIT_RECLAIM",
                   "max_lifetime": "604800s",
                   "refund_grace": "0s",
-                  "alert_below_minor": "0"
+                  "alert_below_minor": "0",
+                  "settle_into_debt": true
                 },
                 "create_time": "2030-01-01T12:00:00Z",
                 "balance_minor": "5000",
@@ -1169,12 +1169,11 @@
                 "state": "BUDGET_STATE_OPEN",
                 "policy": {
                   "overdraft_minor": "0",
-                  "debt_cap_minor": "0",
-                  "over_commit": {"percent": 0, "amount_minor": "0"},
                   "late_settle": "LATE_COMMIT_RECLAIM",
                   "max_lifetime": "604800s",
                   "refund_grace": "0s",
-                  "alert_below_minor": "0"
+                  "alert_below_minor": "0",
+                  "settle_into_debt": true
                 },
                 "create_time": "2030-01-01T12:00:00Z",
                 "balance_minor": "0",
@@ -1226,12 +1225,11 @@
                 "state": "BUDGET_STATE_OPEN",
                 "policy": {
                   "overdraft_minor": "0",
-                  "debt_cap_minor": "0",
-                  "over_commit": {"percent": 0, "amount_minor": "0"},
                   "late_settle": "LATE_COMMIT_RECLAIM",
                   "max_lifetime": "604800s",
                   "refund_grace": "0s",
-                  "alert_below_minor": "0"
+                  "alert_below_minor": "0",
+                  "settle_into_debt": true
                 },
                 "create_time": "2030-01-01T12:00:00Z",
                 "balance_minor": "1000",
@@ -1245,7 +1243,10 @@
                 "free_minor": "0",
                 "bought_minor": "1000",
                 "expiring_total_minor": "0"
-              }
+              },
+              "carried_minor": "0",
+              "overage_minor": "0",
+              "overage_price_minor": "0"
             }
         - text: The wallet has not been created.
           request: |-
@@ -1459,12 +1460,11 @@
                 "state": "BUDGET_STATE_OPEN",
                 "policy": {
                   "overdraft_minor": "0",
-                  "debt_cap_minor": "0",
-                  "over_commit": {"percent": 0, "amount_minor": "0"},
                   "late_settle": "LATE_COMMIT_RECLAIM",
                   "max_lifetime": "604800s",
                   "refund_grace": "0s",
-                  "alert_below_minor": "0"
+                  "alert_below_minor": "0",
+                  "settle_into_debt": true
                 },
                 "create_time": "2030-01-01T12:00:00Z",
                 "balance_minor": "900",
