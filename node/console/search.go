@@ -1,11 +1,13 @@
 package console
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/search"
@@ -15,6 +17,8 @@ import (
 type searchResult struct {
 	Kind, ID, To string
 	Description  string
+	// secret is set for a code that is not shared.
+	secret bool
 }
 
 // searchData is the template data of the search page.
@@ -28,7 +32,7 @@ type searchData struct {
 
 // search finds what [search.Services.Find] does, and orders and charges by any related ID or
 // by an attribute such as email=a@example.com. If there is exactly one result, search redirects to it. The query may be
-// a secret code, so the form posts it.
+// a secret code, so the form posts it. A list of results for any other query gets a URL, to which the browser can go back.
 func (v *visit) search() (*page, error) {
 	q := v.arg("q")
 	d := &searchData{Query: q}
@@ -55,10 +59,21 @@ func (v *visit) search() (*page, error) {
 		seeOther(v.w, v.To("orders", "with", d.Attribute))
 	case len(d.Rows) == 1 && d.Next == "":
 		seeOther(v.w, d.Rows[0].To)
+	case v.r.Method == http.MethodPost && d.Query == q && isPublicQuery(q, d.Rows):
+		seeOther(v.w, v.To("search", "q", q))
 	default:
 		return p, nil
 	}
 	return nil, nil // already redirected
+}
+
+// shownCharacters is the length of the end of a secret code that pages show.
+const shownCharacters = 4
+
+// isPublicQuery reports whether the results show that q is no secret. A query without results may be a mistyped code.
+func isPublicQuery(q string, rows []searchResult) bool {
+	mayBeCode := len(q) > shownCharacters && slices.ContainsFunc(rows, func(r searchResult) bool { return r.secret })
+	return len(rows) > 0 && !mayBeCode
 }
 
 // find returns one page of the results for q, and the response that has its orders and charges.
@@ -71,7 +86,9 @@ func (v *visit) find(q, token string) (rows []searchResult, _ *cofferv1.FindRese
 			Payments: v.payments,
 		}
 		g.Go(func() (err error) {
-			matches, err = services.Find(v.ctx, q)
+			if matches, err = services.Find(v.ctx, q); err == nil {
+				matches, err = v.withGoodwillCustomer(matches, q)
+			}
 			return err
 		})
 	}
@@ -86,16 +103,34 @@ func (v *visit) find(q, token string) (rows []searchResult, _ *cofferv1.FindRese
 	return v.appendOrders(rows, res), res, err
 }
 
+// withGoodwillCustomer adds the customer with the given ID, if they have a wallet with a random name and no other record.
+func (v *visit) withGoodwillCustomer(matches []search.Match, id string) ([]search.Match, error) {
+	isFound := slices.ContainsFunc(matches, func(m search.Match) bool { return m.Kind == "customer" })
+	if isFound || !v.CanSee("customer") || ledger.CheckID("customer", id) != nil {
+		return matches, nil
+	}
+
+	wallets, err := v.assignedWallets(id)
+	if len(wallets) == 0 {
+		return matches, err
+	}
+
+	// The customer's page lists those wallets.
+	matches = slices.DeleteFunc(matches, func(m search.Match) bool { return m.Kind == "wallet" && slices.Contains(wallets, m.ID) })
+	return slices.Insert(matches, 0, search.Match{Kind: "customer", ID: id, Name: id, Description: "goodwill credit"}), nil
+}
+
 func (v *visit) searchResult(m search.Match) searchResult {
 	kind := capitalize(strings.Replace(m.Kind, "budget", "campaign", 1))
 	to := v.To(strings.Replace(m.Kind, "charge", "order", 1), "id", m.ID)
-	row := searchResult{kind, m.Name, to, capitalize(m.Description)}
+	row := searchResult{Kind: kind, ID: m.Name, To: to, Description: capitalize(m.Description)}
 
 	switch m.Kind {
 	case "wallet":
 		row.ID = v.Label(m.ID)
 	case "code":
 		res, _ := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: m.ID}) // without it, the row stays that of a code
+		row.secret = res.GetCoupon().GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED
 		if !isGiftCard(res.GetCoupon()) {
 			break
 		}
@@ -113,7 +148,7 @@ func (v *visit) searchResult(m search.Match) searchResult {
 func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservationsResponse) []searchResult {
 	add := func(kind, id, description string) {
 		if !slices.ContainsFunc(rows, func(r searchResult) bool { return r.Kind == kind && r.ID == id }) {
-			rows = append(rows, searchResult{kind, id, v.To("order", "id", id), description})
+			rows = append(rows, searchResult{Kind: kind, ID: id, To: v.To("order", "id", id), Description: description})
 		}
 	}
 	for _, r := range res.GetReservations() {

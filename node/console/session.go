@@ -186,6 +186,10 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 // safeRedirect returns target if it is the relative URL of a console page. Otherwise it returns the URL of the
 // overview.
 func safeRedirect(target string) string {
+	if strings.HasPrefix(target, "./?") { // the overview, with its tenant
+		target = strings.TrimPrefix(target, "./")
+	}
+
 	u, err := url.Parse(target)
 	if err != nil || u.IsAbs() || u.Host != "" || strings.ContainsAny(u.Path, `/\:`) {
 		return "./"

@@ -85,11 +85,18 @@ func (v *visit) confirmZone() (*confirmation, error) {
 		_, page := path.Split(from.Path) // drop any path prefix that a proxy added
 		back = (&url.URL{Path: page, RawQuery: from.RawQuery}).String()
 	}
-	back = safeRedirect(back)
+	back = v.inTenant(safeRedirect(back))
 	return &confirmation{
 		Title: "Time zone", Button: "Save", Back: back, Text: "Times, days and report months are shown in this time zone. The choice is saved in this browser.",
 		Fields: []field{v.zoneField("Any IANA name, such as Europe/Lisbon"), {Name: "to", Value: back, Hidden: true}},
 	}, nil
+}
+
+// inTenant returns a page's URL with the request's tenant, which the URL of a posted form lacks.
+func (v *visit) inTenant(target string) string {
+	page, query, _ := strings.Cut(target, "?")
+	q, _ := url.ParseQuery(query) // it keeps the valid parameters
+	return v.pageURL(page, q)
 }
 
 func (v *visit) setZone() (string, error) {
