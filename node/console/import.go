@@ -36,6 +36,10 @@ const (
 	noCombiningChoice = "Convert them; a cart then takes only one"
 	allShippingChoice = "Convert it for every country and rate"
 	translateChoice   = "Convert them for carts"
+	noHeaderChoice    = "Is data; the columns are named 1, 2 and so on"
+	keepIDsChoice     = "Take them as they are written"
+	commaChoice       = "With a decimal comma: 1.355,90"
+	pointChoice       = "With a decimal point: 1,355.90"
 )
 
 var missingChoices = map[string]importer.Missing{keepChoice: importer.MissingIsKept, spentChoice: importer.MissingIsSpent}
@@ -83,7 +87,7 @@ func importFields(codes bool) []field {
 	if codes {
 		missing = []string{stopChoice, keepChoice}
 		first = []field{
-			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number, or unlimited (--uses)."},
+			{Name: "uses", Label: "Uses of each code", Hint: "For rows without a maximum: a number (--uses), or unlimited (--unlimited)."},
 			{Name: "translate", Label: "Discounts from Shopify or WooCommerce (--translate)", Options: []string{"Keep them as text", translateChoice}},
 			{Name: "combining", Label: "Converted codes that have combined (--no-combining)", Options: []string{stopChoice, noCombiningChoice}},
 			{Name: "shipping", Label: "Converted free shipping (--all-shipping)", Options: []string{stopChoice, allShippingChoice}},
@@ -93,9 +97,13 @@ func importFields(codes bool) []field {
 	}
 	return append(first, []field{
 		{Name: "sheet", Label: "Sheet", Hint: "If a workbook has several; choose the file again with it (--sheet)."},
+		{Name: "encoding", Label: "Character set", Hint: "If it is not UTF-8 or UTF-16, such as windows-1252, gbk or shift_jis (--encoding)."},
+		{Name: "header", Label: "The first row (--no-header)", Options: []string{"Has the headings", noHeaderChoice}},
 		{Name: "columns", Label: "Columns", Hint: "For other headings, such as code=Voucher, ends=Last day (--column)."},
 		{Name: "ignore", Label: "Columns to leave out", Hint: "Headings, separated by commas (--ignore-column)."},
 		{Name: "dates", Label: "Order of day and month", Hint: "dmy or mdy, if the file does not show it (--date-order)."},
+		{Name: "numbers", Label: "Amounts (--decimal-comma, --decimal-point)", Options: []string{"As the file shows", commaChoice, pointChoice}},
+		{Name: "ids", Label: "IDs and codes that look like mistakes (--keep-ids)", Options: []string{stopChoice, keepIDsChoice}},
 		{Name: "update", Label: "Changed rows (--update)", Options: []string{stopChoice, replaceChoice}},
 		{Name: "missing", Label: "Earlier rows that an update lacks (--missing)", Options: missing},
 	}...)
@@ -173,6 +181,8 @@ func (v *visit) importOptions(budget string) (importer.Options, error) {
 		Kind: importer.Wallets, Budget: budget, Zone: v.zone, Currency: v.arg("currency"), DateOrder: v.arg("dates"),
 		Update: v.arg("update") == replaceChoice, Ignore: strings.Split(v.arg("ignore"), ","), Columns: map[string]string{},
 		Terms: &cofferv1.CodeTerms{}, Claimable: v.arg("claims") == claimsChoice, Missing: missingChoices[v.arg("missing")],
+		Encoding: v.arg("encoding"), NoHeader: v.arg("header") == noHeaderChoice, KeepIDs: v.arg("ids") == keepIDsChoice,
+		Numbers: table.NewNumbers(v.arg("numbers") == commaChoice, v.arg("numbers") == pointChoice),
 	}
 	isComma := func(r rune) bool { return r == ',' }
 	if budget != "" {

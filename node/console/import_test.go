@@ -114,3 +114,34 @@ func TestImportKeepsCodesFromClaims(t *testing.T) {
 		t.Errorf("the stock is %+v, want %+v", stock, want)
 	}
 }
+
+func TestImportOffersWhatItsErrorsAskFor(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+
+	for _, c := range []struct {
+		flag, file, total string
+		choices           []string
+	}{
+		{"--decimal-comma", "wallet,balance,currency\nw-1,1.250,BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal comma: 1.355,90"}},
+		{"--decimal-point", "wallet,balance,currency\nw-1,\"1,250\",BRL\n", "1,250.00 BRL", []string{"numbers", "With a decimal point: 1,355.90"}},
+		{"--keep-ids", "wallet,balance,currency\n1.23457E+17,3.00,BRL\n", "3.00 BRL", []string{"ids", "Take them as they are written"}},
+		{"--encoding", "wallet,balance,currency\nJos\xe9,4.00,BRL\n", "4.00 BRL", []string{"encoding", "windows-1252"}},
+		{"--no-header", "w-1,5.00,BRL\nw-2,1.00,BRL\n", "6.00 BRL", []string{
+			"header", "Is data; the columns are named 1, 2 and so on", "columns", "wallet=1, balance=2, currency=3",
+		}},
+	} {
+		refused := d.b.upload("import", c.file)
+		refused.has(t, `name="`+c.choices[0]+`"`)
+		if n := strings.Count(refused.body, c.flag); n < 2 {
+			t.Errorf("the page names %s %d times, want it in the error and in the form", c.flag, n)
+		}
+		if isList := c.flag != "--encoding"; isList {
+			refused.has(t, "<option>"+c.choices[1]+"<")
+		}
+
+		preview := d.b.send("import", append(c.choices, "form", refused.field("form"), "content", refused.field("content"))...)
+		preview.omits(t, `role="alert"`)
+		preview.has(t, "Total</dt><dd><b>"+c.total)
+	}
+}
