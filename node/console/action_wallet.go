@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -32,7 +33,7 @@ func (v *visit) otherWallet() string {
 const postedGrant = "grant_name"
 
 // chosenGrant returns the name of the grant of w that the request is about. A name may be free text about a person, so
-// links identify a grant by the entry that created it.
+// links identify a grant by the entry that created it, and a pack by its start.
 func (v *visit) chosenGrant(w *cofferv1.Wallet) (string, error) {
 	for _, g := range w.GetGrants() {
 		if strconv.FormatUint(g.GetEntrySeq(), 10) == v.arg("entry") {
@@ -42,11 +43,31 @@ func (v *visit) chosenGrant(w *cofferv1.Wallet) (string, error) {
 
 	// A form can be repeated when the wallet no longer lists its grant. Older links have the name as a parameter.
 	name := cmp.Or(v.arg(postedGrant), v.arg("grant"))
-	if name == "" {
-		return "", notFoundError("The wallet no longer lists this grant. It may have expired.")
+	if name != "" {
+		return name, nil
 	}
-	return name, nil
+
+	for i, p := range w.GetPacks() {
+		if packReference(w.GetPacks(), i) == v.arg("pack") && p.GetGrant() != "" {
+			return p.GetGrant(), nil
+		}
+	}
+	return "", notFoundError("The wallet no longer lists this grant. It may have expired.")
 }
+
+// packReference identifies a pack by its start, and by its position among the packs with the same start.
+func packReference(packs []*cofferv1.WalletPack, index int) string {
+	start, position := millis(packs[index].GetStartTime()), 0
+	for _, earlier := range packs[:index] {
+		if millis(earlier.GetStartTime()) == start {
+			position++
+		}
+	}
+	return fmt.Sprintf("%d-%d", start, position)
+}
+
+// PackReference returns what stands for one of NextPacks in a link.
+func (d *walletData) PackReference(index int) string { return packReference(d.GetPacks(), index) }
 
 // What taking back more than a grant's unspent credits does to the spent ones.
 const (
