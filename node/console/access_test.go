@@ -182,7 +182,9 @@ func TestKeyLifecycle(t *testing.T) {
 
 	form := b.open("rotate-key?id=bot")
 	second := shown(b.fill(form))
-	b.fill(form).has(t, "already rotated")
+	b.fill(form).has(t, w.tokens["bot"])
+	elsewhere := &browser{T: t, Client: b.Client, at: serve(t, w.node(t))}
+	elsewhere.fill(form).has(t, "already rotated")
 	w.must(first.GetBudget(ctx, "SPRING"))
 	w.must(second.GetBudget(ctx, "SPRING"))
 	third := shown(b.fill(b.open("rotate-key?id=bot"), "hours", "0"))

@@ -33,6 +33,8 @@ type Console struct {
 	assets map[string]asset
 	// usedFeatures is the set of each tenantFeature that this node has seen in use.
 	usedFeatures sync.Map
+	// newTokens holds an issuedToken for each form that has just created or rotated a key, by the form's hash.
+	newTokens sync.Map
 
 	budgets      cofferv1connect.BudgetServiceClient
 	reservations cofferv1connect.ReservationServiceClient

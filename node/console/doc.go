@@ -16,7 +16,8 @@
 //   - Each action has its own page, which works without JavaScript. The ledger computes the preview from the exact
 //     command that will be sent. An action needs the same permission as its RPC.
 //   - A form carries its idempotency key and an HMAC of that key under the cookie's secret. Nodes keep no form state,
-//     so any node accepts any form, even after a restart. Submitting twice takes effect once.
+//     so any node accepts any form, even after a restart. Submitting twice takes effect once. The exception is
+//     a key's new token, which the node remembers for half a minute, so that a double click does not lose it.
 //   - A reason, and the customer of a new goodwill wallet, may be personal data. They go straight to package privacy,
 //     and the command carries only a reference.
 //   - Cookies are SameSite=Strict, so a cross-site link arrives without one. The response is a page that redirects to

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"strconv"
 	"strings"
 	"time"
@@ -60,7 +61,7 @@ func (v *visit) createKey() (string, error) {
 		Name: v.arg("id"), Roles: v.listArg("roles"), Budgets: v.listArg("budgets"), Funders: v.listArg("funders"),
 		Rate: uint32(rate), Ttl: ttl,
 	}
-	return v.showToken(v.keys.CreateKey(v.ctx, m))
+	return v.showToken(func(ctx context.Context) (any, error) { return v.keys.CreateKey(ctx, m) })
 }
 
 // keyTTL returns the form's validity period, or nil if the field is empty.
@@ -70,14 +71,6 @@ func (v *visit) keyTTL() (ttl *durationpb.Duration, err error) {
 		ttl = durationpb.New(time.Duration(days) * 24 * time.Hour)
 	}
 	return ttl, err
-}
-
-// showToken shows a new token in the response to the form, because it must not be part of a URL.
-func (v *visit) showToken(res any, err error) (string, error) {
-	if err == nil {
-		v.render(&page{Title: "New token", Area: keysArea, Name: "token", Data: res})
-	}
-	return "", err
 }
 
 func (v *visit) confirmRotateKey() (*confirmation, error) {
@@ -93,9 +86,10 @@ func (v *visit) rotateKey() (string, error) {
 	if hoursErr != nil || daysErr != nil {
 		return "", formError("Enter whole numbers: up to 720 hours, and up to 3650 days.")
 	}
-	return v.showToken(v.keys.RotateKey(v.ctx, &cofferv1.RotateKeyRequest{
+	m := &cofferv1.RotateKeyRequest{
 		Name: v.arg("id"), Overlap: durationpb.New(time.Duration(hours) * time.Hour), Ttl: ttl, IdempotencyKey: v.key,
-	}))
+	}
+	return v.showToken(func(ctx context.Context) (any, error) { return v.keys.RotateKey(ctx, m) })
 }
 
 func (v *visit) confirmRevokeKey() (*confirmation, error) {

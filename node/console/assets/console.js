@@ -57,6 +57,16 @@ document.addEventListener('keydown', event => {
   menu.querySelector('summary').focus()
 })
 
+// A second click would discard the response to the first, and might reach another node.
+for (const form of document.querySelectorAll('form.ask[method=post]')) {
+  let sent = -Infinity
+  form.addEventListener('submit', event => {
+    if (event.timeStamp - sent < interval) event.preventDefault()
+    else sent = event.timeStamp
+  })
+  window.addEventListener('pageshow', () => { sent = -Infinity })
+}
+
 // Adds copy buttons. The clipboard is available only over HTTPS and on localhost.
 function copyable(root) {
   if (!navigator.clipboard) return
