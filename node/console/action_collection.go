@@ -41,7 +41,8 @@ func (v *visit) confirmCollection() (*confirmation, error) {
 		},
 	}
 	v.restoreValues(form.Fields)
-	return v.withTwoSteps(form, func() error { return v.previewCollection(form, s) }), nil
+	v.withTwoSteps(form, func() error { return v.previewCollection(form, s) })
+	return withSeenOrder(form, s), nil
 }
 
 func (v *visit) previewCollection(form *confirmation, s orderSummary) error {
@@ -187,6 +188,13 @@ func (v *visit) sendCommit(build func(orderSummary) (*cofferv1.CommitOrderReques
 
 	m, err := build(s)
 	if err != nil {
+		return "", err
+	}
+
+	if m.GetPaymentId() != "" && s.hasCollected(m.GetPaymentId(), m.GetAmountMinor()) {
+		return v.To("order", "id", m.GetOrderId(), "done", repeatedPayment), nil
+	}
+	if err := v.checkSeenOrder(s); err != nil {
 		return "", err
 	}
 

@@ -62,13 +62,42 @@ func (v *visit) payoutRequest(s orderSummary) (*cofferv1.RefundOrderRequest, err
 		return nil, err
 	}
 
+	if id := v.arg("refund"); s.hasRefund(id) {
+		return nil, formError("The order already has refund " + id + ". If this is another payout, enter its own ID.")
+	}
+	if err := checkOwed(s, amount); err != nil {
+		return nil, err
+	}
+
 	reason, err := v.attributedReason()
 	return &cofferv1.RefundOrderRequest{
 		OrderId: v.arg("id"), RefundId: v.arg("refund"), PaymentId: v.arg("payment"), PaymentAmountMinor: &amount, CorrelationId: reason,
 	}, err
 }
 
-func (v *visit) recordPayout() (string, error) { return v.sendRefund(v.payoutRequest) }
+// checkOwed rejects an amount above what the order owes. If a colleague has paid its 8.00 as store credit, a payout of 8.00
+// would give the customer 16.00.
+func checkOwed(s orderSummary, amount int64) error {
+	switch o := s.GetOrder(); {
+	case o.GetOwedMinor() == 0:
+		return formError("The order owes nothing. Its history shows what was paid out. To give more, enter a return or goodwill first.")
+	case amount > o.GetOwedMinor():
+		return formError("The order owes only " + money.Text(o.GetOwedMinor(), o.GetCurrency()) + ".")
+	}
+	return nil
+}
+
+func (v *visit) recordPayout() (string, error) {
+	s, err := v.orderWithLines(v.arg("id"))
+	if err != nil {
+		return "", err
+	}
+
+	if s.hasRefund(v.arg("refund")) {
+		return v.To("order", "id", v.arg("id"), "done", repeatedRefund), nil
+	}
+	return v.sendRefund(s, v.payoutRequest)
+}
 
 // confirmStoreCredit is a form on a customer, as for goodwill, so the order has a parameter of its own.
 func (v *visit) confirmStoreCredit() (*confirmation, error) {
@@ -102,11 +131,11 @@ func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
 		return err
 	}
 
-	owed, currency := s.GetOrder().GetOwedMinor(), g.GetCurrency()
-	if g.GetAmountMinor() > owed {
-		return formError("The order owes only " + money.Text(owed, currency) + ".")
+	if err := checkOwed(s, g.GetAmountMinor()); err != nil {
+		return err
 	}
 
+	owed, currency := s.GetOrder().GetOwedMinor(), g.GetCurrency()
 	w, err := v.customerWallet(currency)
 	if err != nil {
 		return err

@@ -96,10 +96,11 @@ func (v *visit) confirmReturn() (*confirmation, error) {
 func (v *visit) withRefundPreview(form *confirmation, s orderSummary, build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) *confirmation {
 	form.order = s.GetOrder()
 
-	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
+	v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
 		m, err := build(s)
 		return orderPreview(&cofferv1.Command{Command: &cofferv1.Command_RefundOrder{RefundOrder: m}}), err
 	})
+	return withSeenOrder(form, s)
 }
 
 // orderChanges returns the preview rows of an order's own figures. before may be nil.
@@ -230,20 +231,25 @@ func (v *visit) clearWholeOrder() {
 
 func (v *visit) enterReturn() (string, error) {
 	v.clearWholeOrder()
-	return v.sendRefund(v.returnRequest)
-}
-
-func (v *visit) sendRefund(build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) (string, error) {
 	s, err := v.orderWithLines(v.arg("id"))
 	if err != nil {
 		return "", err
 	}
+	return v.sendRefund(s, v.returnRequest)
+}
 
+func (v *visit) sendRefund(s orderSummary, build func(orderSummary) (*cofferv1.RefundOrderRequest, error)) (string, error) {
 	m, err := build(s)
 	if err != nil {
 		return "", err
 	}
 
-	_, err = v.reservations.RefundOrder(v.ctx, m)
+	// A form that is submitted again has changed the order itself.
+	if !s.hasRefund(m.GetRefundId()) {
+		err = v.checkSeenOrder(s)
+	}
+	if err == nil {
+		_, err = v.reservations.RefundOrder(v.ctx, m)
+	}
 	return v.successURL(err, "order", "id", m.GetOrderId())
 }

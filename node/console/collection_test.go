@@ -126,8 +126,8 @@ func TestRecordCollections(t *testing.T) {
 	first := b.preview(form, "payment", "r-1", "amount", "50")
 	first.has(t, changeRow("To collect", "90.00", "40.00"))
 	first.omits(t, `role="note"`)
-	for range 2 {
-		b.fill(first).has(t, "The collection was recorded.", "Ship, and collect 40.00 BRL by 14 March.")
+	for _, outcome := range []string{"The collection was recorded.", "already has this payment ID, so nothing was added."} {
+		b.fill(first).has(t, outcome, "Ship, and collect 40.00 BRL by 14 March.")
 	}
 
 	b.preview(form, "payment", "r-1", "amount", "40").has(t, "do not add up", changeRow("To collect", "40.00", "40.00"))

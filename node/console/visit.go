@@ -190,7 +190,7 @@ func (v *visit) Restricted() bool {
 // Flash returns the flash message: the success message of the action that redirected to this page.
 func (f frame) Flash() string {
 	q := f.r.URL.Query()
-	msg := actions[q.Get("done")].flash
+	msg := cmp.Or(actions[q.Get("done")].flash, otherOutcomes[q.Get("done")])
 	if names := q.Get("unconfirmed"); msg != "" && regionList.MatchString(names) {
 		msg += " These regions have not confirmed the change, and may not apply it yet: " + strings.ReplaceAll(names, ",", ", ") + "."
 	}

@@ -1,0 +1,13 @@
+package console
+
+// The values of the parameter done for a form that did something else than its action's message says.
+const (
+	repeatedRefund  = "repeated-refund"
+	repeatedPayment = "repeated-payment"
+)
+
+// otherOutcomes holds their messages.
+var otherOutcomes = map[string]string{
+	repeatedRefund:  "The order already has this refund ID, so nothing was added.",
+	repeatedPayment: "The order already has this payment ID, so nothing was added.",
+}
