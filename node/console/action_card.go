@@ -151,10 +151,31 @@ func (v *visit) confirmExtendCard() (*confirmation, error) {
 	}
 	form.Text = "If the card has ended, its expired balance returns."
 	form.Fields = []field{lastDayField(v), reasonField(v, "Recorded in the ledger")}
-	return v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
-		m, err := v.extendCardRequest()
-		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ExtendGiftCard{ExtendGiftCard: m}}, err
-	}), nil
+	return v.withTwoSteps(form, func() error { return v.previewCardEnd(form) }), nil
+}
+
+func (v *visit) previewCardEnd(form *confirmation) error {
+	m, err := v.extendCardRequest()
+	if err != nil {
+		return err
+	}
+	if err := v.preview(form, nil, &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_ExtendGiftCard{ExtendGiftCard: m}}); err != nil {
+		return err
+	}
+
+	card := v.Card(m.GetWallet())
+	if card == nil {
+		return formError("The card's present end cannot be read. Open the card, and try again.")
+	}
+
+	before, after := card.GetExpireTime(), m.GetExpireTime()
+	form.Changes = append(form.Changes, change{"Ends", cmp.Or(v.DueDate(before), "never"), cmp.Or(v.DueDate(after), "never")})
+
+	if endsEarlier := after != nil && (before == nil || after.AsTime().Before(before.AsTime())); endsEarlier {
+		form.Button, form.Danger = "Shorten the card", true
+		form.Notes = append(form.Notes, "This makes the card end earlier. Its holder loses what is not spent by then.")
+	}
+	return nil
 }
 
 func (v *visit) extendCardRequest() (*cofferv1.ExtendGiftCardRequest, error) {
