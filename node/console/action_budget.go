@@ -148,10 +148,10 @@ func (v *visit) updateRequest(b *cofferv1.Budget) (m *cofferv1.UpdateBudgetReque
 	if m.Version, err = v.versionArg(); err != nil {
 		return nil, err
 	}
-	if m.StartTime, err = v.scheduleArg("from"); err != nil {
+	if m.StartTime, err = v.scheduleArg("from", b.GetStartTime()); err != nil {
 		return nil, err
 	}
-	if m.EndTime, err = v.scheduleArg("until"); err != nil {
+	if m.EndTime, err = v.scheduleArg("until", b.GetEndTime()); err != nil {
 		return nil, err
 	}
 	if m.Alerts, err = v.alertsArg(); err != nil {
@@ -191,12 +191,23 @@ func (v *visit) versionArg() (uint64, error) {
 }
 
 // scheduleArg parses a budget's start or end time. Empty input yields the Unix epoch, which tells the server to remove
-// the start or end time.
-func (v *visit) scheduleArg(name string) (*timestamppb.Timestamp, error) {
+// the start or end time. current is the budget's time now, or nil.
+func (v *visit) scheduleArg(name string, current *timestamppb.Timestamp) (*timestamppb.Timestamp, error) {
 	if v.arg(name) == "" {
 		return &timestamppb.Timestamp{}, nil
 	}
-	return v.timeArg(name)
+
+	entered, err := v.timeArg(name)
+	if err != nil {
+		return nil, err
+	}
+
+	// When clocks go back, 02:30 comes twice. A field that still shows the budget's time means the same of the two.
+	zone, err := v.formZone()
+	if err == nil && inputTime(entered, zone) == inputTime(current, zone) {
+		return current, nil
+	}
+	return entered, err
 }
 
 // alertsArg parses the form's alert settings.
