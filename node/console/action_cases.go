@@ -125,7 +125,7 @@ func (b caseBatch) submit(v *visit) (string, error) {
 	if b.needsReason && v.arg("reason") == "" {
 		return "", formError("Enter a reason.")
 	}
-	failed, firstError := 0, ""
+	failed, pending, firstError := 0, 0, ""
 	for _, c := range reviewed {
 		res, err := v.caseService.GetCase(v.ctx, &cofferv1.GetCaseRequest{CaseId: c.ID})
 		switch {
@@ -135,12 +135,24 @@ func (b caseBatch) submit(v *visit) (string, error) {
 		default:
 			err = b.apply(v, res)
 		}
-		if err != nil {
+
+		switch {
+		case detailOf(err).GetReason() == approvalRequired:
+			pending++
+		case err != nil:
 			failed, firstError = failed+1, cmp.Or(firstError, c.ID+": "+userErrorOf(err).Text)
 		}
 	}
+
 	if failed > 0 {
-		return "", partialError(fmt.Sprintf("%d of %d succeeded. The first failure is %s", len(reviewed)-failed, len(reviewed), firstError))
+		outcome := fmt.Sprintf("%d of %d succeeded", len(reviewed)-failed-pending, len(reviewed))
+		if pending > 0 {
+			outcome += ", and " + count(pending, "waits", "wait") + " for approval"
+		}
+		return "", partialError(outcome + ". The first failure is " + firstError)
+	}
+	if pending > 0 {
+		return v.To("approvals", "done", repairsPending), nil
 	}
 	return v.successURL(nil, "cases", "kind", v.arg("kind"))
 }

@@ -70,6 +70,8 @@ type approvalData struct {
 	approvalRow
 	// MayApprove and MayReject consider both the user's roles and the request's rule.
 	MayApprove, MayReject bool
+	// Customer is whom the request concerns, if that is known and the user may see customers.
+	Customer string
 	// Terms lists the request's details.
 	Terms []labeledText
 }
@@ -87,6 +89,10 @@ func (v *visit) approval() (*page, error) {
 	r := res.GetApproval()
 	d := &approvalData{}
 	if err := d.load(v, r); err != nil {
+		return nil, err
+	}
+
+	if d.Customer, err = v.requestCustomer(r); err != nil {
 		return nil, err
 	}
 
@@ -152,6 +158,15 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 		Title: verb + " request", Area: "Approvals", Button: verb, Back: v.To("approval", "id", r.GetApprovalId()),
 		Text: row.Summary + ", requested by " + cmp.Or(strings.Join(r.GetProposers(), " and "), "an unknown user") + ".",
 	}
+
+	customer, err := v.requestCustomer(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	if customer != "" {
+		form.Summary = []labeledText{{"Customer", customer}}
+	}
+
 	if row.Case != nil {
 		form.Text += " " + row.Repair
 	}

@@ -4,10 +4,12 @@ package console
 const (
 	repeatedRefund  = "repeated-refund"
 	repeatedPayment = "repeated-payment"
+	repairsPending  = "repairs-pending"
 )
 
 // otherOutcomes holds their messages.
 var otherOutcomes = map[string]string{
 	repeatedRefund:  "The order already has this refund ID, so nothing was added.",
 	repeatedPayment: "The order already has this payment ID, so nothing was added.",
+	repairsPending:  "The repairs that need approval are waiting for it. Their cases stay open until then.",
 }

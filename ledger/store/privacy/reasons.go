@@ -44,6 +44,16 @@ func (s *Store) KeepRefundReason(ctx context.Context, c *ledger.Command, text, a
 	})
 }
 
+// Reason returns the reason with an ID, or nil.
+func (s *Store) Reason(ctx context.Context, tenant, id string) (reason *schema.Reason, err error) {
+	key := schema.Reasons.Key(s.keys, &schema.Reason{Tenant: tenant, ID: id})
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		reason, err = schema.Reasons.Lookup(s.keys, r, key)
+		return err
+	})
+	return reason, err
+}
+
 // RevealReasons replaces the references in the texts with their reasons. It reads nothing if there are none.
 func (s *Store) RevealReasons(ctx context.Context, tenant string, texts ...*string) error {
 	return reasons.Reveal(ctx, s.db, tenant, texts)
