@@ -23,6 +23,10 @@ func (v *visit) sendList(f *attachment) error {
 		return writeList(f, v.budgetRecords)
 	case "wallets":
 		return writeList(f, v.walletRecords)
+	case "totals":
+		return writeList(f, v.totalRecords)
+	case "batch":
+		return writeList(f, v.batchCodeRecords)
 	case "limits":
 		return writeList(f, v.limitRecords)
 	case "cases":
@@ -108,15 +112,24 @@ type walletRecord struct {
 	Held     int64  `parquet:"held_minor"`
 	Spent    int64  `parquet:"spent_minor"`
 	Granted  int64  `parquet:"granted_minor"`
+	Name     string `parquet:"name"`
+	Customer string `parquet:"customer"`
 }
 
 func (v *visit) walletRecords(token string) (rows []walletRecord, next string, err error) {
 	res, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: downloadPageSize, PageToken: token})
-	for _, w := range res.GetWallets() {
-		rows = append(rows, walletRecord{
-			w.GetWallet(), enumLabel(w.GetState()), w.GetCurrency(), decimals(w.GetCurrency()), w.GetBalanceMinor(), w.GetHeldMinor(), w.GetSpentMinor(), w.GetGrantedMinor(),
-		})
+	if err != nil {
+		return nil, "", err
 	}
+
+	defer v.cards.Clear() // the cache must not grow with the file
+	rows, err = mapConcurrently(res.GetWallets(), func(w *cofferv1.Wallet) (walletRecord, error) {
+		id := w.GetWallet()
+		return walletRecord{
+			id, v.WalletState(w), w.GetCurrency(), decimals(w.GetCurrency()), w.GetBalanceMinor(), w.GetHeldMinor(), w.GetSpentMinor(), w.GetGrantedMinor(),
+			v.Label(id), v.Card(id).GetCustomer(),
+		}, nil
+	})
 	return rows, res.GetNextPageToken(), err
 }
 

@@ -46,10 +46,9 @@ type statementRow struct {
 }
 
 func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStatement, err error) {
-	s.View, s.TotalBy, s.Where = v.arg("rows"), v.arg("total_by"), v.arg("where")
-	if s.Where != "" {
-		s.TotalBy = cmp.Or(s.TotalBy, ledger.ModelAttribute)
-	}
+	req := proto.CloneOf(period)
+	req.TotalBy, req.Where = v.totalsArgs()
+	s.View, s.TotalBy, s.Where = v.arg("rows"), req.GetTotalBy(), v.arg("where")
 
 	if v.Card(period.GetWallet()) != nil {
 		// By charge, a purchase of 50.00 and a later refund of 30.00 would read as a purchase of 20.00.
@@ -58,12 +57,7 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 		s.Views = v.statementTabs(s)
 	}
 
-	req := proto.CloneOf(period)
-	req.TotalBy, req.IncludeArchive = s.TotalBy, new(s.View != storedEntries)
-	if s.Where != "" {
-		name, value, _ := strings.Cut(s.Where, "=")
-		req.Where = map[string]string{strings.TrimSpace(name): strings.TrimSpace(value)}
-	}
+	req.IncludeArchive = new(s.View != storedEntries)
 	if s.TotalBy == "" {
 		req.PageSize, req.PageToken = statementRows, v.arg("page")
 		req.ByJob, req.NewestFirst = s.View == "", s.View != storedEntries
@@ -89,6 +83,16 @@ func (v *visit) walletStatement(period *cofferv1.StatementRequest) (s walletStat
 		s.Next = v.WithParam("page", next) + "#statement"
 	}
 	return s, nil
+}
+
+// totalsArgs returns the attribute by which the request totals a statement, if any, and its filter.
+func (v *visit) totalsArgs() (totalBy string, where map[string]string) {
+	if v.arg("where") == "" {
+		return v.arg("total_by"), nil
+	}
+
+	name, value, _ := strings.Cut(v.arg("where"), "=")
+	return v.argOr("total_by", ledger.ModelAttribute), map[string]string{strings.TrimSpace(name): strings.TrimSpace(value)}
 }
 
 func (v *visit) statementTabs(s walletStatement) []link {
