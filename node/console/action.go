@@ -95,6 +95,7 @@ var actions = map[string]action{
 	returnPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmReturn, (*visit).enterReturn, "The return was recorded."},
 	payoutPath:      {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmPayout, (*visit).recordPayout, "The payout was recorded."},
 	"store-credit":  {cofferv1connect.CreditServiceCreateWalletProcedure, (*visit).confirmStoreCredit, (*visit).giveStoreCredit, "The store credit was given."},
+	undoRefundPath:  {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmUndoRefund, (*visit).undoRefund, "It is undone."},
 	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
 
 	collectPath:   {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollection, (*visit).recordCollection, "The collection was recorded."},
