@@ -122,7 +122,7 @@ func (l *Limit) exceptionOf(subject string) *Exception {
 // exceptions, which apply only to the subject with those very values, and can be removed.
 func CheckAnyValues(changes []Exception) *Rejection {
 	for _, e := range changes {
-		n, subject := e.countAnyValues(), Excerpt(canonicalAttributes(e.Subject))
+		n, subject := e.countAnyValues(), subjectExcerpt(e.Subject)
 		switch {
 		case n == 0 || e.Max < 0:
 		case n == len(e.Subject):
@@ -134,6 +134,11 @@ func CheckAnyValues(changes []Exception) *Rejection {
 		}
 	}
 	return nil
+}
+
+// subjectExcerpt quotes a subject in an error, as in "member=*, team=*".
+func subjectExcerpt(subject []Attribute) string {
+	return Excerpt(strings.ReplaceAll(canonicalAttributes(subject), subjectSeparator, ", "))
 }
 
 // Folded returns a copy of the exceptions in the form in which l stores them: their ends are whole milliseconds, and if
@@ -198,7 +203,7 @@ func (l *Limit) NeedsExceptionRows() bool { return l.ExceptionRows || checkInlin
 // CheckSubject checks that subject has exactly the attributes in l.By, with valid values.
 func (l *Limit) CheckSubject(subject []Attribute) *Rejection {
 	if len(l.By) == 0 || !slices.EqualFunc(subject, l.By, func(a Attribute, name string) bool { return a.Name == name }) {
-		return Invalid("exceptions", Excerpt(canonicalAttributes(subject)), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
+		return Invalid("exceptions", subjectExcerpt(subject), "a value for each of "+cmp.Or(strings.Join(l.By, ", "), "no attributes"), "is not a subject of limit "+l.Name)
 	}
 	return CheckAttributes(subject)
 }

@@ -55,6 +55,8 @@ type cartHolder interface {
 	noteSoldOut(ctx context.Context, campaign string, shortage pricing.Shortage)
 	// recordRefusal tells support of a benefit that the cart has left out, given as a reserve.
 	recordRefusal(reserve *ledger.Command, r *ledger.Rejection)
+	// recordUnmet tells support which automatic campaigns an accepted cart has missed by their terms.
+	recordUnmet(order ledger.OrderKey, priced *pricing.Priced)
 	// nearMisses lists what an accepted cart would get with a little more.
 	nearMisses(ctx context.Context, priced *pricing.Priced) ([]*cofferv1.NearMiss, error)
 }
@@ -164,6 +166,7 @@ func (s *cartService) holdWhatFits(
 		result, err := holder.hold(ctx, hold)
 		if err == nil {
 			refusals.recordLeftOut(&hold, priced)
+			holder.recordUnmet(hold.Key, priced)
 
 			res, err := respondToCart(priced, convert.OrderOf(&result))
 			if err != nil {

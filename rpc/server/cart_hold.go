@@ -44,6 +44,10 @@ func (c heldCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {
 	c.s.callLog.RefusedInCart(reserve, r)
 }
 
+func (c heldCart) recordUnmet(order ledger.OrderKey, priced *pricing.Priced) {
+	c.s.callLog.UnmetInCart(order, priced.Unmet())
+}
+
 // checkFromCart keeps a caller from marking its own revision as that of a HoldCart, whose payment overrides late_commit.
 func (by *caller) checkFromCart(c *ledger.Command) *ledger.Rejection {
 	if c.Order == nil || !c.Order.FromCart {

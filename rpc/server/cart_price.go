@@ -71,6 +71,9 @@ func (c triedCart) nearMisses(ctx context.Context, priced *pricing.Priced) ([]*c
 	return priced.NearMisses(funds), nil
 }
 
+// recordUnmet does nothing, because only a held cart is worth a row.
+func (triedCart) recordUnmet(ledger.OrderKey, *pricing.Priced) {}
+
 // recordRefusal keeps only the codes of named orders. Everyone who looks at a sale that is sold out would leave a row.
 func (c triedCart) recordRefusal(reserve *ledger.Command, r *ledger.Rejection) {
 	if c.namesOrder && reserve.Code != "" {

@@ -41,6 +41,8 @@ type CallLog interface {
 	RefusedCheck(q store.CodeQuery, r *ledger.Rejection)
 	// RefusedInCart records a code or another benefit that a cart was refused, given as a reserve. It must not block.
 	RefusedInCart(reserve *ledger.Command, r *ledger.Rejection)
+	// UnmetInCart records the automatic campaigns whose terms a held cart has not met, with a clause for each. It must not block.
+	UnmetInCart(order ledger.OrderKey, clauses []string)
 	// FlushOrder writes the buffered records of an order to the store.
 	FlushOrder(ctx context.Context, tenant, order string)
 }

@@ -73,6 +73,7 @@ func (noLoad) MaybeSkipBenefit(*ledger.Command, *ledger.Reply)   {}
 type noCallLog struct{}
 
 func (noCallLog) RefusedCheck(store.CodeQuery, *ledger.Rejection)  {}
+func (noCallLog) UnmetInCart(ledger.OrderKey, []string)            {}
 func (noCallLog) RefusedInCart(*ledger.Command, *ledger.Rejection) {}
 func (noCallLog) FlushOrder(context.Context, string, string)       {}
 

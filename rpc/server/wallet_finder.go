@@ -52,7 +52,7 @@ func (f walletFinder) findRequested(ctx context.Context, m *cofferv1.GetWalletRe
 	wallet, err := f.findStoreCredit(ctx, name, currency)
 	if err == nil && currency != "" && wallet.Currency != currency {
 		return nil, &ledger.Rejection{
-			Code: ledger.BudgetNotFound, Field: "wallet", Value: name, Message: "has a wallet in " + wallet.Currency + ", but none in " + currency,
+			Code: ledger.BudgetNotFound, Field: "wallet", Value: name, Message: "is not in " + currency + ", and no customer with that ID has a wallet in it",
 			Instead: "create one (coffer wallet create --of-customer)",
 		}
 	}

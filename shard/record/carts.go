@@ -71,6 +71,21 @@ func (r *Record) RefusedInCart(c *ledger.Command, rej *ledger.Rejection) {
 	r.addDropped(r.carts.add(&k, &row))
 }
 
+// unmetTerms is the cause of the row that UnmetInCart writes.
+const unmetTerms ledger.CodeReason = "UNMET_TERMS"
+
+// UnmetInCart records the automatic campaigns whose terms a cart has not met. Many carts have some, so they share one row,
+// and count for neither the customer nor the campaigns. It does nothing without KeepRefusals.
+func (r *Record) UnmetInCart(order ledger.OrderKey, clauses []string) {
+	if r.carts == nil || len(clauses) == 0 {
+		return
+	}
+
+	now := r.now()
+	k := cartKey{order: order, reason: ledger.CodeRefused, cause: unmetTerms, why: ledger.Truncate(strings.Join(clauses, "; "), maxExplanation)}
+	r.addDropped(r.unmet.add(&k, &schema.Calls{Count: 1, First: now, Last: now}))
+}
+
 // add buffers refusals. It returns their number if the tenant's share of the buffer is full.
 func (b *cartBuffer) add(k *cartKey, c *schema.Calls) (dropped uint64) {
 	b.mu.Lock()
@@ -182,7 +197,7 @@ func (r *cartRow) stored(code *coupon.Code) schema.Calls {
 	}
 
 	row := r.calls
-	row.Detail = ledger.Truncate(r.subject(code)+" was refused: "+r.why, maxExplanation)
+	row.Detail = ledger.Truncate(r.sentence(code), maxExplanation)
 
 	refusal := calls.CartRefusal{Order: r.order, Reason: r.reason, Cause: r.cause}
 	refusal.Variant = uint32(ledger.Hash64(0, row.Detail))
@@ -195,6 +210,13 @@ func (r *cartRow) stored(code *coupon.Code) schema.Calls {
 
 	row.CallKey = refusal.Key()
 	return row
+}
+
+func (k *cartKey) sentence(code *coupon.Code) string {
+	if k.cause == unmetTerms {
+		return "these automatic campaigns did not apply: " + k.why
+	}
+	return k.subject(code) + " was refused: " + k.why
 }
 
 // subject names what was refused. It leaves out the name of a wallet, which may be that of a person or of a card.

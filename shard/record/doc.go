@@ -13,7 +13,8 @@
 // rejected orders by customer and counts them by budget.
 //
 // A HoldCart succeeds without the benefits that it is refused, and may send several holds. So it reports each refusal itself,
-// to [Record.RefusedInCart]. A third buffer turns those into one row for each order, benefit and reason.
+// to [Record.RefusedInCart]. A third buffer turns those into one row for each order, benefit and reason. A fourth
+// has the rows of [Record.UnmetInCart].
 //
 // Each buffer is bounded and shared fairly among tenants. Overflow is dropped.
 package record

@@ -77,3 +77,19 @@ func TestNewTermsWaitForTheRaise(t *testing.T) {
 		}
 	}
 }
+
+func TestHeldCartSaysWhichTermsItHasNotMet(t *testing.T) {
+	t.Parallel()
+	w := newHelpDesk(t, storetest.New(t))
+	w.launch("SALE", 100_000, &cofferv1.Discount{Percent: 20, Automatic: true})
+	w.launch("SMALL", 100_000, &cofferv1.Discount{Percent: 10, Automatic: true})
+	w.launch("POST", 100_000, &cofferv1.Discount{FreeShipping: true, MinimumMinor: 20_000, Automatic: true})
+	w.launch("HATS", 100_000, &cofferv1.Discount{Percent: 50, Only: []string{"hats"}, Automatic: true})
+
+	w.check(w.client.PriceCart(w.Context(), shoesAndSocks("o", "ann")))
+	w.hold(shoesAndSocks("o", "ann"), 8500)
+
+	w.wantRows(w.client, "o", "1 these automatic campaigns did not apply: SMALL, because it does not combine with the discount of campaign SALE; "+
+		"POST, because the goods that it is for cost less than 200.00 BRL")
+	w.wantCounts("POST", "")
+}

@@ -152,7 +152,8 @@ func usageText(u *cofferv1.ModelUsage) string {
 func rowName(r *cofferv1.StatementRow) string {
 	kind := terminal.Enum(r.GetKind(), "STATEMENT_ROW_KIND_")
 	switch r.GetKind() {
-	case cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID, cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE:
+	case cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID, cofferv1.StatementRowKind_STATEMENT_ROW_KIND_VOID_UNDONE,
+		cofferv1.StatementRowKind_STATEMENT_ROW_KIND_OVERAGE:
 		return kind
 	case cofferv1.StatementRowKind_STATEMENT_ROW_KIND_TRANSFER, cofferv1.StatementRowKind_STATEMENT_ROW_KIND_MERGE:
 		if r.GetAmountMinor() > 0 {

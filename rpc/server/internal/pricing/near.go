@@ -28,33 +28,78 @@ type goal struct {
 	lacksLine bool
 }
 
-// goals returns the goal of each automatic campaign that has one, nearest first.
+// goals returns the goals of the automatic campaigns, nearest first.
 func (p *Priced) goals() (goals []goal) {
 	for _, promo := range p.draft.promotions {
 		if !promo.automatic || !p.draft.Admits(promo.terms) {
 			continue
 		}
 
-		g := goal{promotion: promo, lacksLine: p.draft.lacksLine(promo)}
-		next := slices.IndexFunc(promo.tiers, func(t *cofferv1.DiscountTier) bool { return t.GetMinimumMinor() > promo.price })
-
-		switch {
-		case next >= 0:
-			g.tier = promo.tiers[next]
-			g.missing = g.tier.GetMinimumMinor() - promo.price
-		case g.lacksLine:
-			g.tier = promo.tiers[0]
-		default:
-			continue
+		all := p.draft.goalAbove(promo, promo.price)
+		if all.tier == nil && all.lacksLine {
+			all.tier = promo.tiers[0]
 		}
 
-		if g.missing <= maxPrice {
-			goals = append(goals, g)
+		// A coat of 95.00 and a free mug of 10.00 have passed 100.00. But the gift has taken the mug, so the cart lacks 5.00.
+		own := p.draft.goalAbove(promo, sumOf(p.untaken(promo), p.draft.own.open))
+		isPassed := own.tier != all.tier && own.missing < own.tier.GetMinimumMinor()
+
+		if all.tier != nil {
+			goals = append(goals, all)
+		}
+		if isPassed {
+			goals = append(goals, own)
 		}
 	}
 
+	goals = filter(goals, func(g goal) bool { return g.missing <= maxPrice })
 	slices.SortFunc(goals, func(a, b goal) int { return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(a.budget, b.budget)) })
 	return goals
+}
+
+// goalAbove returns a goal without a tier if a price has reached all of them.
+func (d *draft) goalAbove(p *promotion, price int64) goal {
+	g := goal{promotion: p, lacksLine: d.lacksLine(p)}
+
+	if next := slices.IndexFunc(p.tiers, func(t *cofferv1.DiscountTier) bool { return t.GetMinimumMinor() > price }); next >= 0 {
+		g.tier = p.tiers[next]
+		g.missing = d.withOwnShare(p, g.tier.GetMinimumMinor()-price)
+	}
+	return g
+}
+
+// withOwnShare raises a missing amount by what the shop's own discounts would move to the selected goods.
+//
+// The shop's 9.00 lower a coat of 80.00 to 72.00, and a mug too. A further 3.00 do not reach 75.00, because they would
+// take 0.03 of the mug's share. So 3.03 are missing.
+func (d *draft) withOwnShare(p *promotion, lacking int64) (missing int64) {
+	const maxRounds = 8
+
+	missing = lacking
+	for round := 0; len(d.own.layers) > 0 && round < maxRounds && missing <= maxPrice; round++ {
+		larger := d.withLines(goal{promotion: p, missing: missing}.lackingLines())
+		gained := sumOf(larger.selectionOf(p.terms).goods, larger.ownDiscounts().open) - p.price
+		if gained >= lacking {
+			break
+		}
+		missing += lacking - gained
+	}
+	return missing
+}
+
+// untaken returns the goods that count for a promotion beside the cart's other discounts.
+func (p *Priced) untaken(promo *promotion) lineSet {
+	goods := promo.goods
+	if promo.isGift() || !discount.LowersGoods(promo.terms) {
+		return goods
+	}
+
+	for _, l := range p.stack.layers {
+		if isOther := l.claim.by != nil && l.claim.by != promo; isOther && l.claim.excludes(&part{of: promo, lines: goods}) {
+			goods = goods.without(l.claim.goods)
+		}
+	}
+	return goods
 }
 
 // lacksLine reports whether a cart has nothing that a gift or free shipping could lower. A cart whose shipping is excluded
@@ -82,6 +127,11 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 	goals := filter(p.goals(), func(g goal) bool { return funds[g.budget] > 0 })
 
 	for _, g := range goals[:min(len(goals), maxNearMisses)] {
+		isListed := slices.ContainsFunc(misses, func(m *cofferv1.NearMiss) bool { return m.GetBenefitKey() == g.key })
+		if isListed {
+			continue
+		}
+
 		if amount := p.draft.trial(g); amount > 0 && amount <= funds[g.budget] {
 			misses = append(misses, &cofferv1.NearMiss{
 				Label: g.label, BenefitKey: g.key, MissingMinor: g.missing, Tier: g.tier, Message: g.sentence(p.Hold.GetCurrency()),
@@ -111,7 +161,7 @@ func (c *Cart) trial(g goal) int64 {
 	return l.amount()
 }
 
-func (g *goal) lackingLines() (lines []*cofferv1.CartLine) {
+func (g goal) lackingLines() (lines []*cofferv1.CartLine) {
 	first := func(tags []string) []string { return tags[:min(len(tags), 1)] }
 
 	if g.missing > 0 {
@@ -136,7 +186,7 @@ func (c *Cart) withLines(further []*cofferv1.CartLine) *Cart {
 }
 
 // sentence returns the message for the shopper. It names no tag, because tags are the shop's own words.
-func (g *goal) sentence(currency string) string {
+func (g goal) sentence(currency string) string {
 	benefit := discount.DescribeTier(g.terms, g.tier, currency)
 	if g.missing == 0 {
 		return "Your cart qualifies for " + benefit + "."

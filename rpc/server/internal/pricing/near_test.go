@@ -45,6 +45,11 @@ func TestNearMisses(t *testing.T) {
 			[]promo{automatic(tiered()), {"B", &terms{Percent: 50, Only: []string{"shoes"}, Automatic: true}}}, 100, nil,
 		},
 
+		{
+			"a tier that only a gift has passed", append(shoes(95), tagged(goods("mug", 10), "mug")),
+			[]promo{automatic(tiered()), {"B", &terms{Get: 1, GiftTags: mugs, Automatic: true}}}, 100, []string{"Add 0.05 USD for 0.10 USD off."},
+		},
+
 		{"no shipping yet", shoes(50), []promo{automatic(&terms{FreeShipping: true, MinimumMinor: 50})}, 100, []string{"Your cart qualifies for free shipping."}},
 		{
 			"shipping that is excluded", append(shoes(42), tagged(shipping("post", 9), "express")),
@@ -60,6 +65,19 @@ func TestNearMisses(t *testing.T) {
 			expect(t, "the messages", each(nearMisses(p, c.funds), (*cofferv1.NearMiss).GetMessage), c.want)
 		})
 	}
+}
+
+func TestNearMissAllowsForTheShopsOwnDiscount(t *testing.T) {
+	cart := func(coat int64) *Priced {
+		return sale{
+			lines: lines{goods("coat", coat), tagged(goods("mug", 1000), "mug")}, own: discounts{own("OWN", 900)},
+			promotions: []promo{{"A", &terms{Get: 1, GiftTags: mugs, MinimumMinor: 7500, Automatic: true}}},
+		}.cart(t).Price()
+	}
+
+	expect(t, "what is missing", each(nearMisses(cart(8000), 1000), (*cofferv1.NearMiss).GetMissingMinor), "[303]")
+	expect(t, "the benefits with that", held(cart(8303)), "discount:OWN 900, discount:A 903")
+	expect(t, "the benefits with less", held(cart(8302)), "discount:OWN 900")
 }
 
 func TestOnlyTheFiveNearestMissesAreListed(t *testing.T) {
@@ -81,7 +99,7 @@ func TestAnyCartGetsANearMissOnceItHasWhatIsMissing(t *testing.T) {
 		for _, miss := range nearMisses(p, 1<<62) {
 			larger := s
 			for _, g := range p.goals() {
-				if g.key == miss.GetBenefitKey() {
+				if g.key == miss.GetBenefitKey() && g.missing == miss.GetMissingMinor() {
 					larger.lines = append(s.lines[:len(s.lines):len(s.lines)], g.lackingLines()...)
 				}
 			}

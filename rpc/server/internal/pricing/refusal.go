@@ -1,7 +1,6 @@
 package pricing
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -32,9 +31,6 @@ const (
 	saleNeedsLogin   = "Log in to get this discount."
 	anonymousGuesses = "Too many codes were not valid in carts without a customer and an address. Log in, or try again later."
 )
-
-// tooManyDiscounts is what support learns of a campaign that is crowded out.
-const tooManyDiscounts = "the cart has too many discounts, and this is its smallest"
 
 // refusal says why one price of a cart leaves a benefit out.
 type refusal struct {
@@ -131,8 +127,12 @@ func (p *Priced) whyRefused(b *Benefit) (_ cofferv1.RefusalReason, why string) {
 	case b.terms == nil: // the shop's own discount is more than its lines cost
 		return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, ""
 	}
+	return p.whyLeftOut(p.draft.promotionOf(b))
+}
 
-	promo := p.draft.promotionOf(b)
+// whyLeftOut says why a promotion that nothing has rejected does not apply.
+func (p *Priced) whyLeftOut(promo *promotion) (_ cofferv1.RefusalReason, why string) {
+	b := promo.Benefit
 	mismatch, minimum := p.draft.mismatch(b.terms), b.terms.GetMinimumMinor()
 
 	switch {
@@ -148,16 +148,16 @@ func (p *Priced) whyRefused(b *Benefit) (_ cofferv1.RefusalReason, why string) {
 	return cofferv1.RefusalReason_REFUSAL_REASON_NOT_APPLICABLE, "the cart has nothing that it could lower"
 }
 
-// whyDisplaced names a promotion that applies instead of a code, which would apply alone.
-func (p *Priced) whyDisplaced(code *promotion) string {
+// whyDisplaced names a promotion that applies instead of one that would apply alone.
+func (p *Priced) whyDisplaced(loser *promotion) string {
 	why := "it adds nothing to the cart's other discounts"
 
 	for _, l := range p.stack.layers {
 		switch winner := l.claim.by; {
 		case winner == nil:
-		case winner.budget == code.budget:
+		case winner.budget == loser.budget:
 			return "the cart has a discount of that campaign already"
-		case winner.isExclusiveCode() && code.isExclusiveCode(), slices.ContainsFunc(code.parts, l.claim.excludes):
+		case winner.isExclusiveCode() && loser.isExclusiveCode(), slices.ContainsFunc(loser.parts, l.claim.excludes):
 			why = "it does not combine with the discount of campaign " + winner.budget
 		}
 	}
@@ -217,47 +217,6 @@ func (r *refusal) isUsedByCustomer() bool {
 		return l.Currency == "" && l.Max > 0 && ledger.AttributeValue(l.Subject, ledger.CustomerAttribute) != ""
 	}
 	return r.cause.CodeReason == ledger.CodeCustomerLimit || slices.ContainsFunc(r.cause.Limits, isOwnUse)
-}
-
-// lostSales lists the automatic campaigns that the cart would have got if nothing had rejected them, or crowded them out. A
-// sale of 20 % that is sold out is not lost to a cart whose code gives 30 %.
-func (p *Priced) lostSales() (lost []refusal) {
-	for _, b := range p.draft.benefits {
-		if !b.automatic || slices.Contains(p.applied, b) {
-			continue
-		}
-
-		isBarred := b.refusal != 0 || b.ceiling != 0
-		switch {
-		case slices.Contains(p.crowdedOut, b), b.refusal == cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS:
-			lost = append(lost, refusal{Benefit: b, reason: cofferv1.RefusalReason_REFUSAL_REASON_TOO_MANY_DISCOUNTS, why: tooManyDiscounts})
-		case isBarred:
-			if amount := p.wouldGive(b); amount > 0 {
-				lost = append(lost, refusal{Benefit: b, reason: cmp.Or(b.refusal, cofferv1.RefusalReason_REFUSAL_REASON_UNAVAILABLE), lost: amount})
-			}
-		}
-	}
-	return lost
-}
-
-// wouldGive returns what a promotion would take off the cart if it could pay any amount.
-func (p *Priced) wouldGive(b *Benefit) int64 {
-	unbarred := *b
-	unbarred.ceiling = 0
-
-	candidate := p.draft.promotionOf(&unbarred)
-	if !candidate.fits() {
-		return 0
-	}
-
-	promotions := append(without(p.draft.promotions, b), candidate)
-	slices.SortStableFunc(promotions, compareTurns)
-
-	chosen := p.draft.choose(promotions)
-	if l := chosen.layerOf(&unbarred); l != nil {
-		return l.amount()
-	}
-	return 0
 }
 
 func (p *Priced) refusedMessages() (all []*cofferv1.RefusedBenefit) {
