@@ -3,6 +3,7 @@ package console_test
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -190,7 +191,11 @@ func TestFormKeepsEveryTermThatItDoesNotChange(t *testing.T) {
 			o.do("operator", `BudgetService/CreateBudget {"budget":"SALE","currency":"BRL","discount":`+c.terms+`}`)
 			b := o.browserOf(t, "marketing")
 
-			b.fill(b.open("change-discount?id=SALE"), "cap", "9", "reason", "a cap").has(t, c.sentence+", up to 9.00 BRL")
+			form, values := b.open("change-discount?id=SALE"), []string{"cap", "9", "reason", "a cap"}
+			if selected := regexp.MustCompile(`<option selected>(.*?)<`).FindStringSubmatch(form.body); selected != nil {
+				values = append(values, "steps", selected[1])
+			}
+			b.fill(form, values...).has(t, c.sentence+", up to 9.00 BRL")
 		})
 	}
 }

@@ -252,7 +252,7 @@ func valuesOf(m protoreflect.MethodDescriptor, lease string) map[string]any {
 	case "SellGiftCard":
 		delete(out, "wallet")
 	case "RedeemCode":
-		out["code"] = "OURS-777123"
+		out["code"], out["attributes"] = "OURS-777123", map[string]any{"customer": "c-1"}
 	case "MergeWallets", "TransferCredits":
 		out["into"] = "other"
 	case "UpdateGrant", "VoidGrant", "UndoVoid", "ExtendGiftCard":
