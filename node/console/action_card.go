@@ -94,8 +94,12 @@ func (v *visit) confirmSellCard() (*confirmation, error) {
 			noticeField(v), originField(v), priceField(v), reasonField(v, "Such as the order in which it was bought")),
 	}
 	v.withTwoSteps(form, func() error {
-		_, err := v.newCredits()
-		return err
+		g, err := v.newCredits()
+		if err != nil {
+			return err
+		}
+		g.Free = v.arg("origin") == freeOrigin
+		return v.checkFirstGrant(g)
 	})
 	if !form.NeedsPreview { // the first step would put the code into a URL
 		form.Fields = append(form.Fields, printedCodeField())

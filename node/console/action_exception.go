@@ -7,6 +7,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // subjectFields returns a field for each attribute of a limit, with the given values.
@@ -51,7 +52,12 @@ func (v *visit) exceptionArg(l *cofferv1.Limit) (*cofferv1.LimitException, error
 	if end != nil && !end.AsTime().After(v.now) {
 		return nil, formError("The end is in the past. Enter a later one, or leave it empty.")
 	}
-	return &cofferv1.LimitException{Attributes: subject, Max: new(maximum), EndTime: end}, nil
+
+	e := &cofferv1.LimitException{Attributes: subject, Max: new(maximum), EndTime: end}
+	if invalid := ledger.CheckAnyValues(convert.ExceptionsOf([]*cofferv1.LimitException{e})); invalid != nil {
+		return nil, v.storeError(invalid)
+	}
+	return e, nil
 }
 
 // describeException adds to form how a subject's maximum changes to the given one.

@@ -153,11 +153,13 @@ func (v *visit) previewGoodwill(form *confirmation) error {
 	if err != nil {
 		return err
 	}
+
+	g.Free = true
 	if w == nil {
-		return v.previewNewWallet(form, g.GetCurrency())
+		return cmp.Or(v.checkFirstGrant(g), v.previewNewWallet(form, g.GetCurrency()))
 	}
 
-	g.Wallet, g.Free = w.GetWallet(), true
+	g.Wallet = w.GetWallet()
 	form.Text = "The credit counts as free, and goes to the wallet " + g.GetWallet() + "."
 	if v.Card(g.GetWallet()) != nil {
 		form.Text = "The credit counts as free, and goes to " + v.NameOf(g.GetWallet()) + "."

@@ -235,6 +235,9 @@ func (v *visit) checkCampaign(c *launch.Launch) error {
 	if err := c.Check(v.ctx, v.launchAPI(), v.now); err != nil {
 		return err
 	}
+	if err := v.checkNewBudget(c.Budget.GetCurrency(), c.Budget.GetDisplayName()); err != nil {
+		return err
+	}
 	if c.Done && v.r.Method != http.MethodPost { // only a form that is sent twice may repeat a launch
 		return idInUseError(c.Budget.GetBudget())
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -41,7 +42,7 @@ func (v *visit) confirmCreateLimit() (*confirmation, error) {
 		if err != nil {
 			return err
 		}
-		if err := v.checkLimitID(l); err != nil {
+		if err := cmp.Or(v.checkLimitTerms(l), v.checkLimitID(l)); err != nil {
 			return err
 		}
 

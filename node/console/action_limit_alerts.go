@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -27,7 +28,10 @@ func (v *visit) percentsArg() (percents []uint32, err error) {
 	}
 
 	slices.Sort(percents)
-	return slices.Compact(percents), nil
+	if percents = slices.Compact(percents); len(percents) > ledger.MaxLimitAlerts {
+		return nil, formError(fmt.Sprintf("There are %d alerts (allowed: up to %d).", len(percents), ledger.MaxLimitAlerts))
+	}
+	return percents, nil
 }
 
 func percentsText(percents []uint32) string {

@@ -52,8 +52,8 @@ func (v *visit) confirmRedeemCode() (*confirmation, error) {
 		reasonField(v, "Shown in the wallet's statement"),
 	}
 	v.withTwoSteps(form, func() error {
-		_, err := v.redeemCodeRequest()
-		return err
+		m, err := v.redeemCodeRequest()
+		return cmp.Or(err, v.checkLastDay(m.GetExpireTime()))
 	})
 
 	if !form.NeedsPreview { // the first step would put the code into a URL

@@ -63,13 +63,14 @@ func (v *visit) attributedReason() (string, error) {
 		return "", formError("Enter a reason; it is recorded with the ledger entry.")
 	case len(r.Text) > maxBytes || !utf8.ValidString(r.Text):
 		return "", formError(fmt.Sprintf("The reason has %d bytes (allowed: up to %d).", len(r.Text), maxBytes))
-	case !v.submitting:
-		return r.String(), nil
 	}
 
 	// Readers get the text in place of an ID, so it must be a valid one.
 	if rejection := ledger.CheckID("reason", r.String()); rejection != nil {
 		return "", v.storeError(rejection)
+	}
+	if !v.submitting {
+		return r.String(), nil
 	}
 	return r.Reference(), v.storeError(v.server.Privacy().KeepReason(v.ctx, r))
 }
