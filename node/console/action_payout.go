@@ -2,6 +2,8 @@ package console
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -122,7 +124,8 @@ func (v *visit) confirmStoreCredit() (*confirmation, error) {
 		},
 	}
 	v.restoreValues(form.Fields)
-	return v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) }), nil
+	v.withTwoSteps(form, func() error { return v.previewStoreCredit(form, s) })
+	return withSeenOrder(form, s), nil
 }
 
 func (v *visit) previewStoreCredit(form *confirmation, s orderSummary) error {
@@ -171,6 +174,12 @@ func (v *visit) giveStoreCredit() (string, error) {
 
 	g, err := v.storeCreditRequest(s)
 	if err != nil {
+		return "", err
+	}
+
+	// A form that is submitted again has changed the order itself. The name of its grant has the ID of its reason.
+	ofThisForm := func(c *cofferv1.StoreCredit) bool { return strings.Contains(c.GetGrant(), v.reason().ID) }
+	if err := v.checkSeenOrder(s); err != nil && !slices.ContainsFunc(s.GetStoreCredits(), ofThisForm) {
 		return "", err
 	}
 

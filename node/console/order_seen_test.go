@@ -32,6 +32,21 @@ func TestStaleFormsOfAnOrderAreRefused(t *testing.T) {
 	b.open(linedPage).omits(t, "re_1")
 }
 
+func TestStaleStoreCreditIsRefused(t *testing.T) {
+	t.Parallel()
+	s, b := openTill(t)
+	s.sellLined()
+	s.returnSock()
+
+	preview := func() *page { return b.preview(b.open("store-credit?order=lined"), "amount", "3", "reason", "asked") }
+	first, second := preview(), preview()
+	for range 2 {
+		b.fill(first).has(t, "The store credit was given.")
+	}
+	b.fill(second).has(t, "The order has changed since your preview")
+	b.open(linedPage).has(t, "Owed</dt><dd>5.00")
+}
+
 func TestStaleCollectionIsRefused(t *testing.T) {
 	t.Parallel()
 	s := openInvoiceTill(t)
