@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -71,8 +73,8 @@ func TestUndoAVoidFromAList(t *testing.T) {
 	d.must(d.api.VoidGrant(t.Context(), &cofferv1.VoidGrantRequest{Wallet: "w", Grant: "ranked", IdempotencyKey: "v-2", AmountMinor: new(int64(300))}))
 
 	form := d.b.open("undo-void?id=w")
-	form.has(t, `value="whole:<b>first"`, "Taken back as a whole: 10.00 BRL", `value="part:ranked"`)
-	form.omits(t, "untouched", "whole:ranked", "part:<b>first")
+	form.has(t, `value="whole:<b>first"`, "Taken back as a whole: 10.00 BRL", `value="3.00:ranked"`, "Taken back: 3.00 BRL")
+	form.omits(t, "untouched", "whole:ranked", "0:<b>first")
 	if strings.Contains(form.body, "<b>first") {
 		t.Error("a grant's name is markup")
 	}
@@ -80,8 +82,10 @@ func TestUndoAVoidFromAList(t *testing.T) {
 	for _, step := range []struct {
 		void, amount string
 		balance      int64
-	}{{"part:ranked", "1", 1550}, {"part:ranked", "", 1750}, {"whole:<b>first", "", 2750}} {
-		preview := d.b.preview(d.b.open("undo-void?id=w"), "void", step.void, "amount", step.amount, "reason", "a mistake")
+	}{{"3.00:ranked", "1", 1550}, {"2.00:ranked", "", 1750}, {"whole:<b>first", "", 2750}} {
+		list := d.b.open("undo-void?id=w")
+		list.has(t, `value="`+step.void+`"`)
+		preview := d.b.preview(list, "void", step.void, "amount", step.amount, "reason", "a mistake")
 		for range 2 {
 			d.b.fill(preview).has(t, "The credits were given back.")
 		}
@@ -107,4 +111,24 @@ func TestUndoAVoidOfGoodwill(t *testing.T) {
 	if got := d.wallet(wallet).GetBalanceMinor(); got != 1000 {
 		t.Errorf("the balance is %d, want 1000", got)
 	}
+}
+
+func TestUndoAVoidAwaitsApprovalForItsValue(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	b, ctx := s.as(t, "operator"), t.Context()
+	s.must(s.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "w", Currency: "BRL"}))
+	s.must(s.api.Grant(ctx, &cofferv1.GrantRequest{Wallet: "w", AmountMinor: 700, Currency: "BRL", IdempotencyKey: "g"}))
+	s.must(s.api.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "w", Grant: "g", IdempotencyKey: "v", AmountMinor: new(int64(300))}))
+	policy := approval.Policy{Tenant: tenant, Rules: []approval.Rule{{Op: ledger.OpFund}}}
+	s.must(s.Approvals.SetPolicy(ctx, policy, ledger.Caller{Person: "ana"}))
+
+	form := b.open("undo-void?id=w")
+	form.has(t, `value="3.00:g"`)
+
+	request := b.fill(form, "void", "3.00:g", "reason", "a mistake")
+	if request.url.Path != "/approval" {
+		t.Fatalf("the form leads to %s, want the request", request.url)
+	}
+	request.has(t, "3.00")
 }

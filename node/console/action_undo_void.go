@@ -16,11 +16,10 @@ const (
 	voidSearchRows = 500
 	maxVoidSearch  = 16
 
-	// The field chosenVoid holds otherVoid, or one of the prefixes and a grant's name.
-	chosenVoid  = "void"
-	wholeVoid   = "whole:"
-	partialVoid = "part:"
-	otherVoid   = "other"
+	// The field chosenVoid holds otherVoid, or AMOUNT:GRANT, where the amount may be wholeVoid.
+	chosenVoid = "void"
+	wholeVoid  = "whole"
+	otherVoid  = "other"
 )
 
 func (v *visit) confirmUndoVoid() (*confirmation, error) {
@@ -122,27 +121,28 @@ func (v *visit) latestGrants(w *cofferv1.Wallet) ([]string, error) {
 
 // voidsOf asks the ledger which voids of a grant it would undo: the whole one, the partial ones, both or none.
 func (v *visit) voidsOf(w *cofferv1.Wallet, grant string) (voids []choice, _ error) {
-	for _, kind := range []struct {
-		prefix, text string
-		amount       *int64
-	}{{wholeVoid, "Taken back as a whole", nil}, {partialVoid, "Taken back by amount", new(int64(1))}} {
-		m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: grant, IdempotencyKey: "console-" + v.key, AmountMinor: kind.amount}
-		res, err := v.reservations.Preview(v.ctx, undoVoidPreview(m))
-		if failure := ignoreFailedLookup(err); failure != nil {
-			return nil, failure
-		}
-		if err != nil || res.GetResult().GetError() != nil {
-			continue
-		}
-
-		hint := kind.text
-		gain := res.GetAfter().GetBalances().GetAvailableMinor() - res.GetBefore().GetBalances().GetAvailableMinor()
-		if kind.amount == nil && gain > 0 {
+	m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: grant, IdempotencyKey: "console-" + v.key}
+	whole, err := v.reservations.Preview(v.ctx, undoVoidPreview(m))
+	if err != nil {
+		return nil, ignoreFailedLookup(err)
+	}
+	if whole.GetResult().GetError() == nil {
+		hint := "Taken back as a whole"
+		if gain := whole.GetAfter().GetBalances().GetAvailableMinor() - whole.GetBefore().GetBalances().GetAvailableMinor(); gain > 0 {
 			hint += ": " + money.Text(gain, w.GetCurrency())
 		}
-		voids = append(voids, choice{kind.prefix + grant, displayReason(grant), hint})
+		voids = append(voids, choice{wholeVoid + ":" + grant, displayReason(grant), hint})
 	}
-	return voids, nil
+
+	// The rejection of too large an amount says how much partial voids have taken.
+	m.AmountMinor = new(int64(ledger.MaxSum))
+	part, err := v.reservations.Preview(v.ctx, undoVoidPreview(m))
+	rejected := part.GetResult().GetError().GetDetail()
+	if taken := rejected.GetAvailableMinor(); taken > 0 && rejected.GetReason() == string(ledger.InsufficientBudget) {
+		value := inputAmount(taken, w.GetCurrency()) + ":" + grant
+		voids = append(voids, choice{value, displayReason(grant), "Taken back: " + money.Text(taken, w.GetCurrency())})
+	}
+	return voids, ignoreFailedLookup(err)
 }
 
 // undoVoidRequest depends only on the form, so that a form that is submitted again sends the same request.
@@ -150,29 +150,30 @@ func (v *visit) undoVoidRequest(w *cofferv1.Wallet) (*cofferv1.UndoVoidRequest, 
 	key, badReason := v.attributedReason()
 	m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: v.arg(postedGrant), IdempotencyKey: key}
 
-	if grant, ok := strings.CutPrefix(v.arg(chosenVoid), partialVoid); ok {
-		m.Grant, m.AmountMinor, m.UpTo = grant, new(int64(ledger.MaxSum)), true
-	}
-	if grant, ok := strings.CutPrefix(v.arg(chosenVoid), wholeVoid); ok {
+	text := v.arg("amount")
+	switch taken, grant, isListed := strings.Cut(v.arg(chosenVoid), ":"); {
+	case !isListed:
+	case taken != wholeVoid:
+		m.Grant, text = grant, cmp.Or(text, taken)
+	case text != "":
+		return m, formError("The void of a whole grant is undone as a whole. Leave the amount empty.")
+	default:
 		m.Grant = grant
-		if v.arg("amount") != "" {
-			return m, formError("The void of a whole grant is undone as a whole. Leave the amount empty.")
-		}
 	}
 
 	if m.GetGrant() == "" {
 		return m, formError("Choose a void, or enter the name of its grant.")
 	}
-	if v.arg("amount") == "" {
+	if text == "" {
 		return m, badReason
 	}
 
-	amount, badAmount := parseAmount("The amount", v.arg("amount"), w.GetCurrency())
+	amount, badAmount := parseAmount("The amount", text, w.GetCurrency())
 	if badAmount == nil && amount == 0 {
 		badAmount = formError("The amount must be more than 0. Leave it empty to undo the whole void.")
 	}
 
-	m.AmountMinor, m.UpTo = &amount, false
+	m.AmountMinor = &amount
 	return m, cmp.Or(badAmount, badReason)
 }
 
