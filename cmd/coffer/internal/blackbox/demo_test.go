@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"context"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -71,6 +72,27 @@ func TestDemoConsole(t *testing.T) {
 	}
 	contains(t, get(t, server+"/?tenant=shop"), "20% off outerwear")
 	until(t, "the killed node to run again", func() bool { return strings.Contains(get(t, server+"/?tenant=shop"), "3 servers running") })
+}
+
+func TestDemoConsolePort(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	fails(t, exitUsage, "--port requires --console", "demo", "--port", "7420")
+
+	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := net.SplitHostPort(taken.Addr().String())
+	if err := taken.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	_, _, server := demoConsole(t, "--store", t.TempDir(), "--port", port)
+	if want := "http://127.0.0.1:" + port; server != want {
+		t.Errorf("the console is at %s, want %s", server, want)
+	}
+	contains(t, get(t, server+"/"), "Coffer")
 }
 
 // A kept store gets no history.

@@ -112,6 +112,9 @@ func (d *cluster) link(n *member, on bool) {
 func (d *cluster) start(ctx context.Context, n *member) error {
 	cfg := node.DefaultConfig()
 	cfg.Listen, cfg.Store, cfg.NodeID = "127.0.0.1:0", d.opt.Store.String(), n.id
+	if n == d.nodes[0] {
+		cfg.Listen = fmt.Sprint("127.0.0.1:", d.opt.Port)
+	}
 	cfg.Expiry.Interval = 100 * time.Millisecond
 	cfg.Relay.PrivateWebhooks = true
 	cfg.Backup.External = true // the demo's store needs no backup

@@ -57,6 +57,8 @@ type Options struct {
 	Kept    bool
 	Version string // version that the nodes report
 	Screen  *terminal.Screen
+	// Port is the loopback port of the node whose URL Visit gets, or 0 for any.
+	Port int
 	// Visit, if not nil, is called after the audit with the report and the web console's URL. The nodes then keep
 	// running until the context is cancelled, so that the user can explore the console.
 	Visit func(r *Report, url string)

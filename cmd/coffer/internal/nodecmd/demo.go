@@ -23,6 +23,7 @@ type Demo struct {
 	Callers int    `help:"Concurrent orders, 1 to 1024." default:"64" range:"1 to 1024"`
 	Store   string `help:"Use this store instead of a temporary one. The demo's orders remain in it." placeholder:"STORE" empty:"specify a directory, or omit the flag to use a temporary store"`
 	Console bool   `help:"Add two sample businesses, and keep the nodes running until Ctrl-C, to explore the web console."`
+	Port    int    `help:"With --console, the console's port on 127.0.0.1 (default: any free port)." range:"0 to 65535" placeholder:"PORT"`
 	Verbose bool   `help:"Print all counts, balances and checks, as a failed run does."`
 }
 
@@ -42,12 +43,16 @@ sells usage credits. Their history begins on the first of last month, and is lef
 
 Examples:
   coffer demo
-  coffer demo --console
+  coffer demo --console --port 7420
   coffer demo --orders 20000 --seed 7 --json`
 }
 
 // Run executes "coffer demo".
 func (d *Demo) Run(c *cli.Context) error {
+	if d.Port != 0 && !d.Console {
+		return cli.Usagef("--port requires --console")
+	}
+
 	loc, remove, err := d.location()
 	if err != nil {
 		return err
@@ -62,6 +67,7 @@ func (d *Demo) Run(c *cli.Context) error {
 
 	opt := demo.Options{
 		Orders: d.Orders, Seed: d.Seed, Callers: d.Callers, Store: loc, Kept: d.Store != "", Version: c.Version, Screen: &c.Screen,
+		Port: d.Port,
 	}
 	if d.Console {
 		opt.Visit = func(r *demo.Report, url string) {
