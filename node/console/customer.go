@@ -38,6 +38,9 @@ type customerData struct {
 	// Matches lists what the search finds for an ID that is no customer's, such as an e-mail address.
 	Matches []searchResult
 
+	// Erasures is set on the page without a customer, if the user may read erasures.
+	Erasures *erasureList
+
 	// charged lists the wallets that the orders charged.
 	charged []string
 	// goodwill lists the random names of the customer's own wallets.
@@ -157,7 +160,8 @@ func (d *customerData) listsAsPaid(order string) bool {
 func (v *visit) customer() (*page, error) {
 	id := v.arg("id")
 	if id == "" {
-		return &page{Title: "Customers", Area: "Customers", Name: "customer", Data: &customerData{}}, nil
+		erasures, err := v.unfinishedErasures()
+		return &page{Title: "Customers", Area: "Customers", Name: "customer", Data: &customerData{Erasures: erasures}}, err
 	}
 	d, err := v.customerHistory(id)
 	if err != nil {

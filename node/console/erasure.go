@@ -2,10 +2,13 @@ package console
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 )
 
 // The options for a customer who still has money.
@@ -70,6 +73,32 @@ func (v *visit) erase() (string, error) {
 		IgnoreBalances: v.arg("balances") == ignoreBalances,
 	})
 	return v.successURL(err, "erasure", "id", res.GetErasure().GetErasureId())
+}
+
+// erasureList holds unfinished erasures, oldest first. More is set if there are others.
+type erasureList struct {
+	Rows []*cofferv1.Erasure
+	More bool
+}
+
+// unfinishedErasures returns nil if the user may not read erasures.
+func (v *visit) unfinishedErasures() (*erasureList, error) {
+	if !v.May(cofferv1connect.CustomerServiceGetErasureProcedure) {
+		return nil, nil // the page has no list
+	}
+
+	tasks, err := v.server.Privacy().Unfinished(v.ctx, v.Tenant, pageSize+1)
+	if err != nil {
+		return nil, v.storeError(err)
+	}
+
+	list := &erasureList{More: len(tasks) > pageSize}
+	slices.SortFunc(tasks, func(a, b schema.Erasure) int { return a.Created.Compare(b.Created) })
+	list.Rows, err = mapConcurrently(tasks[:min(len(tasks), pageSize)], func(task schema.Erasure) (*cofferv1.Erasure, error) {
+		res, err := v.customers.GetErasure(v.ctx, &cofferv1.GetErasureRequest{ErasureId: task.ID})
+		return res.GetErasure(), err
+	})
+	return list, err
 }
 
 func (v *visit) erasure() (*page, error) {

@@ -32,10 +32,13 @@ func TestEraseCustomer(t *testing.T) {
 	b.fill(b.open("erase-customer?id=c-1"), "reference", "T-1").has(t, "The erasure was requested.", ">running<")
 	advance()
 	b.open("erasure?id=T-1").has(t, ">waiting<", "Order o-1 has an open hold")
+	b.open("customer").has(t, `href="erasure?id=T-1"`, "Order o-1 has an open hold")
+	b.open("customer?tenant=other").omits(t, "T-1")
 	_, err = shop.CommitOrder(ctx, &cofferv1.CommitOrderRequest{OrderId: "o-1"})
 	wantReason(t, "", err)
 	advance()
 	b.open("erasure?id=T-1").has(t, ">completed<", "Backups, logs")
+	b.open("customer").omits(t, "T-1")
 	b.open("customer?id=c-1").has(t, "No recent order or coupon has this customer ID.")
 	for _, path := range []string{"order?id=o-1", "orders?with=erased%3DT-1"} {
 		shown := b.open(path)

@@ -137,6 +137,18 @@ func (s *Store) Erasure(ctx context.Context, tenant, id string) (task *schema.Er
 	return task, err
 }
 
+// Unfinished returns up to limit of a tenant's erasures that have not ended, in no particular order.
+func (s *Store) Unfinished(ctx context.Context, tenant string, limit int) (tasks []schema.Erasure, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		entries, _, err := r.Range(schema.OpenErasures.Prefix(s.keys, tenant).All(), kv.RangeOptions{Limit: limit}).Wait()
+		if err == nil {
+			tasks, err = schema.Erasures.ResolveAll(s.keys, r, entries)
+		}
+		return err
+	})
+	return tasks, err
+}
+
 // FoundNobody reports whether an erasure has ended without finding a record of its subject.
 func FoundNobody(task *schema.Erasure) bool {
 	foundWallet := slices.Contains(task.Remaining, walletNameRemains)
