@@ -34,7 +34,7 @@ func (row *approvalRow) ShowsAmount() bool {
 func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
 	row.Approval, row.Summary = r, approvalSummary(r)
 	row.Open = r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED
-	if !row.Open || r.GetOrderId() == "" || !v.CanSee("case") {
+	if !row.Open || r.GetOrderId() == "" || !v.CanSee("cases") {
 		return nil
 	}
 

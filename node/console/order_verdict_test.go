@@ -63,7 +63,8 @@ func TestOrderShowsTotalDueAndVerdict(t *testing.T) {
 	s.payPriced("pi_1", 2000)
 	p := b.open(pricedPage)
 	p.has(t, ">underpaid<", "Do not ship.", "10.00 BRL too little", "Collect the difference", "Due</dt><dd>10.00")
-	p.omits(t, "accept-difference", "case?id=")
+	p.omits(t, "accept-difference")
+	p.has(t, "case?id=")
 
 	s.payPriced("pi_2", 1500)
 	b.open(pricedPage).has(t, ">overpaid<", "5.00 BRL too much", "Due</dt><dd>0.00")
@@ -170,7 +171,7 @@ func TestOrderWithoutBenefitsHasAVerdict(t *testing.T) {
 	b.open("refund-order?id=priced").has(t, "Amount of the payment")
 
 	s.reversePriced("dispute", "pi_1", 1000)
-	b.open(pricedPage).has(t, ">underpaid<", "Open case: Order underpaid")
+	b.open(pricedPage).has(t, ">underpaid<", ">Order underpaid</a>")
 }
 
 func TestRefundPreviewNamesWhatItLeavesOut(t *testing.T) {

@@ -72,6 +72,7 @@ func (v *visit) CanSee(page string) bool {
 		"customer": cofferv1connect.CouponServiceListCustomerCodesProcedure, "approval": cofferv1connect.ApprovalServiceGetApprovalProcedure,
 		"queue": cofferv1connect.QueueServiceListJobsProcedure, "sink": cofferv1connect.SinkServiceGetSinkProcedure,
 		"paid-orders": cofferv1connect.ReservationServiceListOrdersProcedure,
+		"cases":       cofferv1connect.CaseServiceListCasesProcedure,
 		"cards":       cofferv1connect.CouponServiceFindGiftCardsProcedure,
 		"to-collect":  cofferv1connect.ReservationServiceListOrdersToCollectProcedure,
 	}[page]

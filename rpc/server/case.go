@@ -53,6 +53,12 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 			return nil, err
 		}
 	}
+
+	// Support reads the case of an order, but does not repair it, and sees no notes on other cases.
+	if !hasRoleOrIsOperator(ctx, reviewerRoles|financeRole) {
+		res.Repair, res.RepairText = nil, ""
+		return res, nil
+	}
 	for _, e := range resolutions {
 		res.Similar = append(res.Similar, &cofferv1.CaseEnding{Resolution: convert.Text(e.Resolution), Count: uint32(e.Count)})
 	}

@@ -121,7 +121,7 @@ var permissions = map[string]permission{
 	cofferv1connect.CouponServiceGetCodeStockProcedure:       {readerRoles | staffRoles, false},
 	cofferv1connect.CouponServiceUpdateCodeProcedure:         {proposerRole | marketingRole | supportRole, false},
 	cofferv1connect.CouponServiceUpdateCodeBatchProcedure:    {proposerRole | marketingRole, false},
-	cofferv1connect.CouponServiceFindGiftCardsProcedure:      {proposerRole | supportRole, false},
+	cofferv1connect.CouponServiceFindGiftCardsProcedure:      {proposerRole | orderStaff, false},
 	cofferv1connect.CouponServiceGetCodeRedemptionsProcedure: {readerRoles | staffRoles, false},
 	cofferv1connect.CouponServiceRevokeCodeProcedure:         {marketingRole | supportRole, false},
 	cofferv1connect.CouponServiceGenerateCodesProcedure:      {marketingRole, false},
@@ -249,7 +249,7 @@ var permissions = map[string]permission{
 	cofferv1connect.ReportServiceExportProcedure:       {auditorRole | marketingRole | financeRole, false},
 
 	cofferv1connect.CaseServiceListCasesProcedure:     {reviewerRoles | financeRole, false},
-	cofferv1connect.CaseServiceGetCaseProcedure:       {reviewerRoles | financeRole, false},
+	cofferv1connect.CaseServiceGetCaseProcedure:       {reviewerRoles | orderStaff, false},
 	cofferv1connect.CaseServiceExportCaseProcedure:    {auditorRole | financeRole, false},
 	cofferv1connect.CaseServiceCloseCaseProcedure:     {financeRole, false},
 	cofferv1connect.CaseServiceRestoreEventsProcedure: {operatorOnly, false},

@@ -137,6 +137,14 @@ func (g *requestGuard) supportObjection(ctx context.Context, request any) (strin
 		if !proto.Equal(m, &cofferv1.UpdateCodeRequest{CodeId: m.GetCodeId(), Code: m.GetCode(), Exceptions: m.GetExceptions()}) {
 			return "may only pause a gift card, or change the exceptions of a code", nil
 		}
+	case *cofferv1.GetCaseRequest:
+		c, err := g.store.Cases.Case(ctx, tenantOf(ctx), m.GetCaseId())
+		if isFailure(err) {
+			return "", err
+		}
+		if err != nil || c.Order == "" { // the same answer, so that it does not reveal which other cases exist
+			return "may read only the cases of orders", nil
+		}
 	case *cofferv1.CreateWalletRequest:
 		spelledOut := &cofferv1.WalletPolicy{LateSettle: cofferv1.LateCommit_LATE_COMMIT_RECLAIM}
 		if proto.Size(m.GetPolicy()) > 0 && !proto.Equal(m.GetPolicy(), spelledOut) {

@@ -196,12 +196,14 @@ support CreditService GetWallet ListWallets Statement GetJob CreateWallet Grant
 support CreditService Refund ReleaseHold
 support ReservationService Release ReleaseOrder
 support BudgetService FreezeBudget
+support CaseService GetCase
 support CouponService RevokeCode
 support PaymentService GetPayment ListPayments
 support FactService GetFact
 finance BudgetService GetBudget ListBudgets GetSpending GetShares ListBudgetChanges GetBuckets
 finance ReportService GetSales GetCodeSales
 finance LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage
+finance CouponService FindGiftCards
 finance CouponService GetCodeRedemptions
 finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
 finance ApprovalService GetApprovalPolicy ListApprovals GetApproval

@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
 // itemizedProcedures report rejections inside their responses; see itemErrors.
@@ -140,6 +141,8 @@ func codeMasker(ctx context.Context, codes *coupons.Store, tenant string, mayLoo
 
 // CodeMasker returns a function that masks the secret codes in texts that a person has typed.
 func (s *Server) CodeMasker(ctx context.Context, p *Person, tenant string, texts ...string) func(string) string {
-	mayLookUp := p.May(cofferv1connect.CouponServiceFindGiftCardsProcedure) && cmp.Or(p.Tenant, tenant) == tenant
+	// Finance finds cards only by what their masks show.
+	findsByText := p.credential == nil || p.credential.rolesIn(p.Home())&(access.Operator|proposerRole|supportRole) != 0
+	mayLookUp := findsByText && p.May(cofferv1connect.CouponServiceFindGiftCardsProcedure) && cmp.Or(p.Tenant, tenant) == tenant
 	return codeMasker(ctx, s.store.Coupons, tenant, mayLookUp, texts...)
 }

@@ -22,7 +22,7 @@ var rolePurposes = map[string]string{
 	"checkout": "A shop's checkout: whole orders, payments, facts and claims. It cannot create value, list or export.",
 	"marketing": "Manages campaigns, their codes and limits. It sees no orders, wallets, gift cards or subjects of exceptions, " +
 		"and exports only codes.",
-	"support": "Finds customers and orders, refunds, releases holds, grants credit and sets exceptions to limits. " +
+	"support": "Finds customers, and orders with their cases. It refunds, releases holds, grants credit and sets exceptions to limits. " +
 		"It pauses, revokes and freezes only gift cards and wallets, and sees no whole codes.",
 	"finance":  "Reads reports and exports, handles statements and cases, and proposes repairs. It sees no whole codes.",
 	"resender": "A service that resends lost calls after a restore. It may mark the calls of its other roles as resent, and permits none of its own.",
