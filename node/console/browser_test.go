@@ -68,7 +68,16 @@ func TestBrowser(t *testing.T) {
 	for _, part := range []struct {
 		name string
 		run  func(*testing.T, context.Context)
-	}{{"looks", checkAccessibility}, {"tabs", manyTabs}, {"keyboard", keyboardOnly}, {"login", fromALink}, {"jobs", threeJobs}, {"cards", cardsAndCredits}, {"collections", collectAnInvoice}} {
+	}{
+		{"looks", checkAccessibility},
+		{"tabs", manyTabs},
+		{"keyboard", keyboardOnly},
+		{"login", fromALink},
+		{"jobs", threeJobs},
+		{"cards", cardsAndCredits},
+		{"collections", collectAnInvoice},
+		{"twice", askTwice},
+	} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)
 			defer closeTab()

@@ -1,0 +1,38 @@
+package console_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
+)
+
+// askTwice double-clicks a form, and returns to a customer whose goodwill awaits approval.
+func askTwice(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+	w := newWorld(t, access.Operator)
+	w.requireApproval(ledger.OpFund)
+	u := &user{T: t, ctx: ctx, w: w, at: serve(t, w.node(t))}
+	do(t, ctx, chromedp.Navigate(u.at+"/login"))
+	u.login("operator")
+
+	do(t, ctx, chromedp.Navigate(u.at+"/rotate-key?id=bot"))
+	const clickTwice = `(() => {
+		const sent = []
+		document.addEventListener('submit', e => { sent.push(!e.defaultPrevented); e.preventDefault() })
+		for (const _ of [1, 2]) document.querySelector('.ask button').click()
+		return sent.join()
+	})()`
+	if got := u.eval(clickTwice); got != "true,false" {
+		t.Errorf("two clicks send the form: %s, want true,false", got)
+	}
+
+	do(t, ctx, chromedp.Navigate(u.at+"/customer?id=c-1"))
+	u.submit("Give goodwill credit…", []string{"Amount", "25", "Currency", "BRL"}, "Preview", "Give credit")
+	u.looksRight("goodwill-request")
+	u.click("c-1")
+	u.sees("Waiting for approval: Give credit, 25.00 BRL, requested by operator.")
+	u.looksRight("goodwill-pending")
+}
