@@ -1,0 +1,83 @@
+package console_test
+
+import (
+	"fmt"
+	"testing"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/ledger/kv/kvtest"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
+
+// repeat makes n calls, enough of them at once to fill the client's batches.
+func (d desk) repeat(n int, call func(i int) error) {
+	d.Helper()
+	var g errgroup.Group
+	g.SetLimit(64)
+	for i := range n {
+		g.Go(func() error { return call(i) })
+	}
+	d.must(nil, g.Wait())
+}
+
+func walletPageCosts(t *testing.T, others int) map[string]pageCost {
+	w := newWorld(t)
+	counter := kvtest.Counting(w.Engine)
+	d := deskOf(t, w.OpenPeer(counter, store.Options{}))
+
+	d.sellPacks()
+	d.giveGoodwill("c-1", "sorry")
+	d.must(d.api.VoidGrant(t.Context(), &cofferv1.VoidGrantRequest{Wallet: "w", Grant: anasStreet, IdempotencyKey: "v"}))
+	d.must(d.api.EraseCustomer(t.Context(), &cofferv1.EraseCustomerRequest{ErasureId: "T-1", Customer: "c-2"}))
+	d.repeat(others, func(i int) error {
+		_, err := d.api.CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{Wallet: fmt.Sprint("other-", i), Currency: "BRL"})
+		return err
+	})
+	d.catchUp()
+
+	costs := map[string]pageCost{}
+	for path, text := range map[string]string{
+		"wallet?id=w": "Take back…", "undo-void?id=w": "Taken back as a whole", "customer": "T-1",
+		"download?list=totals&id=w&total_by=model": "attribute",
+	} {
+		d.b.open(path).has(t, text) // this also fills what a node remembers
+
+		before := counter.Counts()
+		d.b.open(path)
+		used := counter.Counts().Sub(before)
+		costs[path] = pageCost{used.Reads(), used.RowsRead}
+	}
+	return costs
+}
+
+func TestPagesDoNotReadOtherWallets(t *testing.T) {
+	t.Parallel()
+	const few, many = 10, 300
+
+	small, large := walletPageCosts(t, few), walletPageCosts(t, many)
+	for path, want := range small {
+		if got := large[path]; got != want {
+			t.Errorf("/%s costs %+v with %d wallets, and %+v with %d", path, want, few, got, many)
+		}
+	}
+}
+
+func TestDownloadAddsUpMoreChargesThanThePage(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	d := newDesk(t)
+	d.must(d.api.CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{Wallet: "team", Currency: "CREDIT"}))
+	d.must(d.api.Grant(t.Context(), &cofferv1.GrantRequest{Wallet: "team", AmountMinor: 50_000, Currency: "CREDIT", IdempotencyKey: "g"}))
+	d.repeat(24_000, func(i int) error {
+		_, err := d.api.Charge(t.Context(), &cofferv1.ChargeRequest{
+			JobId: fmt.Sprint("j-", i), Wallet: "team", AmountMinor: new(int64(2)), Currency: "CREDIT", Attributes: map[string]string{"member": "ann"},
+		})
+		return err
+	})
+
+	d.b.open("wallet?id=team&total_by=member&where=member%3Dann").has(t, "or download the totals")
+	d.b.open("download?list=totals&id=team&total_by=member&where=member%3Dann").has(t, "team,member,ann,member=ann,24000,CREDIT,48000,")
+}
