@@ -1,6 +1,9 @@
 package ledger
 
-import "cmp"
+import (
+	"cmp"
+	"slices"
+)
 
 // commit moves an attempt from RESERVED to COMMITTED, or leaves it RESERVED while a remainder is held. It checks the
 // state, not the clock, so an overdue reservation can be committed until Expire runs.
@@ -59,6 +62,12 @@ func commitHeld(v *View, c *Command, a *Attempt) Decision {
 	next.CommitSeq = v.Bucket.Seq + 1
 	if next.Leg.Held == 0 {
 		next.State = refundState(&next.Leg)
+	}
+
+	// A stream holds 200. Its first part of 900 is rejected, and its second uses up the hold. The 900 are still owed.
+	if usesUpHold := c.Op == OpSettle && c.Partial && next.Leg.Held == 0; usesUpHold && v.HasFormat10 {
+		isOther := func(s UnpaidSettlement) bool { return s.ID != c.ID }
+		next.CaseOpened = a.CaseOpened || slices.ContainsFunc(a.undecidedSettlements(), isOther)
 	}
 
 	entry := EntryCommit

@@ -163,7 +163,7 @@ func (m *model) commit(r *modelRow, c *Command, a *modelAttempt) Code {
 	a.committed += amount
 	a.delivered = m.wallet
 	if a.held == 0 {
-		a.state = StateCommitted
+		a.state, a.holdEnded = StateCommitted, m.wallet && c.Partial
 	}
 	return ""
 }

@@ -24,7 +24,7 @@ type modelAttempt struct {
 	expires, limit                            time.Time
 	delivered                                 bool
 	unpaid                                    []*Command // the rejected settlements
-	holdEnded                                 bool       // by a release or an expiry
+	holdEnded                                 bool       // by a release, an expiry or partial settlements
 	quote                                     *Quote
 	paid, back                                [][]int64 // by line and funder
 	quoted                                    []int64   // quoted amount per cell
