@@ -106,7 +106,8 @@ func (v *visit) find(q, token string) (rows []searchResult, _ *cofferv1.FindRese
 // withGoodwillCustomer adds the customer with the given ID, if they have a wallet with a random name and no other record.
 func (v *visit) withGoodwillCustomer(matches []search.Match, id string) ([]search.Match, error) {
 	isFound := slices.ContainsFunc(matches, func(m search.Match) bool { return m.Kind == "customer" })
-	if isFound || !v.CanSee("customer") || ledger.CheckID("customer", id) != nil {
+	isValidID := ledger.CheckID("customer", id) == nil
+	if isFound || !isValidID || !v.CanSee("customer") {
 		return matches, nil
 	}
 

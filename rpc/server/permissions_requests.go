@@ -142,7 +142,9 @@ func (g *requestGuard) supportObjection(ctx context.Context, request any) (strin
 		if isFailure(err) {
 			return "", err
 		}
-		if err != nil || c.Order == "" { // the same answer, so that it does not reveal which other cases exist
+
+		// An unknown case gets the same answer, which so does not reveal which other cases exist.
+		if isOfOrder := err == nil && c.Order != ""; !isOfOrder {
 			return "may read only the cases of orders", nil
 		}
 	case *cofferv1.CreateWalletRequest:

@@ -62,7 +62,7 @@ func (a *agent) createWallet(name string, own, debtCap int64) *wallet {
 
 func (a *agent) createWalletIn(unit, name string, own, debtCap int64) *wallet {
 	w := &wallet{name: name, unit: unit, debtCap: debtCap}
-	must(a, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: w.unit, Policy: &cofferv1.WalletPolicy{DebtCapMinor: new(int64(debtCap))}})
+	must(a, (*api).CreateWallet, &cofferv1.CreateWalletRequest{Wallet: name, Currency: w.unit, Policy: &cofferv1.WalletPolicy{DebtCapMinor: new(debtCap)}})
 	a.budgets[name] = &budget{}
 	w.grant(a, own, "initial")
 	return w

@@ -41,7 +41,10 @@ func (s *State) replace(e Event) bool {
 		}
 
 		child := s.childOf(n)
-		child.Terms, child.Free, child.Moment = renewal.Terms, child.Free, 0
+		terms := renewal.Terms
+		terms.Free = child.Free // the credits keep their origin
+
+		child.Terms, child.Moment = terms, 0
 		child.Renewal, child.Unspent = renewal.Name, carried[n]
 		s.lot(s.addLot(child)).Age = s.lot(n).Age
 	}

@@ -37,23 +37,29 @@ func TestNearMisses(t *testing.T) {
 		{"a code would win", shoes(42), []promo{automatic(tiered()), {"B", &terms{Percent: 11}}}, 60, nil},
 
 		{
-			"some goods", append(shoes(42), goods("b", 500)), []promo{automatic(&terms{Percent: 10, MinimumMinor: 50, Only: []string{"shoes"}})},
-			100, []string{"Add 0.08 USD of eligible goods for 10% off."},
+			"some goods", append(shoes(42), goods("b", 500)),
+			[]promo{automatic(&terms{Percent: 10, MinimumMinor: 50, Only: []string{"shoes"}})},
+			100,
+			[]string{"Add 0.08 USD of eligible goods for 10% off."},
 		},
 		{
 			"goods that a sale has taken", shoes(80),
-			[]promo{automatic(tiered()), {"B", &terms{Percent: 50, Only: []string{"shoes"}, Automatic: true}}}, 100, nil,
+			[]promo{automatic(tiered()), {"B", &terms{Percent: 50, Only: []string{"shoes"}, Automatic: true}}},
+			100, nil,
 		},
 
 		{
 			"a tier that only a gift has passed", append(shoes(95), tagged(goods("mug", 10), "mug")),
-			[]promo{automatic(tiered()), {"B", &terms{Get: 1, GiftTags: mugs, Automatic: true}}}, 100, []string{"Add 0.05 USD for 0.10 USD off."},
+			[]promo{automatic(tiered()), {"B", &terms{Get: 1, GiftTags: mugs, Automatic: true}}},
+			100,
+			[]string{"Add 0.05 USD for 0.10 USD off."},
 		},
 
 		{"no shipping yet", shoes(50), []promo{automatic(&terms{FreeShipping: true, MinimumMinor: 50})}, 100, []string{"Your cart qualifies for free shipping."}},
 		{
 			"shipping that is excluded", append(shoes(42), tagged(shipping("post", 9), "express")),
-			[]promo{automatic(&terms{FreeShipping: true, MinimumMinor: 50, Except: []string{"express"}})}, 100, nil,
+			[]promo{automatic(&terms{FreeShipping: true, MinimumMinor: 50, Except: []string{"express"}})},
+			100, nil,
 		},
 
 		{"no gift yet", shoes(80), []promo{automatic(&terms{Get: 1, GiftTags: mugs})}, 100, []string{"Your cart qualifies for a free gift."}},
