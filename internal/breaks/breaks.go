@@ -65,7 +65,7 @@ func parse(text, changes, gate string) (*List, error) {
 			return nil, fmt.Errorf("%s quotes no line of the changelog for this break: %s", File, line)
 		case isOfGate:
 			pattern := strings.ReplaceAll(regexp.QuoteMeta(difference), `\*`, ".*")
-			list.entries = append(list.entries, &entry{line: line, pattern: regexp.MustCompile("^" + pattern + "$")})
+			list.entries = append(list.entries, &entry{line: line, pattern: regexp.MustCompile("(?s)^" + pattern + "$")})
 		}
 	}
 	return list, nil
