@@ -50,6 +50,40 @@ func TestBillingFeaturesWaitForTheRaise(t *testing.T) {
 	}
 }
 
+func TestAWalletShowsTheSettingsThatApply(t *testing.T) {
+	t.Parallel()
+	w, st := withWork(t, schema.Format9)
+	ctx, c := t.Context(), w.client(t)
+	if _, err := c.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "plain", Currency: "CREDIT"}); err != nil {
+		t.Fatal(err)
+	}
+
+	wantPolicy := func(when string, isBounded bool) {
+		res, err := c.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: "plain"})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		p := res.GetWallet().GetPolicy()
+		for bound, isShown := range map[string]bool{
+			"debt_cap_minor": p.DebtCapMinor != nil, "over_commit": p.GetOverCommit() != nil, "settle_into_debt": !p.GetSettleIntoDebt(),
+		} {
+			if isShown != isBounded {
+				t.Errorf("%s, %s shows a bound: %t, want %t", when, bound, isShown, isBounded)
+			}
+		}
+	}
+
+	wantPolicy("before the raise", true)
+
+	// A node learns of the raise from its next heartbeat, or from a check such as this.
+	st.RaiseFormat()
+	if err := st.Cluster.Require(ctx, schema.Format10, "the test"); err != nil {
+		t.Fatal(err)
+	}
+	wantPolicy("after the raise", false)
+}
+
 // A 0 that was stated before the raise counts as left out, and its request stays a repeat. A cap of 1 keeps the refusal.
 func TestFinishedWorkIsBilledFromTheRaise(t *testing.T) {
 	t.Parallel()

@@ -50,11 +50,12 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
 	current := res.WalletAt(s.store.Now())
-	return convert.WithPlans(convert.WalletOf(res.Definition, current.Balances, current.Grants), current), res, nil
+	wallet := convert.WalletOf(res.Definition, current.Balances, current.Grants, hasFormat10Defaults(s.store))
+	return convert.WithPlans(wallet, current), res, nil
 }
 
-func walletOf(v *views.Budget) *cofferv1.Wallet {
-	m := convert.WalletOf(&v.Budget, v.Total, v.Grants)
+func walletOf(st *store.Store, v *views.Budget) *cofferv1.Wallet {
+	m := convert.WalletOf(&v.Budget, v.Total, v.Grants, hasFormat10Defaults(st))
 	if len(v.Buckets) == 0 {
 		return m
 	}
@@ -104,7 +105,7 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 		return nil, err
 	}
 
-	res := &cofferv1.GetWalletResponse{Wallet: walletOf(v)}
+	res := &cofferv1.GetWalletResponse{Wallet: walletOf(s.store, v)}
 	res.Wallet.Packs = packsOf(v)
 	if m.GetIncludeLifetime() {
 		res.Lifetime, err = s.lifetime(ctx, v)
@@ -122,7 +123,7 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 	}
 	res := &cofferv1.ListWalletsResponse{Wallets: make([]*cofferv1.Wallet, len(wallets)), NextPageToken: next}
 	for i := range wallets {
-		res.Wallets[i] = walletOf(&wallets[i])
+		res.Wallets[i] = walletOf(s.store, &wallets[i])
 	}
 	return res, nil
 }

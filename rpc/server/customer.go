@@ -56,7 +56,7 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 		if err != nil {
 			return nil, err
 		}
-		res.Wallet = walletOf(v)
+		res.Wallet = walletOf(s.store, v)
 	}
 	return res, nil
 }

@@ -182,5 +182,5 @@ func (s *creditService) walletAfter(ctx context.Context, id ledger.BudgetID) (*c
 	if err != nil {
 		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the changed wallet could not be read", Cause: err}
 	}
-	return walletOf(v), nil
+	return walletOf(s.store, v), nil
 }

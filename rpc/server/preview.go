@@ -22,7 +22,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	}
 
 	s.regions.redirectPreview(ctx, c, &preview)
-	res := convert.PreviewResponseOf(c.Op, &preview)
+	res := convert.PreviewResponseOf(c.Op, &preview, hasFormat10Defaults(s.store))
 
 	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
 	readsBudgets := hasRoleOrIsOperator(ctx, readerRoles|staffRoles)
