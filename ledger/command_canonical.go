@@ -144,7 +144,7 @@ var canonicalAdded = map[Op][]addedField{
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
 	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}, {name: "cleared_terms", omitTrailing: true}},
 	OpClose:       {{name: "merge_into"}},
-	OpUndoVoid:    {{name: "up_to"}},
+	OpUndoVoid:    {{name: "up_to"}, {name: "forgive", omitTrailing: true}},
 	OpDefund:      {{name: "forfeit"}},
 	OpVoidGrant: {
 		{name: "amount_minor", def: "0"},
@@ -212,7 +212,8 @@ func (c *Command) addedValues(buf *[8]string) []string {
 		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
 		values = append(values, flagValue(c.terms().Forgive), itoa(c.terms().Total))
 	case OpUndoVoid:
-		values = []string{flagValue(c.terms().UpTo)}
+		// IntoDebt is left out, because an undo that is accepted without it has the same result.
+		values = []string{flagValue(c.terms().UpTo), flagValue(c.terms().Forgive)}
 	case OpDefund:
 		values = []string{flagValue(c.terms().Forfeit)}
 	case OpClose:

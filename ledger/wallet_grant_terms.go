@@ -31,6 +31,7 @@ type Terms struct {
 	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
 	IntoDebt bool
 	// Forgive makes a void reach what IntoDebt does, without a debt (store format 10).
+	// An undo states Forgive or IntoDebt to say which void it means.
 	Forgive bool
 	// UpTo makes the amount of a void with IntoDebt or Forgive, or of an undo, a maximum.
 	UpTo bool
@@ -189,7 +190,7 @@ func (c *Command) checkVoidedAmount() *Rejection {
 		return Invalid("total_minor", itoa(t.Total), "without amount_minor, keep_spent and up_to", "says by itself how much to take")
 	case t.Forgive && (t.KeepSpent || t.IntoDebt):
 		return Invalid("forgive", "true", "one of forgive, keep_spent and into_debt", "cannot be combined with keep_spent or into_debt")
-	case t.IntoDebt && c.Amount == 0 && t.Total == 0:
+	case t.IntoDebt && c.Op == OpVoidGrant && c.Amount == 0 && t.Total == 0:
 		return Invalid("into_debt", "true", "with amount_minor", "needs an amount")
 	case t.IntoDebt && t.KeepSpent:
 		return Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")

@@ -26,6 +26,9 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 
 	w := v.beginWallet(c)
 	target := w.findGrant(v, c.Terms.Name)
+	if c.Terms.Forgive {
+		w.lots.Forgive()
+	}
 
 	var value int64
 	var r *Rejection
@@ -84,7 +87,7 @@ func (w *walletTx) undoWhole(v *BudgetView, g *namedGrant, c *Command) (value in
 		g.receipt.Voids.Reduced = 0
 		return recorded.Scheduled.Amount, w.scheduleAgain(v, g, *recorded.Scheduled)
 	case recorded.Pooled > 0:
-		return w.lots.UndoPart([]*lots.Lot{w.poolOf(g)}, recorded.Pooled), nil
+		return w.undoPart([]*lots.Lot{w.poolOf(g)}, recorded.Pooled, c)
 	}
 
 	family := g.family
@@ -140,7 +143,7 @@ func (w *walletTx) scheduleAgain(v *BudgetView, g *namedGrant, p Plan) *Rejectio
 }
 
 // undoAmount gives back an amount of what partial voids have taken of a grant.
-func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Rejection) {
+func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, r *Rejection) {
 	if g.cancelled() != nil && g.receipt.Voids.Reduced > 0 {
 		return 0, grantStateRejection(g.name, "was voided before its start, and returns only as a whole", "undo the void without an amount")
 	}
@@ -161,8 +164,8 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Reject
 	given, passesOn := limit, pool != nil && g.isVoid()
 	if passesOn {
 		g.receipt.Voids.Pooled += given
-	} else {
-		given = w.lots.UndoPart(reduced, limit)
+	} else if given, r = w.undoPart(reduced, limit, c); r != nil {
+		return 0, r
 	}
 
 	if given < c.Amount && !c.Terms.UpTo {
@@ -170,6 +173,16 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, _ *Reject
 	}
 	g.recordReduction(-given, pool != nil)
 	return given, nil
+}
+
+// undoPart gives back up to an amount of what voids have taken of some lots, unless the command must say which void it means.
+func (w *walletTx) undoPart(reduced []*lots.Lot, amount int64, c *Command) (int64, *Rejection) {
+	namesVoid := c.Terms.IntoDebt || c.Terms.Forgive
+	if !namesVoid && w.lots.UndoIsAmbiguous(reduced, amount) {
+		return 0, grantStateRejection(c.Terms.Name, "has one void that caused a debt, and another that forgave spent credits",
+			"say which void to undo, with into_debt or forgive")
+	}
+	return w.lots.UndoPart(reduced, amount), nil
 }
 
 // unrecordedLoss returns what a grant has lost that no undo can give back.

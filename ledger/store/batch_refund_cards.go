@@ -182,6 +182,11 @@ func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCar
 
 		// Only this kind of void reaches expired value. It leaves no debt, because the amount has nothing that is spent.
 		change.Terms.IntoDebt = c.Op == ledger.OpRefundOrder && c.Order.Refund.Cards.Override
+
+		// The undo of a return never means a void that has forgiven.
+		if c.Op == ledger.OpUndoRefund {
+			change.Terms.IntoDebt = true
+		}
 		changes = append(changes, change)
 	}
 	if err := t.loadCardChanges(changes); err != nil {

@@ -103,7 +103,7 @@ func (b *batch) planCredits(c *ledger.Command, d *ledger.Decision) (*ledger.Comm
 		return change, nil
 	}
 	if change.Amount < 0 {
-		change.Op, change.Amount, change.Terms.IntoDebt = ledger.OpUndoVoid, -change.Amount, false
+		change.Op, change.Amount = ledger.OpUndoVoid, -change.Amount
 	}
 
 	// Finding a rejection after the refund is applied would abort the whole batch.

@@ -22,6 +22,13 @@ const (
 	otherVoid  = "other"
 )
 
+// What the void to undo did to spent credits.
+const (
+	spentNotStated    = "not stated"
+	spentBecameDebt   = "became a debt"
+	spentWereForgiven = "were forgiven"
+)
+
 func (v *visit) confirmUndoVoid() (*confirmation, error) {
 	w, form, err := v.walletForm("Undo a void", "Give back")
 	if err != nil {
@@ -36,6 +43,10 @@ func (v *visit) confirmUndoVoid() (*confirmation, error) {
 		{Name: chosenVoid, Value: v.arg(chosenVoid), Hidden: true},
 		{Name: postedGrant, Label: "Grant", Hint: "Its name in the statement", Value: v.arg(postedGrant), Max: maxIDBytes},
 		amount,
+		{
+			Name: "spent", Label: "Spent credits", Hint: "What the void did. Needed only if other voids of the grant did the opposite",
+			Value: cmp.Or(v.arg("spent"), spentNotStated), Options: []string{spentNotStated, spentBecameDebt, spentWereForgiven},
+		},
 		reasonField(v, "Shown in the wallet's statement"),
 	}
 	v.withPreview(form, nil, func() (*cofferv1.PreviewRequest, error) {
@@ -121,7 +132,7 @@ func (v *visit) latestGrants(w *cofferv1.Wallet) ([]string, error) {
 
 // voidsOf asks the ledger which voids of a grant it would undo: the whole one, the partial ones, both or none.
 func (v *visit) voidsOf(w *cofferv1.Wallet, grant string) (voids []choice, _ error) {
-	m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: grant, IdempotencyKey: "console-" + v.key}
+	m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: grant, IntoDebt: true, IdempotencyKey: "console-" + v.key}
 	whole, err := v.reservations.Preview(v.ctx, undoVoidPreview(m))
 	if err != nil {
 		return nil, ignoreFailedLookup(err)
@@ -148,7 +159,10 @@ func (v *visit) voidsOf(w *cofferv1.Wallet, grant string) (voids []choice, _ err
 // undoVoidRequest depends only on the form, so that a form that is submitted again sends the same request.
 func (v *visit) undoVoidRequest(w *cofferv1.Wallet) (*cofferv1.UndoVoidRequest, error) {
 	key, badReason := v.attributedReason()
-	m := &cofferv1.UndoVoidRequest{Wallet: w.GetWallet(), Grant: v.arg(postedGrant), IdempotencyKey: key}
+	m := &cofferv1.UndoVoidRequest{
+		Wallet: w.GetWallet(), Grant: v.arg(postedGrant), IdempotencyKey: key,
+		IntoDebt: v.arg("spent") == spentBecameDebt, Forgive: v.arg("spent") == spentWereForgiven,
+	}
 
 	text := v.arg("amount")
 	switch taken, grant, isListed := strings.Cut(v.arg(chosenVoid), ":"); {

@@ -231,7 +231,7 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
 		changePlan(terms, e)
 	case model.UndoVoid, model.UndoPart:
-		c.Op = ledger.OpUndoVoid
+		c.Op, terms.IntoDebt = ledger.OpUndoVoid, true
 	case model.EndPlan:
 		c.Op, terms.Name = ledger.OpEndPlan, planName
 	case model.Defund:

@@ -3,6 +3,7 @@ package lots
 import "slices"
 
 // Forgive is rule 15: it makes the transaction's voids forgive what is spent or held, instead of turning it into a debt.
+// Its undos reverse such voids first.
 func (t *Tx) Forgive() { t.forgives = true }
 
 // Forgiven returns how many credits the transaction has forgiven so far.

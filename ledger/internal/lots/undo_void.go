@@ -19,6 +19,27 @@ func (t *Tx) UndoVoid(family []*Lot) {
 // UndoPart is rule 9 for up to amount of what partial voids have taken of some lots. It returns how much that was.
 func (t *Tx) UndoPart(reduced []*Lot, amount int64) int64 { return t.undo(reduced, Partial, amount) }
 
+// UndoIsAmbiguous reports whether the result of [Tx.UndoPart] depends on which void is meant.
+//
+// A dispute has made 200 of a pack a debt, and a refund has forgiven 400. If the refund fails, undoing 400 must leave the
+// debt. If the dispute is won, undoing 200 must cancel it.
+func (t *Tx) UndoIsAmbiguous(reduced []*Lot, amount int64) bool {
+	var claimed int64
+	var hasDebt, hasPardon bool
+
+	for _, l := range reduced {
+		claimed += l.Claims().Partial.Amount
+		if l.Collected {
+			continue
+		}
+		for _, a := range l.Voided {
+			hasPardon = hasPardon || t.isPardon(a)
+			hasDebt = hasDebt || !t.isPardon(a)
+		}
+	}
+	return hasDebt && hasPardon && amount < claimed
+}
+
 // revive gives a lot the end that it would have without its void.
 func (t *Tx) revive(l *Lot) {
 	switch {
@@ -51,6 +72,9 @@ func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
 		}
 	}
 
+	if t.forgives && kind == Partial {
+		giveBack(t.undoForgiven)
+	}
 	giveBack(func(l *Lot, c Claim, amount int64) Claim { return t.undoSpent(l, c, amount, kind) })
 	if kind == Partial {
 		given += undoForfeits(from, amount-given)
@@ -60,6 +84,14 @@ func (t *Tx) undo(from []*Lot, kind VoidKind, amount int64) (given int64) {
 
 	t.repayOwners(from)
 	return given
+}
+
+// undoForgiven is the first step in the undo of a void that has forgiven, so that the debts of other voids stay.
+func (t *Tx) undoForgiven(l *Lot, c Claim, amount int64) Claim {
+	if l.Collected {
+		return Claim{}
+	}
+	return Claim{Amount: t.revokePardons(l, min(amount, c.Amount-c.Expired))}
 }
 
 // undoSpent lets a lot pay again for up to amount of the charges that its voids have turned into debts, or forgiven.

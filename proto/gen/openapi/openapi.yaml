@@ -10842,6 +10842,9 @@ components:
           description: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
           maxLength: 128
           type: string
+        forgive:
+          description: See into_debt.
+          type: boolean
         grant:
           description: The grant that was voided; see VoidGrantRequest.grant.
           maxLength: 128
@@ -10850,6 +10853,9 @@ components:
           description: 'Makes retries safe: requests with the same key take effect only once.'
           maxLength: 128
           type: string
+        into_debt:
+          description: Set into_debt or forgive as in the void. If one void of the grant has caused a debt and another has forgiven credits, the call is rejected without either.
+          type: boolean
         up_to:
           description: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
           type: boolean

@@ -80,7 +80,8 @@ func renewalOf(m *cofferv1.GrantRequest) *ledger.Renewal {
 
 // UndoVoidOf converts an UndoVoid request to a command.
 func UndoVoidOf(tenant string, m *cofferv1.UndoVoidRequest) (ledger.Command, *ledger.Rejection) {
-	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), UpTo: m.GetUpTo()})
+	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), UpTo: m.GetUpTo(), IntoDebt: m.GetIntoDebt(), Forgive: m.GetForgive()}
+	c := walletCommand(ledger.OpUndoVoid, tenant, m, terms)
 	c.Amount, c.Correlation = m.GetAmountMinor(), m.GetCorrelationId()
 	return c, nil
 }

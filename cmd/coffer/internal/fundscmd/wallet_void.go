@@ -116,6 +116,8 @@ type walletUndoVoid struct {
 	Grant       string `arg:"" help:"The grant that was voided."`
 	Amount      string `help:"Give back this much of what partial voids have taken, in major units." type:"decimal" placeholder:"30" range:"more than 0"`
 	UpTo        bool   `help:"Give back what they have taken if that is less than --amount."`
+	IntoDebt    bool   `help:"Undo the void that caused a debt, if another one forgave spent credits."`
+	Forgive     bool   `help:"Undo the void that forgave spent credits, if another one caused a debt."`
 	changeFlags `embed:""`
 }
 
@@ -144,7 +146,10 @@ func (w *walletUndoVoid) Run(c *cli.Context) error {
 			return err
 		}
 
-		req := &cofferv1.UndoVoidRequest{Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount, UpTo: w.UpTo}
+		req := &cofferv1.UndoVoidRequest{
+			Wallet: w.Wallet, IdempotencyKey: w.IdempotencyKey(), Grant: w.Grant, AmountMinor: amount,
+			UpTo: w.UpTo, IntoDebt: w.IntoDebt, Forgive: w.Forgive,
+		}
 		return sendChange(ctx, c, s, &w.changeFlags, s.UndoVoid, req, func(res *cofferv1.UndoVoidResponse) string {
 			currency := res.GetWallet().GetCurrency()
 			heading := "void of grant " + w.Grant + " undone, " + balanceChange(res.GetRestoredMinor(), currency, "restored")

@@ -1825,6 +1825,11 @@ type UndoVoidRequest struct {
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	// Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
 	UpTo bool `protobuf:"varint,5,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// Set into_debt or forgive as in the void. If one void of the grant has caused a debt and another has forgiven
+	// credits, the call is rejected without either.
+	IntoDebt bool `protobuf:"varint,6,opt,name=into_debt,json=intoDebt,proto3" json:"into_debt,omitempty"`
+	// See into_debt.
+	Forgive bool `protobuf:"varint,7,opt,name=forgive,proto3" json:"forgive,omitempty"`
 	// Your reference, such as the id of a refund. Exports show it. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1892,6 +1897,20 @@ func (x *UndoVoidRequest) GetAmountMinor() int64 {
 func (x *UndoVoidRequest) GetUpTo() bool {
 	if x != nil {
 		return x.UpTo
+	}
+	return false
+}
+
+func (x *UndoVoidRequest) GetIntoDebt() bool {
+	if x != nil {
+		return x.IntoDebt
+	}
+	return false
+}
+
+func (x *UndoVoidRequest) GetForgive() bool {
+	if x != nil {
+		return x.Forgive
 	}
 	return false
 }
@@ -5873,7 +5892,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12#\n" +
 	"\rremoved_minor\x18\x03 \x01(\x03R\fremovedMinor\x12#\n" +
 	"\rexpired_minor\x18\x04 \x01(\x03R\fexpiredMinor\x12%\n" +
-	"\x0eforgiven_minor\x18\x05 \x01(\x03R\rforgivenMinor\"\x94\x02\n" +
+	"\x0eforgiven_minor\x18\x05 \x01(\x03R\rforgivenMinor\"\xcb\x02\n" +
 	"\x0fUndoVoidRequest\x12\"\n" +
 	"\x06wallet\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06wallet\x123\n" +
@@ -5882,7 +5901,9 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x05grant\x18\x03 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\x05grant\x12/\n" +
 	"\famount_minor\x18\x04 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x00R\vamountMinor\x88\x01\x01\x12\x13\n" +
-	"\x05up_to\x18\x05 \x01(\bR\x04upTo\x12/\n" +
+	"\x05up_to\x18\x05 \x01(\bR\x04upTo\x12\x1b\n" +
+	"\tinto_debt\x18\x06 \x01(\bR\bintoDebt\x12\x18\n" +
+	"\aforgive\x18\a \x01(\bR\aforgive\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
 	"\r_amount_minor\"\xa5\x01\n" +
 	"\x10UndoVoidResponse\x12)\n" +

@@ -3423,6 +3423,11 @@ class UndoVoidRequest(TypedDict, total=False):
     amount_minor: int
     #: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be nothing.
     up_to: bool
+    #: Set into_debt or forgive as in the void. If one void of the grant has caused a debt and another has forgiven
+    #: credits, the call is rejected without either.
+    into_debt: bool
+    #: See into_debt.
+    forgive: bool
     #: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
     correlation_id: str
 

@@ -932,6 +932,8 @@ class CreditService(Service):
         grant: str,
         amount_minor: int | None = None,
         up_to: bool | None = None,
+        into_debt: bool | None = None,
+        forgive: bool | None = None,
         correlation_id: str | None = None,
     ) -> messages.UndoVoidResponse:
         """UndoVoid reverses a VoidGrant with the same grant and amount. The credits return with their terms, the
@@ -953,6 +955,11 @@ class CreditService(Service):
         up_to: Makes amount_minor a maximum, so the call gives back what partial voids still have, which may be
         nothing.
 
+        into_debt: Set into_debt or forgive as in the void. If one void of the grant has caused a debt and another
+        has forgiven credits, the call is rejected without either.
+
+        forgive: See into_debt.
+
         correlation_id: Your reference, such as the id of a refund. Exports show it. It does not affect the result.
         """
         return self._unary("CreditService/UndoVoid", messages.UndoVoidResponse, {
@@ -961,6 +968,8 @@ class CreditService(Service):
             "grant": grant,
             "amount_minor": amount_minor,
             "up_to": up_to,
+            "into_debt": into_debt,
+            "forgive": forgive,
             "correlation_id": correlation_id,
         })
 
