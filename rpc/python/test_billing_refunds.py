@@ -298,6 +298,27 @@ class Refunds(SubscriptionCase):
             list(pool.map(handle, months * 4))
         self.assert_balance_is_bought(1250)
 
+    def test_a_won_dispute_returns_its_credits_beside_another_and_a_void_by_hand(self) -> None:
+        pack = self.buy(1000)
+        self.void_by_hand(pack, amount_minor=200)
+        self.provider.reverse(pack, 600)
+        self.provider.reverse(pack, 600)
+        self.assertEqual(self.deliver(), 400)
+
+        self.provider.reverse(pack, -600)
+        self.assertEqual(self.deliver(), 700)
+        self.assert_webhooks_change_nothing()
+
+    def test_a_refund_that_fails_leaves_the_debt_of_a_dispute(self) -> None:
+        pack = self.buy(1000)
+        self.spend(600)
+        self.provider.reverse(pack, 1200)
+        self.provider.refund(pack, 600)
+        self.assertEqual(self.deliver(), -200)
+
+        self.provider.refund(pack, -600)
+        self.assertEqual(self.deliver(), -200)
+
     def test_credits_that_were_voided_by_hand_are_taken_once(self) -> None:
         for used, by_hand, balance in (800, 200, 0), (100, 200, 700), (100, 150, 700), (100, 300, 600):
             with self.subTest(used=used, by_hand=by_hand):

@@ -176,29 +176,31 @@ class AsyncBilling:
     async def _reverse(self, payment: Payment, grant: dict[str, Any]) -> None:
         """Sends one command for each reversal that changes what is paid for."""
         steps = _steps(payment)
-        taken = 0
+        by_hand = 0
 
         for index, step in enumerate(steps):
             if step.total > step.before and step.refund:
-                # Support has voided 200 by hand, and refunds their price. The refund takes nothing more, and counts as 200.
+                # Support has voided 200 by hand, and refunds their price. The refund takes nothing more.
                 if not await self._is_overtaken(steps[index + 1:], grant["wallet"]):
                     await self._void(grant, step, total_minor=step.total, forgive=True)
-                taken += step.total - step.before
 
             elif step.total > step.before:
-                taken += await self._take_back(grant, step, step.total - taken)
+                # A dispute of all 1,000 that takes only 999 shows that support has voided 1.
+                taken = await self._take_back(grant, step)
+                if taken < step.total - step.before:
+                    by_hand = max(by_hand, step.total - taken)
 
-            elif step.total < min(step.before, taken):
-                # Support has voided 1 of 1,000, so a dispute took 999. Its win returns those 999.
-                await self._undo(grant, step, taken - step.total)
-                taken = step.total
+            elif step.before > max(step.total, by_hand):
+                # The win of that dispute returns 999.
+                await self._undo(grant, step, step.before - max(step.total, by_hand))
 
     async def _is_overtaken(self, later: list[_Step], wallet: str) -> bool:
         """Reports whether a later win has returned credits, which a void to an earlier total would take again."""
         return any([await self._is_used(step.key, wallet) for step in later if step.total < step.before])
 
-    async def _take_back(self, grant: dict[str, Any], step: _Step, due: int) -> int:
+    async def _take_back(self, grant: dict[str, Any], step: _Step) -> int:
         """Voids the credits of a dispute, spent or not, and returns how many they were."""
+        due = step.total - step.before
         taken = await self._void(grant, step, total_minor=step.total)
 
         # The key belongs to a void that stated an amount. Only its replay tells what it took.
@@ -218,7 +220,10 @@ class AsyncBilling:
 
     async def _undo(self, grant: dict[str, Any], step: _Step, amount: int) -> None:
         try:
-            await self._coffer.credits.undo_void(**grant, amount_minor=amount, up_to=True, idempotency_key=step.key, correlation_id=step.reference)
+            await self._coffer.credits.undo_void(
+                **grant, amount_minor=amount, up_to=True, forgive=step.refund, into_debt=not step.refund,
+                idempotency_key=step.key, correlation_id=step.reference,
+            )
         except CofferError as error:
             if error.reason != "IDEMPOTENCY_CONFLICT":
                 raise

@@ -13,7 +13,7 @@ RENEWAL_GRACE: timedelta = timedelta(days=4)
 
 @dataclass(frozen=True)
 class Reversal:
-    """Money that has gone back to the payer, by a refund or a dispute. A dispute that you win adds a negative one."""
+    """Money that has gone back to the payer, by a refund or a dispute. A won dispute or a failed refund adds a negative one."""
 
     #: The provider's ID. A dispute and its win may share one.
     id: str

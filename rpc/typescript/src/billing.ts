@@ -188,21 +188,25 @@ export class Billing {
   /** Sends one command for each reversal that changes what is paid for. */
   private async reverse(payment: ProviderPayment, grant: Grant): Promise<void> {
     const steps = stepsOf(payment);
-    let taken = 0;
+    let byHand = 0;
 
     for (const [index, step] of steps.entries()) {
       if (step.total > step.before && step.refund) {
-        // Support has voided 200 by hand, and refunds their price. The refund takes nothing more, and counts as 200.
+        // Support has voided 200 by hand, and refunds their price. The refund takes nothing more.
         if (!(await this.isOvertaken(steps.slice(index + 1), grant.wallet))) {
           await this.void(grant, step, { totalMinor: step.total, forgive: true });
         }
-        taken += step.total - step.before;
       } else if (step.total > step.before) {
-        taken += await this.takeBack(grant, step, step.total - taken);
-      } else if (step.total < Math.min(step.before, taken)) {
-        // Support has voided 1 of 1,000, so a dispute took 999. Its win returns those 999.
-        await this.coffer.wallets.undoVoid({ ...grant, ...idsOf(step), amountMinor: taken - step.total, upTo: true }).catch(doneIfConflict);
-        taken = step.total;
+        // A dispute of all 1,000 that takes only 999 shows that support has voided 1.
+        const taken = await this.takeBack(grant, step);
+        if (taken < step.total - step.before) {
+          byHand = Math.max(byHand, step.total - taken);
+        }
+      } else if (step.before > Math.max(step.total, byHand)) {
+        // The win of that dispute returns 999.
+        const amountMinor = step.before - Math.max(step.total, byHand);
+        const terms = { amountMinor, upTo: true, forgive: step.refund, intoDebt: !step.refund };
+        await this.coffer.wallets.undoVoid({ ...terms, ...grant, ...idsOf(step) }).catch(doneIfConflict);
       }
     }
   }
@@ -214,7 +218,8 @@ export class Billing {
   }
 
   /** Voids the credits of a dispute, spent or not, and returns how many they were. */
-  private async takeBack(grant: Grant, step: Step, due: number): Promise<number> {
+  private async takeBack(grant: Grant, step: Step): Promise<number> {
+    const due = step.total - step.before;
     const taken = await this.void(grant, step, { totalMinor: step.total });
     if (taken !== undefined) {
       return taken;

@@ -9,7 +9,7 @@ const maxKeyBytes = 128;
  */
 export const renewalGraceSeconds = 4 * 86_400;
 
-/** Money that has gone back to the payer, by a refund or a dispute. A dispute that you win adds a negative one. */
+/** Money that has gone back to the payer, by a refund or a dispute. A won dispute or a failed refund adds a negative one. */
 export interface Reversal {
   /** The provider's ID. A dispute and its win may share one. */
   id: string;

@@ -132,6 +132,33 @@ test("credits that support has voided by hand are taken once", async () => {
   assert.equal(await team.balance(), 800);
 });
 
+test("a won dispute returns its credits beside another dispute and a void by hand", async () => {
+  const team = await Team.create(dev);
+  const pack = await team.buy();
+  await team.operator.wallets.voidGrant({ wallet: team.wallet, grant: `payment/${pack.id}`, amountMinor: 200, idempotencyKey: `${pack.id}-by-hand` });
+
+  reverse(pack, 720);
+  reverse(pack, 720);
+  await team.billing.sync(pack.id);
+  assert.equal(await team.balance(), 400);
+
+  reverse(pack, -720);
+  await team.billing.sync(pack.id);
+  assert.equal(await team.balance(), 700);
+});
+
+test("a refund that fails leaves the debt of a dispute", async () => {
+  const team = await Team.create(dev);
+  const pack = await team.buy();
+  await team.spend(600);
+
+  reverse(pack, 1440);
+  reverse(pack, 720, true);
+  reverse(pack, -720, true);
+  await team.billing.sync(pack.id);
+  assert.equal(await team.balance(), -200);
+});
+
 test("a payment to a merged wallet reaches its successor", async () => {
   const [team, successor] = [await Team.create(dev), await Team.create(dev)];
   await dev.coffer.credits.mergeWallets({ wallet: team.wallet, into: successor.wallet, idempotencyKey: team.wallet });
