@@ -1,4 +1,7 @@
 # More seeds and random cases. This is the only stage that draws a new seed.
+#
+# To see what the simulation does not reach, measure its coverage:
+#   COFFER_TEST_SEEDS=20 go test ./node/internal/simulation -run '^TestSimulation$' -coverpkg ./ledger/... -coverprofile cover.out
 
 export COFFER_TEST_SEED=${COFFER_TEST_SEED:-$((RANDOM * 32768 + RANDOM + 1))}
 echo "to repeat this stage: COFFER_TEST_SEED=$COFFER_TEST_SEED .ci/run seeds"

@@ -31,6 +31,7 @@ postgres:
   # postgres://USER:PASSWORD@HOST/DATABASE, for a secret that the chart makes. Empty selects your own secret below.
   uri: ""
   # The secret, and its key, that holds postgres://USER:PASSWORD@HOST/DATABASE.
+  # For a CloudNativePG cluster named db, that secret is db-app.
   secret: coffer-postgres
   key: uri
 

@@ -1,5 +1,17 @@
 # Alert rules for Prometheus (rule_files). docs/operate/alerts.md has a runbook entry for each.
 # Severity "page" needs attention now, and "ticket" within the day.
+#
+# These signals have no rule, but help to find a cause:
+#   coffer_rpc_memory_bytes near coffer_rpc_memory_limit_bytes, or a rising coffer_connections_closed_total:
+#     callers exhaust memory or connections.
+#   coffer_kv_unknown_total: the cluster or the network is failing.
+#   coffer_kv_conflicts_total above a tenth of coffer_kv_commits_total: nodes compete for buckets; check cluster.advertise.
+#   coffer_kv_too_old_total or coffer_kv_throttled_total: FoundationDB is behind or saturated, or the node lacks CPU.
+#   coffer_kv_transactions at 128: the node is waiting for FoundationDB.
+#   coffer_cluster_nodes differs between nodes, or coffer_forwarded_ran_here_total rises outside an upgrade:
+#     nodes cannot reach each other.
+#   coffer_share_in_transit_minor stays above 0: a transfer to another region does not arrive.
+#   In FoundationDB's "status json": data.state.healthy, qos.performance_limited_by and latency_probe.
 groups:
   - name: coffer
     rules:

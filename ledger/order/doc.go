@@ -74,6 +74,8 @@
 //
 // # Fencing
 //
+// A cart whose budgets are on several nodes changes in steps, because one transaction over their hot buckets would starve.
+//
 // Each phase has a new fencing token, called its fence. The transaction that starts the phase writes the fence to the
 // order's reservations, and a step takes effect only if it carries the same fence. Commands that are not steps carry no
 // fence and must wait until the change completes, so nothing is spent and no hold expires during a change.

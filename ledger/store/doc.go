@@ -93,7 +93,8 @@
 //   - A wallet in a cart costs two reads and two writes a command: its definition, its balances and a block. Its
 //     definition is not cached, because a statement makes its cutoff final by writing only that row.
 //   - A bundle of pointers is read by each follower on every node, at about 40 bytes a pointer, and all bundles are
-//     written to the end of one key range.
+//     written to the end of one key range. Only a wide batch bundles its pointers, because those reads cost more than
+//     the one or two writes that a narrow batch would save.
 //   - The order index has a row for each benefit in each list. Sharing rows would complicate erasure and archiving, and
 //     gain little: no command waits for these writes.
 //   - A unique code is read twice, to route the command and in its transaction; the embedded engine answers the second

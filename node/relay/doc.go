@@ -45,7 +45,8 @@
 // Without a running sink, the relay watches and polls one key, and holds no lease. Otherwise its [Signals] also watch the
 // signal of events, and read the heads of all its partitions in one transaction, regardless of the number of sinks. On a quiet
 // store, each commit wakes its pumps at once. On a busy one, they wake at ticks of 400 ms, and share their transactions
-// (outbox.WithSharing). A cursor is saved after Config.Batch deliveries or a second.
+// (outbox.WithSharing). A cursor is saved after Config.Batch deliveries or a second. A signal for each changed partition
+// would cost a cluster half of its transactions. The one signal only shortens a wait.
 //
 // After a crash, all events beyond the stored cursor are delivered again: those delivered since it was saved, and those
 // delivered while an earlier event was still in flight. The sink's limits bound the events in flight; maxWindow and

@@ -45,6 +45,20 @@
 // coupon its last 6. If the shop wins the dispute, the payment counts again. [Settlement.Next] then has the 6 spent again,
 // and the order owes 16 as before.
 //
+// # Where a rule belongs
+//
+//   - account: How amounts add up, or how a statement's row matches a call. For example, a payout first reduces an excess.
+//   - basket: Who pays for which line. For example, a discount pays for shipping last.
+//   - revision: What a payment buys, what a refund takes back, or what the verdict is. For example, a second payment for a
+//     cart spends nothing.
+//   - order: Whether a call is valid, which steps move its money, or what its response says. For example, a rejected
+//     revision restores the earlier holds.
+//   - fact: Which message or call a fact becomes, or how long it waits before its case opens. For example, an order that
+//     owes money gets a case after seven days.
+//   - payment: Which state a registered payment is in. For example, a decline after a success changes nothing.
+//   - difference: Which case and repair follow if an outside record disagrees with the order. For example, an order that
+//     its file calls cancelled is offered a reversal.
+//
 // # Rules
 //
 // Each rule has a script of its name in testdata, with its examples. Package basket lists those of returns and exchanges.

@@ -28,6 +28,17 @@ automatically. To write the funds off, withdraw them afterwards (coffer campaign
 The output names what stays behind. With an approval rule for "limit", --all leaves the parts
 of codes and limits; raise their totals instead.
 
+If the lost region returns, send it no orders until "coffer region status" there shows that
+it has given up the recovered funds. If it has already spent or held them, it freezes its
+share, and both regions open a REGION_OVERSPENT case. Send or fund the missing amount, and
+unfreeze the campaign there. Then run "coffer region drain us --undo".
+
+If you restore the region us from a backup, it lacks the funds that eu has sent since. In
+eu, look for causes such as transfer:eu>us:7 in "coffer ledger entries". Repeat each
+transfer with "coffer region send", the same amount, and the last part of the cause as the
+key, here --key 7. Transfers that us had sent need no action. If a region restarts with an
+empty store, give it a new name.
+
 Examples:
   coffer region recover SPRING us --yes
   coffer region recover SPRING us --yes --all`

@@ -11,6 +11,9 @@ taken back, unless the customer forfeits them.
 Forfeited credits are breakage in the revenue report and in the postings. The reports in
 the wallet's own unit count them as withdrawn.
 
+Closing a wallet books nothing. Its grants that have not started stay deferred until they
+expire, or until you forfeit them after their start.
+
 Example:
   coffer wallet defund acme --amount 700 --forfeit --key account-closed`
 }

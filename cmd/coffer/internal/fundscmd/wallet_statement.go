@@ -36,6 +36,11 @@ current snapshot.
 An idle wallet's renewal appears up to 15 minutes after its boundary, with the time of
 booking.
 
+--total-by reads running totals. It reads every charge instead with --where, and for an
+attribute whose values are nearly all different, such as a request ID. A restore and "coffer
+store reindex" discard the totals, and statements are slower until Coffer has rebuilt them
+in the background.
+
 Examples:
   coffer wallet statement acme
   coffer wallet statement acme --by-job --newest

@@ -87,8 +87,15 @@ type statementLayout struct {
 
 func (statementLayout) Help() string {
 	return `A layout is a YAML file that names a report's columns and row types. --layout takes its path.
-It may also have these keys:
+Each column is a heading, or a list of headings in order of preference. The types are listed
+under paid, returned, reversed (returned money is credited again), review (not booked, and
+unclear if it names a payment) and ignored (never a payment). A layout may also have these
+keys:
 
+  currency      The currency of a file without such a column.
+  encoding      The character set, such as windows-1252.
+  decimal       comma or point.
+  date_order    dmy, mdy or ymd.
   optional      Columns that may be absent.
   statuses      The values of the status column, under booked, review and ignored.
   purchases     Row types that the provider also uses for what the shop itself buys.

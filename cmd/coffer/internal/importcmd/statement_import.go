@@ -70,6 +70,9 @@ and pending entries are only counted. An empty statement covers its days, but on
 several does not, so join the pages in order into one file. The entries must lead from the
 opening to the closing balance.
 
+Rows of different files count once if they have the same payment, reference and amount, and
+their dates are at most three days apart. Rows without a reference need the same date.
+
 Examples:
   coffer statement import march.xml --channel bank --dry-run
   coffer statement import settled.csv --channel acme --layout adyen

@@ -99,6 +99,9 @@ rejected for insufficient funds stays rejected; fund the budget, then retry with
 With --quote, the benefit can be refunded by order line; "coffer order hold --help" has the
 format.
 
+To change the amount, release the hold, and reserve again with the next --attempt. Keep an
+order within 128 benefits, because this command does not enforce that limit.
+
 Examples:
   coffer order reserve o-1001 coupon:SPRING --budget SPRING --amount 12.50 --ttl 15m
   coffer order reserve o-1003 coupon --code sp-7k2m-9qxd --type coupon --amount 12.50 --attribute customer=c-17
@@ -204,6 +207,11 @@ second commit is a duplicate if the amount is the same, and is rejected otherwis
 If the cart changed, pass the new quote with --quote so that refunds by line use it. Its
 lines must add up to the total committed, including this commit. See "coffer order reserve
 --help" for the format.
+
+An order that has shipped during an outage may have lost its holds. If their money is gone
+too, --collect-by is rejected. Then commit the amount 0 with --paid and a payment ID of its
+own, which spends what it still can, and name the date afterwards. A discount that could not
+be spent is never added to what you collect, so the order stays UNDERPAID by that amount.
 
 Examples:
   coffer order commit o-1001 --revision 1 --payment-amount 0

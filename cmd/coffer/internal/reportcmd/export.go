@@ -113,6 +113,10 @@ Join entries to orders on order_id, benefit_key and attempt. An order can be old
 entries, so export the orders without --from. If you export to standard output, check the
 exit code.
 
+An export reads each archive file once, and keeps up to 4 GiB of copies in the node's
+temporary directory (TMPDIR). An export that needs more space is much slower, so divide its
+period.
+
 Examples:
   coffer export entries --month 2026-04 --output entries.parquet
   coffer export orders --budget SPRING --from 2026-04-15 --format spreadsheet --output orders.csv

@@ -47,6 +47,10 @@ Without --all-regions, a shared budget has only this region's share.
 A report is normally read from sums. If it has to replay the ledger it can take minutes, so
 --timeout has no default here.
 
+After 35 days, only sums by quarter of an hour remain. A report that ends at 09:07:30 on an
+older day therefore reads the entries of every wallet, which is slow but gives the same
+figures. The sums require the setting lists.enabled.
+
 Examples:
   coffer report --month 2026-04 --time-zone America/Sao_Paulo
   coffer report --from 2026-01 --to 2026-03 --by funder`

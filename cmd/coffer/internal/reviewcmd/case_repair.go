@@ -31,6 +31,10 @@ Any other order is repaired one benefit at a time, so a rejected repair, as for 
 code, holds up the others. A repair that adds to a partly spent benefit is a commit, and
 needs no approval. After the repair of such a cart's late commit, repeat that commit.
 
+Before you repair a single benefit, make sure that your own service's call is not merely
+delayed. Coffer cannot match the repair to a later partial commit, reclaim or refund, so the
+money would move twice.
+
 Examples:
   coffer case repair PAID_NOT_COMMITTED/o-1001/coupon:SPRING --dry-run
   coffer case repair PAID_NOT_COMMITTED/o-1001/coupon:SPRING --revision 2

@@ -53,6 +53,25 @@ the time shown.
 In a directory, files are group-readable. Files named .new-* are incomplete and can be deleted
 after a day.
 
+A file has these columns:
+
+  record            entry or order
+  tenant, budget, currency
+                    The owner and the currency.
+  bucket, seq       The position in the ledger. Orders have no seq.
+  time              When the entry or attempt was made.
+  order_id, benefit_key, attempt, correlation_id
+                    The order. Empty for a budget's own entries.
+  type, cause       Of an entry: RESERVE, COMMIT, REVERSE, FUND and so on, and the ID of
+                    the payment, refund or funding.
+  code_id, actor    Of an entry: the code that was redeemed, and who made the change.
+  funded_minor, available_minor, reserved_minor, committed_minor, reversed_minor
+                    Of an entry: the signed changes of the balances. Orders have 0.
+  state, attributes Of an order: its final state, and as JSON the attributes that are not
+                    personal.
+  stored_key, stored_value, stored_more
+                    The original block, on its last entry, or the order's stored rows.
+
 Examples:
   coffer archive list --files /var/lib/coffer/archive
   coffer archive list --files s3://ledger/archive --json`

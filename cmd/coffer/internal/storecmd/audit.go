@@ -39,6 +39,9 @@ grants, and only "coffer ledger verify" notices a missing file.
 --store also accepts a read replica of PostgreSQL, and checks the ledger as far as it is
 replicated.
 
+On FoundationDB and PostgreSQL, the reads of an audit or export yield to commands. Such
+scans share half of a node's memory limit, and a scan that does not fit waits for its turn.
+
 Examples:
   coffer audit
   coffer audit --store embedded:/var/lib/coffer/store`
