@@ -12,7 +12,7 @@ func TestManualDelivery(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	blocks := codeBlocks(readPage(t, "docs/recipes/delivery.md"), "console")
-	campaign, dispatch, collect, invoice, lateDate, authorize, giveUpSocks := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4], blocks[5], blocks[6]
+	campaign, dispatch, collect, invoice, authorize, giveUpSocks := blocks[0], blocks[1], blocks[2], blocks[3], blocks[4], blocks[5]
 
 	const (
 		noCase    = "$ coffer case list\nno cases\n"
@@ -22,6 +22,11 @@ func TestManualDelivery(t *testing.T) {
 		bounce    = "$ coffer order reverse-payment o-2 --payment transfer-1 --reversal back --wallets keep\n…to collect: 180.00 BRL…UNDERPAID by 90.00…\n"
 		underpaid = "$ coffer case list --severity critical\n…UNDERPAID…\n"
 	)
+
+	// The help of "coffer order commit" has these steps, for a parcel that has left without a date.
+	const lateDate = "$ coffer order cart o-3 --currency BRL --item shoes=100.00 --code SAVE10\n" +
+		"$ coffer order commit o-3 --revision 1 --paid --payment placed-3 --payment-amount 0\n" +
+		"$ coffer order commit o-3 --revision 1 --collect-by 14d\n…to collect: 90.00 BRL, by …verdict: SHIP, revision 1\n"
 
 	capture := func(amount, id string) string {
 		return strings.Join([]string{

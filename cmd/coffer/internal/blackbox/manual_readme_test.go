@@ -96,3 +96,21 @@ func TestManualOutageWebhookRepeats(t *testing.T) {
 		})
 	}
 }
+
+// The programs of the promotions recipe get the tier and the gift of its campaigns.
+func TestManualPromotionsInPrograms(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	page := readPage(t, "docs/recipes/promotions.md")
+	s := serverAfter(t, codeBlocks(page, "console")...)
+
+	for fence, run := range map[string]func(*testing.T, string) string{"ts": runTypeScript, "python": runPython} {
+		t.Run(fence, func(t *testing.T) {
+			t.Parallel()
+			source := codeBlocks(page, fence)[0]
+			if printed, documented := run(t, sampleFor(s.url, source)), documentedOutput(source); printed != documented {
+				t.Errorf("the code prints\n%sbut the page has\n%s", printed, documented)
+			}
+		})
+	}
+}
