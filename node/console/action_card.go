@@ -173,7 +173,7 @@ func (v *visit) previewCardEnd(form *confirmation) error {
 	}
 
 	before, after := card.GetExpireTime(), m.GetExpireTime()
-	form.Changes = append(form.Changes, change{"Ends", cmp.Or(v.DueDate(before), "never"), cmp.Or(v.DueDate(after), "never")})
+	form.Changes = append(form.Changes, change{"Ends", v.End(before), v.End(after)})
 
 	if endsEarlier := after != nil && (before == nil || after.AsTime().Before(before.AsTime())); endsEarlier {
 		form.Button, form.Danger = "Shorten the card", true

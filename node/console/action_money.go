@@ -74,10 +74,29 @@ func (v *visit) confirmFund() (*confirmation, error) {
 	if err != nil {
 		return nil, err
 	}
-	form.Title, form.Text = "Add funds to "+b.GetBudget(), "The funds can be spent immediately."
+	form.Title, form.Text = "Add funds to "+b.GetBudget(), whenFundsPay(b)
 	return v.withFundPreview(form, b.GetCurrency(), func(m *cofferv1.FundBudgetRequest) (*cofferv1.PreviewRequest, error) {
 		return &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Fund{Fund: m}}, nil
 	}), nil
+}
+
+// whenFundsPay says when orders can spend the funds that a campaign is about to get.
+func whenFundsPay(b *cofferv1.Budget) string {
+	switch row := budgetRowOf(b); {
+	case row.State == "closed":
+		return "The campaign is closed, so no order can spend the funds."
+	case row.State == "ended":
+		return "The campaign has ended. No order can spend the funds unless you give it a later end."
+	case row.State == "frozen":
+		return "The campaign is frozen. No order can spend the funds until you unfreeze it."
+	case row.UsesAreGone():
+		return "The campaign has no uses left. No order can spend the funds until you raise its limit."
+	case row.State == "scheduled", row.State == "not funded" && b.GetStartTime() != nil:
+		return "The funds can be spent from the campaign's start on."
+	case row.State == soldOut && len(b.GetLimits()) > 0:
+		return "The funds can be spent as far as the campaign's limits allow."
+	}
+	return "The funds can be spent immediately."
 }
 
 func (v *visit) fund() (string, error) {

@@ -45,7 +45,7 @@ func showCampaigns(v *visit) (*page, error) {
 	rows := make([]budgetRow, len(res.GetBudgets()))
 	names := make([]string, len(rows))
 	for i, b := range res.GetBudgets() {
-		rows[i], names[i] = v.budgetRowOf(b), b.GetBudget()
+		rows[i], names[i] = budgetRowOf(b), b.GetBudget()
 	}
 
 	d := campaignList{listPage: newListPage(v, rows, res.GetNextPageToken())}
@@ -166,9 +166,17 @@ func (d *campaignPage) Discounts() map[string][]string {
 	return all
 }
 
+// HasReachedLimit reports whether a limit on all customers has too little left for another use.
+func (d *campaignPage) HasReachedLimit() bool {
+	return slices.ContainsFunc(d.Limits, func(l limitRow) bool {
+		isReached := l.usage.GetLeft() == 0 || l.usage.GetCurrency() != "" && l.usage.GetLeft() < d.GetDiscount().GetAmountMinor()
+		return l.usage != nil && isReached
+	})
+}
+
 // loadSpending adds the forecast and the chart.
 func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
-	d.budgetRow = d.v.budgetRowOf(b)
+	d.budgetRow = budgetRowOf(b)
 	if err := d.forecast(d.v); err != nil {
 		return err
 	}
@@ -189,7 +197,8 @@ func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 
 	length := max(10*time.Second, min(chosen.length, d.v.now.Sub(b.GetCreateTime().AsTime())))
 	history, err := d.v.spending(b, length, chartIntervals(b.GetBuckets()), 0)
-	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history.GetPoints(), d.untilExhausted, d.RunsOut != "", d.v.zone)
+	fundsRunOut := d.RunsOut != "" && !d.UsesEndFirst()
+	d.Chart = burnDown("Available funds of "+b.GetBudget(), b.GetCurrency(), history.GetPoints(), d.untilExhausted, fundsRunOut, d.v.zone)
 	return err
 }
 

@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"html/template"
 	"math"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -41,56 +39,48 @@ type budgetRow struct {
 	untilExhausted time.Duration // estimated time until the funds run out
 }
 
-// budgetRowOf returns a budget with its display state, and without a forecast.
-func (v *visit) budgetRowOf(b *cofferv1.Budget) budgetRow {
+// budgetRowOf returns a budget without a forecast.
+func budgetRowOf(b *cofferv1.Budget) budgetRow {
 	balances := b.GetBalances()
-	return budgetRow{Budget: b, State: v.budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), untilExhausted: never}
+	return budgetRow{Budget: b, State: budgetState(b), Spent: netSpent(balances), UsageBar: usageBar(balances), untilExhausted: never}
 }
 
-// budgetState returns a budget's display state. It depends on no forecast, so it is the same on every page.
-func (v *visit) budgetState(b *cofferv1.Budget) string {
-	switch {
-	case b.GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN, b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET:
+// budgetState returns the availability of a campaign, or the state of a wallet.
+func budgetState(b *cofferv1.Budget) string {
+	if b.GetKind() == cofferv1.BudgetKind_BUDGET_KIND_WALLET {
 		return enumLabel(b.GetState())
-	case b.GetEndTime() != nil && !v.now.Before(b.GetEndTime().AsTime()):
-		return "ended"
-	case b.GetBalances().GetFundedMinor() <= 0:
-		return "not funded"
-	case v.now.Before(b.GetStartTime().AsTime()):
-		return "scheduled"
-	case isSoldOut(v, b):
-		return soldOut
 	}
-	return "open"
+	return enumLabel(b.GetAvailability())
 }
 
-// isSoldOut reports whether a campaign has nothing left, or too little for its orders. One of 5,000.00 with 0.74 left is
-// sold out from its first refusal for funds, until a smaller order fits.
-func isSoldOut(v *visit, b *cofferv1.Budget) bool {
-	left := b.GetBalances().GetAvailableMinor()
-	if underOnePercent := left <= (b.GetBalances().GetFundedMinor()-1)/100; left <= 0 || !underOnePercent {
-		return left <= 0
-	}
-
-	refused, err := latestHoldLackedFunds(v, b)
-	if err != nil { // the page is also the way to add funds, so it must not fail
-		v.log.Warn().Err(err).Msg("refusals unavailable")
-	}
-	return refused
+// isOver reports whether a campaign has ended or is closed.
+func isOver(b *cofferv1.Budget) bool {
+	return b.GetAvailability() == cofferv1.Availability_AVAILABILITY_ENDED || b.GetAvailability() == cofferv1.Availability_AVAILABILITY_CLOSED
 }
 
-func latestHoldLackedFunds(v *visit, b *cofferv1.Budget) (bool, error) {
-	res, err := v.ledger.ListRefusals(v.ctx, &cofferv1.ListRefusalsRequest{Budget: b.GetBudget()})
-	i := slices.IndexFunc(res.GetCounts(), func(r *cofferv1.Refusal) bool { return r.GetReason() == string(ledger.InsufficientBudget) })
-	if i < 0 {
-		return false, err
-	}
-	refusedAt := res.GetCounts()[i].GetLastTime().AsTime()
+// IsOver is isOver for templates.
+func (r budgetRow) IsOver() bool { return isOver(r.Budget) }
 
-	// The minute allows for the server's clock, on which the period ends.
-	since, err := v.spending(b, min(max(0, v.now.Sub(refusedAt))+time.Minute, maxPeriod), 1, 1)
-	heldSince := len(since.GetOrderTimes()) > 0 && since.GetOrderTimes()[0].AsTime().After(refusedAt)
-	return !heldSince, err
+// UsesAreGone reports whether the campaign has reached its limit on all uses.
+func (r budgetRow) UsesAreGone() bool {
+	return r.GetTotalUses() != nil && r.GetTotalUses().GetLeft() == 0
+}
+
+// UsesEndFirst reports whether the campaign is expected to run out of uses before it runs out of funds.
+func (r budgetRow) UsesEndFirst() bool {
+	return r.spendable() < float64(r.GetBalances().GetAvailableMinor())
+}
+
+// spendable estimates what the campaign will still give. After 40 uses for 600.00, the last 10 of its 50 uses take 150.00,
+// however much is available.
+func (r budgetRow) spendable() float64 {
+	available, uses := float64(r.GetBalances().GetAvailableMinor()), r.GetTotalUses()
+	if uses.GetUsed() == 0 {
+		return available
+	}
+
+	perUse := float64(consumed(&cofferv1.SpendingPoint{Balances: r.GetBalances()})) / float64(uses.GetUsed())
+	return min(available, perUse*float64(uses.GetLeft()))
 }
 
 // forecast estimates when an open campaign runs out.
@@ -113,7 +103,7 @@ func (r *budgetRow) forecast(v *visit) error {
 	return cmp.Or(usualErr, rushErr)
 }
 
-// timeLeft returns how long the available funds last at the rate of the window that ends now, or never.
+// timeLeft returns how long the available funds and uses last at the rate of the window that ends now, or never.
 //
 // A few orders are no rate: by one cart of 20.00 in ten minutes, 4,780.00 would last 40 hours, although the campaign
 // spends 20.00 a day. So less than a day, which is also all that a new campaign has, needs minOrders orders.
@@ -129,7 +119,7 @@ func (r *budgetRow) timeLeft(v *visit, window time.Duration) (time.Duration, err
 	}
 
 	growth := consumed(res.GetPoints()[1]) - consumed(res.GetPoints()[0])
-	nanoseconds := float64(span) * float64(r.GetBalances().GetAvailableMinor()) / float64(growth)
+	nanoseconds := float64(span) * r.spendable() / float64(growth)
 	if growth <= 0 || nanoseconds >= float64(maxPeriod) {
 		return never, nil
 	}

@@ -10,9 +10,6 @@ import (
 
 // Staff and customers know a gift card by the last characters of its code, so pages show those instead of its wallet's name.
 
-// maxCardCodes is the most codes of one gift card that are read, including those that were replaced.
-const maxCardCodes = 128
-
 // Card returns the current code of the gift card that a wallet is. It returns nil for any other wallet or campaign, and if
 // the codes cannot be read, so that the page falls back to the wallet's name.
 func (v *visit) Card(wallet string) *cofferv1.Coupon {
@@ -41,29 +38,16 @@ func (v *visit) readCard(wallet string) *cofferv1.Coupon {
 		return nil
 	}
 
-	current := res.GetCoupons()[0]
-	if token := res.GetNextPageToken(); token != "" {
-		others, _ := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: wallet, PageSize: maxCardCodes, PageToken: token})
-		for _, c := range others.GetCoupons() {
-			if supersedes(c, current) {
-				current = c
-			}
-		}
+	if isOnlyCode := res.GetNextPageToken() == ""; isOnlyCode {
+		return res.GetCoupons()[0]
 	}
-	return current
-}
 
-// supersedes reports whether code a names their card better than b: a revoked code comes last, and otherwise the older one.
-func supersedes(a, b *cofferv1.Coupon) bool {
-	if isRevoked(a) != isRevoked(b) {
-		return isRevoked(b)
-	}
-	return a.GetCreateTime().AsTime().After(b.GetCreateTime().AsTime())
+	w, _ := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: wallet})
+	current, _ := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: w.GetWallet().GetCard().GetCodeId()})
+	return cmp.Or(current.GetCoupon(), res.GetCoupons()[0])
 }
 
 func isGiftCard(c *cofferv1.Coupon) bool { return c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD }
-
-func isRevoked(c *cofferv1.Coupon) bool { return c.GetState() == cofferv1.CodeState_CODE_STATE_REVOKED }
 
 func cardName(c *cofferv1.Coupon) string { return "gift card " + maskedCode(c) }
 
@@ -100,12 +84,21 @@ func (v *visit) cardList() (*page, error) {
 		return nil, err
 	}
 
-	rows, err := mapConcurrently(res.GetCoupons(), v.cardRow)
+	wallets := map[string]*cofferv1.Wallet{}
+	for _, w := range res.GetWallets() {
+		wallets[w.GetWallet()] = w
+	}
+
+	var rows []cardRow
+	for _, c := range res.GetCoupons() {
+		rows = append(rows, cardRowOf(c, wallets[c.GetBudget()]))
+	}
+
 	d := struct {
 		Suffix string
 		listPage[cardRow]
 	}{suffix, newListPage(v, rows, res.GetNextPageToken())}
-	return &page{Title: "Gift cards", Area: "Wallets", Name: "cards", Data: d}, err
+	return &page{Title: "Gift cards", Area: "Wallets", Name: "cards", Data: d}, nil
 }
 
 // codeOrCard shows a code, and gives that of a gift card a page of its own.
@@ -120,36 +113,19 @@ func (v *visit) codeOrCard() (*page, error) {
 		return p, nil
 	}
 
-	card, err := v.cardRow(d.Coupon)
 	p.Title, p.Name, p.Data = "Gift card", "card", struct {
 		*codeData
 		Card cardRow
-	}{d, card}
-	return p, err
+	}{d, cardRowOf(d.Coupon, d.Wallet)}
+	return p, nil
 }
 
-func (v *visit) cardRow(c *cofferv1.Coupon) (cardRow, error) {
-	row := cardRow{Coupon: c, Name: capitalize(cardName(c)), State: "replaced"}
-	if isRevoked(c) && cmp.Or(v.Card(c.GetBudget()), c).GetCodeId() != c.GetCodeId() {
-		return row, nil
+func cardRowOf(c *cofferv1.Coupon, w *cofferv1.Wallet) cardRow {
+	row := cardRow{Coupon: c, Name: capitalize(cardName(c)), State: enumLabel(c.GetAvailability())}
+	if c.GetAvailability() != cofferv1.Availability_AVAILABILITY_REPLACED {
+		row.Wallet = w
 	}
-
-	res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: c.GetBudget()})
-	row.Wallet, row.State = res.GetWallet(), cardState(c, res.GetWallet())
-	return row, err
-}
-
-// cardState says why a gift card does not pay, or else "active".
-func cardState(c *cofferv1.Coupon, w *cofferv1.Wallet) string {
-	switch {
-	case c.GetState() != cofferv1.CodeState_CODE_STATE_ACTIVE:
-		return enumLabel(c.GetState())
-	case w.GetState() != cofferv1.BudgetState_BUDGET_STATE_OPEN:
-		return enumLabel(w.GetState())
-	case w.GetBalanceMinor()+w.GetHeldMinor() <= 0:
-		return "used up"
-	}
-	return enumLabel(c.GetState())
+	return row
 }
 
 // mapConcurrently returns the result of read for each item of a page.

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"fmt"
 	"mime"
 	"net/http"
 	"slices"
@@ -169,12 +168,6 @@ func (v *visit) sendExport(file *attachment) error {
 		PeriodStart: v.arg("from"), PeriodEnd: v.arg("to"), TimeZone: v.argOr("zone", v.Zone()), Budget: v.arg("budget"), Funder: v.arg("funder"), Kind: reportKinds[v.arg("kind")],
 	}
 
-	if dataset == cofferv1.ExportDataset_EXPORT_DATASET_CODES {
-		if err := v.checkCodesComplete(scope.GetBudget()); err != nil {
-			return err
-		}
-	}
-
 	stream, err := v.reports.Export(v.ctx, &cofferv1.ExportRequest{
 		Dataset: dataset, Format: format, Scope: scope, AllOrders: allOrders, ByWallet: v.arg("dataset") == revenueByWallet,
 	})
@@ -190,29 +183,6 @@ func (v *visit) sendExport(file *attachment) error {
 		file.name, file.contentType = res.GetFileName(), res.GetContentType()
 		if _, err := file.Write(res.GetData()); err != nil || res.GetDone() {
 			return err
-		}
-	}
-}
-
-// checkCodesComplete returns an error while a batch adds codes to the campaign, or to any campaign if budget is empty.
-// Nothing in the file would show that it lacks some.
-func (v *visit) checkCodesComplete(budget string) error {
-	m := &cofferv1.ListCodeBatchesRequest{Budget: budget, PageSize: downloadPageSize}
-	for {
-		res, err := v.coupons.ListCodeBatches(v.ctx, m)
-		if err != nil {
-			return ignoreFailedLookup(err) // the export reports a wrong name
-		}
-
-		for _, b := range res.GetBatches() {
-			if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_RUNNING {
-				return formError(fmt.Sprintf("Campaign %s is still getting its codes: %d of %d are ready. Download them once all are.",
-					b.GetBudget(), b.GetDone(), b.GetCount()))
-			}
-		}
-
-		if m.PageToken = res.GetNextPageToken(); m.GetPageToken() == "" {
-			return nil
 		}
 	}
 }

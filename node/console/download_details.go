@@ -105,16 +105,12 @@ func (v *visit) batchCodeRecords(token string) (rows []batchCodeRecord, next str
 	}
 
 	b := got.GetBatch()
-	if b.GetEndTime() == nil { // nothing in the file would show that it lacks some
-		return nil, "", formError(fmt.Sprintf("The batch is still getting its codes: %d of %d are ready.", b.GetDone(), b.GetCount()))
-	}
-
 	res, err := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{
-		Budget: b.GetBudget(), BatchId: b.GetBatchId(), PageSize: downloadPageSize, PageToken: token,
+		Budget: b.GetBudget(), BatchId: b.GetBatchId(), PageSize: downloadPageSize, PageToken: token, Complete: true,
 	})
 	for _, c := range res.GetCoupons() {
 		rows = append(rows, batchCodeRecord{
-			c.GetCode(), c.GetBudget(), c.GetBatchId(), enumLabel(c.GetState()), c.GetUsed(), c.GetCustomer(), millis(c.GetExpireTime()),
+			c.GetCode(), c.GetBudget(), c.GetBatchId(), enumLabel(c.GetAvailability()), c.GetUsed(), c.GetCustomer(), millis(c.GetExpireTime()),
 		})
 	}
 	return rows, res.GetNextPageToken(), err

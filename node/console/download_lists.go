@@ -90,13 +90,9 @@ type budgetRecord struct {
 func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
 	for _, b := range res.GetBudgets() {
-		sums, state := b.GetBalances(), v.budgetState(b)
-		if state == soldOut && sums.GetAvailableMinor() <= 0 {
-			state = "exhausted" // programs may read this word from the file
-		}
-
+		sums := b.GetBalances()
 		rows = append(rows, budgetRecord{
-			b.GetBudget(), b.GetDisplayName(), state, b.GetCurrency(), decimals(b.GetCurrency()),
+			b.GetBudget(), b.GetDisplayName(), budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
 			sums.GetFundedMinor(), netSpent(sums), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
 		})
 	}
@@ -118,18 +114,12 @@ type walletRecord struct {
 
 func (v *visit) walletRecords(token string) (rows []walletRecord, next string, err error) {
 	res, err := v.credits.ListWallets(v.ctx, &cofferv1.ListWalletsRequest{PageSize: downloadPageSize, PageToken: token})
-	if err != nil {
-		return nil, "", err
+	for _, w := range res.GetWallets() {
+		rows = append(rows, walletRecord{
+			w.GetWallet(), enumLabel(w.GetAvailability()), w.GetCurrency(), decimals(w.GetCurrency()),
+			w.GetBalanceMinor(), w.GetHeldMinor(), w.GetSpentMinor(), w.GetGrantedMinor(), v.WalletLabel(w), w.GetCard().GetCustomer(),
+		})
 	}
-
-	defer v.cards.Clear() // the cache must not grow with the file
-	rows, err = mapConcurrently(res.GetWallets(), func(w *cofferv1.Wallet) (walletRecord, error) {
-		id := w.GetWallet()
-		return walletRecord{
-			id, v.WalletState(w), w.GetCurrency(), decimals(w.GetCurrency()), w.GetBalanceMinor(), w.GetHeldMinor(), w.GetSpentMinor(), w.GetGrantedMinor(),
-			v.Label(id), v.Card(id).GetCustomer(),
-		}, nil
-	})
 	return rows, res.GetNextPageToken(), err
 }
 

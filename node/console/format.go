@@ -123,7 +123,7 @@ func enumLabel(v fmt.Stringer) string {
 		"RESERVATION_STATE_", "JOB_STATE_", "BUDGET_STATE_", "SINK_STATE_", "QUEUE_JOB_STATE_", "ENTRY_TYPE_", "FACT_KIND_", "FACT_STATE_", "OPERATION_", "API_KEY_STATE_",
 		"ERASURE_STATE_", "PAYMENT_STATE_", "PAYMENT_RESULT_", "PAYMENT_STANDING_", "PAYMENT_SOURCE_", "SHOWN_STATE_", "SAGA_STATE_", "SAGA_STEP_STATE_", "CASE_STATE_", "CASE_SEVERITY_",
 		"APPROVAL_STATE_", "APPROVAL_OPERATION_", "APPROVAL_ACT_", "PLAN_PERIOD_", "CODE_STATE_", "CODE_KIND_", "ORDER_STATUS_", "ORDER_REFUND_STATE_",
-		"ORDER_VERDICT_",
+		"ORDER_VERDICT_", "AVAILABILITY_",
 	} {
 		if rest, ok := strings.CutPrefix(s, prefix); ok {
 			s = rest
@@ -144,7 +144,7 @@ var displayNames = map[string]string{
 	"BREAKAGE": "expired", "DEFUND": "withdrawal", "RESERVED": "held", "COMMITTED": "spent", "PARTLY_REVERSED": "partly refunded", "REVERSED": "refunded",
 	"ENTRY_TYPE_RESERVE": "hold", "ENTRY_TYPE_ADJUST": "hold changed", "ENTRY_TYPE_EXTEND": "hold extended", "ENTRY_TYPE_EXPIRE": "hold expired", "ENTRY_TYPE_COMMIT": "spend",
 	"ENTRY_TYPE_REVERSE": "refund", "ENTRY_TYPE_REINSTATE": "refund undone", "ENTRY_TYPE_VOID": "grant voided", "ENTRY_TYPE_UNDO_VOID": "void undone", "APPROVAL_ACT_ASKED": "requested",
-	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "CODE_STATE_USED": "used up",
+	"RESERVATION_STATE_REJECTED": "refused", "CODE_KIND_UNIQUE": "private", "AVAILABILITY_USED": "used up",
 	"ORDER_VERDICT_SHIP": "paid", "ORDER_VERDICT_UNPAID": "not paid", "ORDER_VERDICT_REVIEW": needsReview,
 }
 
@@ -220,7 +220,7 @@ var stateClasses = map[string]string{
 	"held": "held", "leased": "held", "not funded": "held", "draining": "held", "drained": "held", "paused": "held", "pending": "held", "retrying": "held", "behind": "held",
 	"processing": "held", "refunding": "held", "created": "held", "unknown": "bad", "refund unknown": "bad", "failed": "past", "revoked": "past",
 	"compensating": "held", "stopped": "held", "waiting": "held", "trying": "held", "confirming": "held", "cancelling": "held", "uncertain": "bad", "stuck": "bad",
-	"compensated": "past", "skipped": "past", "refused": "past",
+	"awaiting approval": "held", "compensated": "past", "skipped": "past", "refused": "past",
 	"critical": "bad", "nobody found": "bad", "warning": "held", "notice": "past",
 	"frozen": "bad", "dead": "bad", "exception": "bad", "parked": "bad", "unreachable": "bad", "failing": "bad", "mismatch": "bad", "overdue": "bad", soldOut: "bad", "used up": "past",
 	"released": "past", "expired": "past", "rejected": "past", "cancelled": "past", "void": "past", "refunded": "past", "closed": "past", "ended": "past", "scheduled": "past",

@@ -93,10 +93,9 @@ func (v *visit) campaignsBeside(b *cofferv1.Budget) (others []*cofferv1.Budget, 
 
 	for _, other := range slices.Concat(automatic.GetBudgets(), withCodes) {
 		isOther := other.GetBudget() != b.GetBudget() && other.GetCurrency() == b.GetCurrency()
-		isOver := other.GetState() == cofferv1.BudgetState_BUDGET_STATE_CLOSED || endsBy(other, timestamppb.New(v.now))
 		takeTurns := endsBy(other, b.GetStartTime()) || endsBy(b, other.GetStartTime())
 
-		if isOther && !isOver && !takeTurns {
+		if isOther && !isOver(other) && !takeTurns {
 			others = append(others, other)
 		}
 	}

@@ -18,8 +18,8 @@ const (
 	maxConcurrentCalls = 8
 )
 
-// currencyFunds totals the funds of the campaigns in one currency.
-type currencyFunds struct{ Held, Available int64 }
+// currencyFunds totals the funds of the campaigns in one currency. Unspent is what is left in those that are over.
+type currencyFunds struct{ Held, Available, Unspent int64 }
 
 // overviewPage is the first page: the sales and funds of all campaigns, the credits, and what needs attention.
 type overviewPage struct {
@@ -64,7 +64,7 @@ func (p *overviewPage) loadBudgets() error {
 	g.SetLimit(maxConcurrentCalls)
 	for i, b := range res.GetBudgets() {
 		g.Go(func() error {
-			p.Budgets[i] = p.v.budgetRowOf(b)
+			p.Budgets[i] = budgetRowOf(b)
 			return p.Budgets[i].forecast(p.v)
 		})
 	}
@@ -133,7 +133,11 @@ func (p *overviewPage) Funds() map[string]currencyFunds {
 	for _, b := range p.Budgets {
 		funds := all[b.GetCurrency()]
 		funds.Held += b.GetBalances().GetReservedMinor()
-		funds.Available += b.GetBalances().GetAvailableMinor()
+		if isOver(b.Budget) {
+			funds.Unspent += b.GetBalances().GetAvailableMinor()
+		} else {
+			funds.Available += b.GetBalances().GetAvailableMinor()
+		}
 		all[b.GetCurrency()] = funds
 	}
 	return all
@@ -147,24 +151,17 @@ func (p *overviewPage) loadCases() error {
 	if !p.v.May(cofferv1connect.CaseServiceListCasesProcedure) {
 		return nil
 	}
-	res, err := p.v.caseService.ListCases(p.v.ctx, &cofferv1.ListCasesRequest{State: cofferv1.CaseState_CASE_STATE_OPEN, PageSize: pageSize})
-	if err != nil {
-		return err
-	}
-	for remaining := res.GetCases(); len(remaining) > 0; {
-		kind := remaining[0].GetKind()
-		n := 1
-		for n < len(remaining) && remaining[n].GetKind() == kind {
-			n++
+
+	res, err := p.v.caseService.ListCases(p.v.ctx, &cofferv1.ListCasesRequest{CountOpen: true})
+	for _, c := range res.GetOpenCounts() {
+		text := caseLabel(c.GetKind())
+		if c.GetCount() > 1 {
+			text += fmt.Sprintf(" ×%d", c.GetCount())
 		}
-		text := caseLabel(kind)
-		if n > 1 {
-			text += fmt.Sprintf(" ×%d", n)
+		if c.GetMore() {
+			text += " and more"
 		}
-		p.Cases, remaining = append(p.Cases, caseSummary{text, p.v.To("cases", "kind", kind)}), remaining[n:]
+		p.Cases = append(p.Cases, caseSummary{text, p.v.To("cases", "kind", c.GetKind())})
 	}
-	if res.GetNextPageToken() != "" {
-		p.Cases = append(p.Cases, caseSummary{"All cases", p.v.To("cases")})
-	}
-	return nil
+	return err
 }

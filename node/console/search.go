@@ -136,7 +136,8 @@ func (v *visit) searchResult(m search.Match) searchResult {
 			break
 		}
 
-		card, _ := v.cardRow(res.GetCoupon())
+		w, _ := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: res.GetCoupon().GetBudget()})
+		card := cardRowOf(res.GetCoupon(), w.GetWallet())
 		row.Kind, row.Description = "Gift card", capitalize(card.State)
 		if card.Wallet != nil {
 			row.Description += ", with " + money.Text(card.Wallet.GetBalanceMinor(), card.Wallet.GetCurrency())

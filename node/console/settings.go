@@ -35,7 +35,7 @@ func (v *visit) budgetValues(b *cofferv1.Budget) []labeledText {
 	return append([]labeledText{
 		{"Available in " + v.NameOf(b.GetBudget()), money.Text(b.GetBalances().GetAvailableMinor(), b.GetCurrency())},
 		{"Funded", money.Text(b.GetBalances().GetFundedMinor(), b.GetCurrency())},
-		{"State", v.budgetState(b)},
+		{"State", budgetState(b)},
 		{"Buckets", strconv.FormatUint(uint64(b.GetBuckets()), 10)},
 		{"Limits", cmp.Or(strings.Join(b.GetLimits(), ", "), "none")},
 		{"Discount", cmp.Or(offerText(b.GetDiscount(), b.GetCurrency()), "none")},

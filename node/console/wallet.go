@@ -14,17 +14,15 @@ func (v *visit) walletList() (*page, error) {
 		return nil, err
 	}
 
-	// The template would read the cards one after another.
-	_, err = mapConcurrently(res.GetWallets(), func(w *cofferv1.Wallet) (*cofferv1.Coupon, error) { return v.Card(w.GetWallet()), nil })
-	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, err
+	return &page{Title: "Wallets", Area: "Wallets", Name: "wallets", Data: newListPage(v, res.GetWallets(), res.GetNextPageToken()), CLI: "coffer wallet list"}, nil
 }
 
-// WalletState returns the state of a wallet or, if it is a gift card, that of the card.
-func (v *visit) WalletState(w *cofferv1.Wallet) string {
-	if card := v.Card(w.GetWallet()); card != nil && w.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN {
-		return cardState(card, w)
+// WalletLabel is like Label for a wallet that has been read.
+func (*visit) WalletLabel(w *cofferv1.Wallet) string {
+	if card := w.GetCard(); card != nil {
+		return "Gift card " + card.GetMaskedCode()
 	}
-	return enumLabel(w.GetState())
+	return w.GetWallet()
 }
 
 // walletCustomer returns the holder of a gift card, or a wallet's name if a customer with that ID has ordered, or "".
@@ -60,6 +58,11 @@ type walletData struct {
 	From, To string // dates as entered in the form
 	Usage    *walletUsage
 	walletStatement
+}
+
+// Pays reports whether a new order or charge can spend the balance.
+func (d *walletData) Pays() bool {
+	return d.GetAvailability() == cofferv1.Availability_AVAILABILITY_OPEN || d.GetAvailability() == cofferv1.Availability_AVAILABILITY_ACTIVE
 }
 
 // firstGrants returns the grants that the page lists and, if there are more, the URL that lists all.

@@ -68,6 +68,21 @@ func zoneOf(r *http.Request) *time.Location {
 // Zone returns the name of the time zone that times are shown in.
 func (v *visit) Zone() string { return v.zone.String() }
 
+// End formats when a code or card ends, or returns "never" for nil. An end at midnight is the last valid day, so that a card
+// which ends with 30 June does not read 1 Jul. Any other end has its time.
+func (v *visit) End(t *timestamppb.Timestamp) string {
+	if t == nil {
+		return "never"
+	}
+
+	end := t.AsTime().In(v.zone)
+	before, after := end.Add(-time.Second), end.Add(time.Second)
+	if endsDay := before.Day() != after.Day(); endsDay {
+		return before.Format("2 Jan 2006")
+	}
+	return end.Format("2 Jan 2006, 15:04")
+}
+
 // formZone returns the time zone of a form's dates. The zone is a form field, so that a shared URL keeps its meaning.
 func (v *visit) formZone() (*time.Location, error) { return loadZone(v.argOr("zone", v.Zone())) }
 

@@ -151,7 +151,7 @@ func codes(all ...*cofferv1.Coupon) (matches []Match) {
 		if c.GetKind() != cofferv1.CodeKind_CODE_KIND_SHARED && !c.GetMasked() {
 			name = coupon.Mask(name)
 		}
-		state := strings.ToLower(strings.TrimPrefix(c.GetState().String(), "CODE_STATE_"))
+		state := strings.ToLower(strings.TrimPrefix(c.GetAvailability().String(), "AVAILABILITY_"))
 		description := strings.ReplaceAll(state, "_", " ") + ", paid by " + c.GetBudget()
 		matches = append(matches, Match{"code", c.GetCodeId(), name, description})
 	}

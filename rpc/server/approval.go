@@ -248,14 +248,14 @@ func (s *approvalService) applyApproved(ctx context.Context, r *approval.Request
 		return err
 	}
 	if res.Replayed = result.Replayed; r.Command.Op.OnBudget() {
-		res.Budget = convert.BudgetOf(result.Definition, result.Totals)
+		res.Budget, err = states{s.store}.budgetAfter(ctx, &result)
 	} else if result.Order != nil {
 		res.Order = convert.OrderOf(&result)
 		res.Outcome = convert.ReplyOf(r.Command.Op, &ledger.Reply{Result: result}).GetOutcome() // only a repair has one
 	} else {
 		res.Outcome = convert.ResultOf(&result)
 	}
-	return nil
+	return err
 }
 
 // explainRejection adds advice to the error of a command that was approved but then failed. The advice says either that

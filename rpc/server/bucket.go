@@ -27,11 +27,15 @@ func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRe
 	if err != nil {
 		return nil, err
 	}
-	return bucketStatuses(v, s.shard.Loads(id)), nil
+	res := bucketStatuses(v, s.shard.Loads(id))
+	if res.Budget, err = (states{s.store}).budget(ctx, v); err != nil {
+		return nil, err
+	}
+	return res, nil
 }
 
 func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
-	res := &cofferv1.GetBucketsResponse{Budget: convert.BudgetOf(&v.Budget, v.Total), Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
+	res := &cofferv1.GetBucketsResponse{Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
 	balances := convert.BucketsOf(v)
 	var activeBalances []int64
 	for i := range v.Buckets {

@@ -42,7 +42,8 @@ func (s *budgetService) run(ctx context.Context, c ledger.Command) (*cofferv1.Bu
 	if res.Definition == nil {
 		return nil, false, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no budget"}
 	}
-	return convert.BudgetOf(res.Definition, res.Totals), res.Replayed, nil
+	b, err := states{s.store}.budgetAfter(ctx, &res)
+	return b, res.Replayed, err
 }
 
 func (s *budgetService) CreateBudget(ctx context.Context, m *cofferv1.CreateBudgetRequest) (*cofferv1.CreateBudgetResponse, error) {
@@ -75,7 +76,11 @@ func (s *budgetService) GetBudget(ctx context.Context, m *cofferv1.GetBudgetRequ
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetBudgetResponse{Budget: convert.BudgetOf(&v.Budget, v.Total), Buckets: convert.BucketsOf(v)}, nil
+	b, err := states{s.store}.budget(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetBudgetResponse{Budget: b, Buckets: convert.BucketsOf(v)}, nil
 }
 
 func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgetsRequest) (*cofferv1.ListBudgetsResponse, error) {
@@ -83,11 +88,11 @@ func (s *budgetService) ListBudgets(ctx context.Context, m *cofferv1.ListBudgets
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.ListBudgetsResponse{Budgets: make([]*cofferv1.Budget, len(views)), NextPageToken: next}
-	for i := range views {
-		res.Budgets[i] = convert.BudgetOf(&views[i].Budget, views[i].Total)
+	budgets, err := states{s.store}.budgets(ctx, pointersTo(views)...)
+	if err != nil {
+		return nil, err
 	}
-	return res, nil
+	return &cofferv1.ListBudgetsResponse{Budgets: budgets, NextPageToken: next}, nil
 }
 
 func (s *budgetService) listCampaigns(ctx context.Context, m *cofferv1.ListBudgetsRequest) (_ []views.Budget, next string, _ error) {

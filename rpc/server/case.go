@@ -19,6 +19,10 @@ type caseService struct {
 }
 
 func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesRequest) (*cofferv1.ListCasesResponse, error) {
+	if m.GetCountOpen() {
+		return s.countOpen(ctx)
+	}
+
 	q, r := convert.CaseQueryOf(tenantOf(ctx), m)
 	if r == nil && !q.Budget.IsZero() {
 		r = checkBudget(q.Budget)
@@ -34,6 +38,24 @@ func (s *caseService) ListCases(ctx context.Context, m *cofferv1.ListCasesReques
 	res := &cofferv1.ListCasesResponse{NextPageToken: next}
 	for i := range found {
 		res.Cases = append(res.Cases, convert.CaseOf(&found[i]))
+	}
+	return res, nil
+}
+
+// maxCountedCases bounds the count of each kind, which reads an index entry for each case.
+const maxCountedCases = 1000
+
+func (s *caseService) countOpen(ctx context.Context) (*cofferv1.ListCasesResponse, error) {
+	counts, err := s.store.Cases.CountOpenOf(ctx, tenantOf(ctx), maxCountedCases+1)
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.ListCasesResponse{}
+	for _, c := range counts {
+		res.OpenCounts = append(res.OpenCounts, &cofferv1.CaseCount{
+			Kind: c.Kind.String(), Count: uint32(min(c.Count, maxCountedCases)), More: c.Count > maxCountedCases,
+		})
 	}
 	return res, nil
 }

@@ -56,7 +56,12 @@ func (s *couponService) CreateCode(ctx context.Context, m *cofferv1.CreateCodeRe
 	}
 	addCodeToActivity(ctx, v.ID)
 
-	res := &cofferv1.CreateCodeResponse{Coupon: convert.CouponMessage(v, true), Replayed: replayed}
+	created, err := states{s.store}.codeAfter(ctx, v, true)
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.CreateCodeResponse{Coupon: created, Replayed: replayed}
 	if v.AllRegions || v.Kind == coupon.Shared && v.Uses == 0 {
 		err = s.shareNewCode(ctx, &v.Code, res)
 	}
@@ -99,7 +104,11 @@ func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetCodeResponse{Usage: usage, Coupon: convert.CouponMessage(v, hasRoleOrIsOperator(ctx, codeReaders))}, nil
+	code, err := states{s.store}.code(ctx, v, hasRoleOrIsOperator(ctx, codeReaders))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeResponse{Usage: usage, Coupon: code}, nil
 }
 
 func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
@@ -120,7 +129,10 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 	if err != nil {
 		return nil, err
 	}
-	revoked := convert.CouponMessage(v, hasRoleOrIsOperator(ctx, codeReaders))
+	revoked, err := states{s.store}.codeAfter(ctx, v, hasRoleOrIsOperator(ctx, codeReaders))
+	if err != nil {
+		return nil, err
+	}
 	return &cofferv1.RevokeCodeResponse{Coupon: revoked, Replayed: replayed, Regions: regions}, nil
 }
 
@@ -129,11 +141,24 @@ func (s *couponService) ListCodes(ctx context.Context, m *cofferv1.ListCodesRequ
 	if r != nil {
 		return nil, r
 	}
+	if m.GetComplete() && m.GetPageToken() == "" {
+		isListed := func(b *coupon.Batch) bool {
+			return b.Budget == budget && (m.GetBatchId() == "" || m.GetBatchId() == b.ID)
+		}
+		if err := s.codes.CheckComplete(ctx, budget.Tenant, s.store.Now(), isListed); err != nil {
+			return nil, err
+		}
+	}
+
 	all, next, err := s.codes.List(ctx, budget, m.GetBatchId(), inCodeState(m.GetState()), db.Page{Size: int(m.GetPageSize()), Token: m.GetPageToken()})
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, codeReaders)), NextPageToken: next}, nil
+	codes, err := states{s.store}.codes(ctx, all, hasRoleOrIsOperator(ctx, codeReaders))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCodesResponse{Coupons: codes, NextPageToken: next}, nil
 }
 
 func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListCustomerCodesRequest) (*cofferv1.ListCustomerCodesResponse, error) {
@@ -141,7 +166,11 @@ func (s *couponService) ListCustomerCodes(ctx context.Context, m *cofferv1.ListC
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.ListCustomerCodesResponse{Coupons: couponMessages(all, hasRoleOrIsOperator(ctx, serviceRole)), NextPageToken: next}, nil
+	codes, err := states{s.store}.codes(ctx, all, hasRoleOrIsOperator(ctx, serviceRole))
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.ListCustomerCodesResponse{Coupons: codes, NextPageToken: next}, nil
 }
 
 // inCodeState returns a filter that accepts the codes in the given state, or all codes if the state is unspecified.
@@ -149,14 +178,6 @@ func inCodeState(state cofferv1.CodeState) func(*coupons.View) bool {
 	return func(v *coupons.View) bool {
 		return state == cofferv1.CodeState_CODE_STATE_UNSPECIFIED || convert.CodeState(v) == state
 	}
-}
-
-func couponMessages(all []coupons.View, reveal bool) []*cofferv1.Coupon {
-	messages := make([]*cofferv1.Coupon, len(all))
-	for i := range all {
-		messages[i] = convert.CouponMessage(&all[i], reveal)
-	}
-	return messages
 }
 
 func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequest) (*cofferv1.ClaimCodeResponse, error) {

@@ -36,7 +36,11 @@ func (s *couponService) UpdateCode(ctx context.Context, m *cofferv1.UpdateCodeRe
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.UpdateCodeResponse{Coupon: convert.CouponMessage(v, false), Regions: regions}, nil
+	updated, err := states{s.store}.codeAfter(ctx, v, false)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.UpdateCodeResponse{Coupon: updated, Regions: regions}, nil
 }
 
 func (s *couponService) UpdateCodeBatch(

@@ -17,7 +17,13 @@ func (s *couponService) FindGiftCards(
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.FindGiftCardsResponse{Coupons: couponMessages(all, false), NextPageToken: next}, nil
+	availabilities, wallets, err := states{s.store}.ofCodes(ctx, all)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.FindGiftCardsResponse{
+		Coupons: couponMessages(all, availabilities, false), Wallets: states{s.store}.walletsOf(wallets), NextPageToken: next,
+	}, nil
 }
 
 func (s *couponService) findCards(ctx context.Context, m *cofferv1.FindGiftCardsRequest) ([]coupons.View, string, error) {
@@ -44,9 +50,11 @@ func (s *couponService) GetCodeRedemptions(
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetCodeRedemptionsResponse{
-		Redemptions: sum.Total, Top: couponMessages(sum.Top, false), Incomplete: sum.Incomplete,
-	}, nil
+	top, err := states{s.store}.codes(ctx, sum.Top, false)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeRedemptionsResponse{Redemptions: sum.Total, Top: top, Incomplete: sum.Incomplete}, nil
 }
 
 // customerUsage returns what a customer has left of a code. It returns nil if there is no customer or no such maximum.

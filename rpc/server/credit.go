@@ -105,7 +105,12 @@ func (s *creditService) GetWallet(ctx context.Context, m *cofferv1.GetWalletRequ
 		return nil, err
 	}
 
-	res := &cofferv1.GetWalletResponse{Wallet: walletOf(s.store, v)}
+	wallets, err := states{s.store}.wallets(ctx, v)
+	if err != nil {
+		return nil, err
+	}
+
+	res := &cofferv1.GetWalletResponse{Wallet: wallets[0]}
 	res.Wallet.Packs = packsOf(v)
 	if m.GetIncludeLifetime() {
 		res.Lifetime, err = s.lifetime(ctx, v)
@@ -121,11 +126,11 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 	if err != nil {
 		return nil, err
 	}
-	res := &cofferv1.ListWalletsResponse{Wallets: make([]*cofferv1.Wallet, len(wallets)), NextPageToken: next}
-	for i := range wallets {
-		res.Wallets[i] = walletOf(s.store, &wallets[i])
+	messages, err := states{s.store}.wallets(ctx, pointersTo(wallets)...)
+	if err != nil {
+		return nil, err
 	}
-	return res, nil
+	return &cofferv1.ListWalletsResponse{Wallets: messages, NextPageToken: next}, nil
 }
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {

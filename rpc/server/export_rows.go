@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"strconv"
+	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -12,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // The row types define the columns of exported files, which "coffer export --help" describes. Add new columns at the
@@ -219,29 +221,41 @@ type codeRow struct {
 	Events      string `parquet:"events,dict"`
 	Fold        string `parquet:"fold,dict"`
 	Inherited   string `parquet:"payload_inherited,dict"`
+
+	Availability string `parquet:"availability,dict"`
 }
 
 func (s *reportService) codeRows(ctx context.Context, q reports.Query, write func(*codeRow) error) error {
 	reveal, revealCards := exportsWholeCodes(ctx), hasRoleOrIsOperator(ctx, operatorOnly)
-	return s.reports.Codes(ctx, q, func(c *coupons.View) error {
-		payload, inherited := discount.ShownPayload(c.Payload, c.CampaignDiscount)
-		row := codeRow{
-			CreateTime: c.Created.UnixMilli(), CodeID: c.ID, Code: c.Masked(), Budget: c.Budget.String(), Kind: c.Kind.String(), State: c.State.String(),
-			Used: c.Used, MaxUses: c.Uses, PerCustomer: c.PerCustomer, Holder: c.Holder, BatchID: c.Batch,
-			AssignTime: schema.UnixMilli(c.Assigned), StartTime: schema.UnixMilli(c.Starts), EndTime: schema.UnixMilli(c.Expires()),
-			Payload: payload, Inherited: strconv.FormatBool(inherited), ValidForMs: c.ValidFor.Milliseconds(), NoticeMs: c.Notice.Milliseconds(),
-			Claims: c.ClaimLimit, ClaimKey: c.Claim.Key, Events: strconv.FormatBool(c.Events), Fold: strconv.FormatBool(c.Fold),
+	return s.reports.Codes(ctx, q, func(codes []coupons.View) error {
+		availabilities, _, err := s.states.ofCodes(ctx, codes)
+		for i := 0; err == nil && i < len(codes); i++ {
+			c := &codes[i]
+			row := codeRowOf(c)
+			row.Availability = availabilityName(availabilities[i])
+			if reveal && (revealCards || c.Kind != coupon.GiftCard) {
+				row.Code = c.Text
+			}
+			err = write(&row)
 		}
-		if c.Successor != "" {
-			row.State = "REUSED"
-		} else if c.State.Live() && c.Suspended() {
-			row.State = "PAUSED"
-		}
-		if reveal && (revealCards || c.Kind != coupon.GiftCard) {
-			row.Code = c.Text
-		}
-		return write(&row)
+		return err
 	})
+}
+
+func codeRowOf(c *coupons.View) codeRow {
+	payload, inherited := discount.ShownPayload(c.Payload, c.CampaignDiscount)
+	row := codeRow{
+		CreateTime: c.Created.UnixMilli(), CodeID: c.ID, Code: c.Masked(), Budget: c.Budget.String(), Kind: c.Kind.String(),
+		State: strings.TrimPrefix(convert.CodeState(c).String(), "CODE_STATE_"),
+		Used:  c.Used, MaxUses: c.Uses, PerCustomer: c.PerCustomer, Holder: c.Holder, BatchID: c.Batch,
+		AssignTime: schema.UnixMilli(c.Assigned), StartTime: schema.UnixMilli(c.Starts), EndTime: schema.UnixMilli(c.Expires()),
+		Payload: payload, Inherited: strconv.FormatBool(inherited), ValidForMs: c.ValidFor.Milliseconds(), NoticeMs: c.Notice.Milliseconds(),
+		Claims: c.ClaimLimit, ClaimKey: c.Claim.Key, Events: strconv.FormatBool(c.Events), Fold: strconv.FormatBool(c.Fold),
+	}
+	if c.Successor != "" {
+		row.State = "REUSED"
+	}
+	return row
 }
 
 type rollForwardRow struct {

@@ -5,10 +5,15 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/availability"
 )
 
 // walletRow is a grant, or the part of a wallet that is in no grant. "coffer wallet import" reads it.
@@ -28,6 +33,7 @@ type walletRow struct {
 	PriceCurrency string `parquet:"price_currency,dict,optional"`
 	PriceDecimals int32  `parquet:"price_decimals,optional"`
 	PriceMinor    int64  `parquet:"deferred_revenue_minor"`
+	Availability  string `parquet:"availability,dict"`
 }
 
 func (r walletRow) withPrice(p ledger.Price) walletRow {
@@ -41,40 +47,66 @@ func (s *reportService) walletRows(ctx context.Context, q reports.Query, write f
 	if len(q.Kinds) > 0 && q.Kinds[0] != ledger.KindWallet {
 		return ledger.Invalid("kind", q.Kinds[0].String(), ledger.KindWallet.String(), "has no wallets")
 	}
-	return s.reports.Wallets(ctx, q, func(w *ledger.Budget, b *ledger.Bucket) error {
-		var rows []walletRow
-		prices := b.UnspentPrices(w.Currency)
-		rest := walletRow{BalanceMinor: b.Available, ReservedMinor: b.Reserved, Priority: ledger.MaxPriority, Free: "false"}
-		for _, g := range b.Grants {
-			rest.BalanceMinor -= g.Amount
-			rows = append(rows, walletRow{
-				Grant: g.Key, BalanceMinor: g.Amount, EndTime: schema.UnixMilli(g.Expires),
-				Priority: int32(g.Priority), Kinds: strings.Join(g.Kinds, ","), Free: strconv.FormatBool(g.Free),
-			}.withPrice(prices[g.Seq]))
+
+	var pending []*views.Budget
+	flush := func() error {
+		standings, err := s.states.store.Standings(ctx, pending)
+		for i := 0; err == nil && i < len(standings); i++ {
+			err = writeWallet(&standings[i], s.reports.Now(), write)
 		}
-		for _, p := range b.Plans() {
-			if !p.Recurring() {
-				rows = append(rows, walletRow{
-					Grant: p.Name, BalanceMinor: p.Amount, StartTime: p.Next.UnixMilli(), EndTime: schema.UnixMilli(p.Ends),
-					Priority: int32(p.Priority), Kinds: strings.Join(p.Kinds, ","), Free: strconv.FormatBool(p.Free),
-				}.withPrice(p.Price))
-			}
+		pending = nil
+		return err
+	}
+
+	err := s.reports.Wallets(ctx, q, func(w *ledger.Budget, b *ledger.Bucket) error {
+		pending = append(pending, &views.Budget{Budget: *w, Buckets: []ledger.Bucket{*b}, Total: b.Balances})
+		if len(pending) < db.MaxPageSize {
+			return nil
 		}
-		// Empty rows are written too, so that an update learns what has been spent.
-		seen := map[string]int{}
-		for _, row := range append(rows, rest.withPrice(prices[0])) {
-			seen[row.Grant]++
-			if n := seen[row.Grant]; n > 1 { // as after two transfers; an import takes each name once
-				row.Grant = fmt.Sprintf("%s#%d", ledger.Truncate(row.Grant, ledger.MaxIDBytes-8), n)
-			}
-			row.Wallet, row.State = w.ID.String(), w.State.String()
-			row.Currency, row.Decimals = w.Currency, decimals(w.Currency)
-			if err := write(&row); err != nil {
-				return err
-			}
-		}
-		return nil
+		return flush()
 	})
+	if err != nil {
+		return err
+	}
+	return flush()
+}
+
+func writeWallet(w *store.Standing, now time.Time, write func(*walletRow) error) error {
+	b := &w.Buckets[0]
+
+	var rows []walletRow
+	prices := b.UnspentPrices(w.Currency)
+	rest := walletRow{BalanceMinor: b.Available, ReservedMinor: b.Reserved, Priority: ledger.MaxPriority, Free: "false"}
+	for _, g := range b.Grants {
+		rest.BalanceMinor -= g.Amount
+		rows = append(rows, walletRow{
+			Grant: g.Key, BalanceMinor: g.Amount, EndTime: schema.UnixMilli(g.Expires),
+			Priority: int32(g.Priority), Kinds: strings.Join(g.Kinds, ","), Free: strconv.FormatBool(g.Free),
+		}.withPrice(prices[g.Seq]))
+	}
+	for _, p := range b.Plans() {
+		if !p.Recurring() {
+			rows = append(rows, walletRow{
+				Grant: p.Name, BalanceMinor: p.Amount, StartTime: p.Next.UnixMilli(), EndTime: schema.UnixMilli(p.Ends),
+				Priority: int32(p.Priority), Kinds: strings.Join(p.Kinds, ","), Free: strconv.FormatBool(p.Free),
+			}.withPrice(p.Price))
+		}
+	}
+	// Empty rows are written too, so that an update learns what has been spent.
+	seen := map[string]int{}
+	for _, row := range append(rows, rest.withPrice(prices[0])) {
+		seen[row.Grant]++
+		if n := seen[row.Grant]; n > 1 { // as after two transfers; an import takes each name once
+			row.Grant = fmt.Sprintf("%s#%d", ledger.Truncate(row.Grant, ledger.MaxIDBytes-8), n)
+		}
+		row.Wallet, row.State = w.ID.String(), w.State.String()
+		row.Availability = availabilityName(availability.OfWallet(w, now))
+		row.Currency, row.Decimals = w.Currency, decimals(w.Currency)
+		if err := write(&row); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // usageRow is a counter of a code or limit. "coffer usage import" reads it.

@@ -29,6 +29,12 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	if !readsBudgets {
 		return &cofferv1.PreviewResponse{Result: res.GetResult(), ApprovalsRequired: res.GetApprovalsRequired()}, nil
 	}
+
+	budgets, err := states{s.store}.budgets(ctx, preview.Before, preview.After)
+	if err != nil {
+		return nil, err
+	}
+	res.Before, res.After = budgets[0], budgets[1]
 	return res, nil
 }
 

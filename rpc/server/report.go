@@ -17,6 +17,7 @@ type reportService struct {
 	activity *activityLog // nil if authentication is off
 	privacy  *privacy.Store
 	sharing  sharing
+	states   states
 }
 
 // query validates a report's scope and returns it as a query. If the cutoff is too recent to be final, it first waits

@@ -105,6 +105,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 		reports:  st.Reports(),
 		activity: s.gate.activity,
 		privacy:  st.Privacy,
+		states:   states{st},
 		sharing:  sharing{deps.Sharing},
 	})
 }

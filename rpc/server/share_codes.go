@@ -6,7 +6,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // shareNewCode sends a code for all regions to the others, or lets a code without uses adopt "unlimited" from them. It
@@ -25,7 +24,9 @@ func (s *couponService) shareNewCode(ctx context.Context, c *coupon.Code, res *c
 	if err != nil {
 		return err
 	}
-	res.Coupon = convert.CouponMessage(v, true)
+	if res.Coupon, err = (states{s.store}).codeAfter(ctx, v, true); err != nil {
+		return err
+	}
 	if v.Uses == 0 && len(regions.GetConfirmed()) == 0 {
 		res.Problem = "the code has no uses, and no other region is known to have it with the same terms"
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/region"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // RecoverShare takes over a lost region's available balance and the transfers in transit to it. It names the rest, and
@@ -101,7 +100,7 @@ func (s *budgetService) recoverFunds(ctx context.Context, id ledger.BudgetID, ow
 		if err != nil {
 			return nil, err
 		}
-		return convert.BudgetOf(&v.Budget, v.Total), nil
+		return states{s.store}.budget(ctx, v)
 	}
 
 	t := ledger.Recovery(id, lost, own.Region, own.Received[lost])

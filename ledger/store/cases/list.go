@@ -153,3 +153,27 @@ func (s *Cases) CountOpen(ctx context.Context) (all []OpenSummary, err error) {
 	})
 	return all, err
 }
+
+// KindCount is the number of a tenant's open cases of one kind.
+type KindCount struct {
+	Kind  casefile.Kind
+	Count int
+}
+
+// CountOpenOf counts a tenant's open cases by kind, most severe first. It stops at limit for each severity of a kind, and
+// omits the kinds with none.
+func (s *Cases) CountOpenOf(ctx context.Context, tenant string, limit int) (all []KindCount, err error) {
+	counts, err := db.ReadEach(ctx, s.db, casefile.Kinds, len(casefile.Kinds), func(r kv.Reader, k casefile.Kind) (KindCount, error) {
+		rows, _, err := r.Range(s.keys.CasesOfKind(tenant, casefile.Open, k), kv.RangeOptions{Limit: limit}).Wait()
+		return KindCount{k, len(rows)}, err
+	})
+
+	for _, c := range counts {
+		if i := slices.IndexFunc(all, func(other KindCount) bool { return other.Kind.Is(c.Kind) }); i >= 0 {
+			all[i].Count += c.Count
+		} else if c.Count > 0 {
+			all = append(all, c)
+		}
+	}
+	return all, err
+}

@@ -19,6 +19,38 @@ func (v *View) End() time.Time {
 	return own
 }
 
+// maxWalletCodes bounds the codes of one gift card that are compared, including those that were replaced.
+const maxWalletCodes = 128
+
+// CurrentCard returns the newest code of a wallet that is not revoked, or else its newest. It returns nil if the wallet
+// is no gift card.
+func (s *Store) CurrentCard(r kv.Reader, wallet ledger.BudgetID) (*View, error) {
+	entries, _, err := r.Range(s.keys.CodesOf(wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxWalletCodes}).Wait()
+	if err != nil || len(entries) == 0 {
+		return nil, err
+	}
+
+	codes, err := schema.Codes.ResolveAll(s.keys, r, entries)
+	if err != nil {
+		return nil, err
+	}
+
+	current := &codes[0]
+	for i := range codes {
+		if supersedes(&codes[i], current) {
+			current = &codes[i]
+		}
+	}
+	return s.viewUses(r, s.db.Now(), current)
+}
+
+func supersedes(a, b *coupon.Code) bool {
+	if (a.State == coupon.Revoked) != (b.State == coupon.Revoked) {
+		return b.State == coupon.Revoked
+	}
+	return a.Created.After(b.Created)
+}
+
 // viewCard completes the view of a gift card.
 func (s *Store) viewCard(r kv.Reader, now time.Time, v *View) (err error) {
 	id := ledger.BucketID{Budget: v.Budget}

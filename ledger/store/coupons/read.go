@@ -2,6 +2,8 @@ package coupons
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -115,6 +117,31 @@ func (s *Store) findBatch(r kv.Reader, tenant, id string) (*coupon.Batch, error)
 		return nil, &ledger.Rejection{Code: ledger.BatchNotFound, Field: "batch_id", Value: id, Message: "does not exist"}
 	}
 	return b, err
+}
+
+// CheckComplete returns a rejection if a batch of the tenant that matches has added codes after the given time, or
+// still adds some. Nothing in a file of those codes would show that it lacks some.
+func (s *Store) CheckComplete(ctx context.Context, tenant string, at time.Time, matches func(*coupon.Batch) bool) error {
+	for p, more := (db.Page{Size: db.MaxPageSize}), true; more; more = p.Token != "" {
+		batches, next, err := s.Batches(ctx, ledger.BudgetID{Tenant: tenant}, p)
+		if err != nil {
+			return err
+		}
+		p.Token = next
+
+		for i := range batches {
+			b := &batches[i]
+			wasAdding := b.State == coupon.Running || b.State == coupon.Completed && b.Ended.After(at)
+			if wasAdding && matches(b) {
+				return &ledger.Rejection{
+					Code: ledger.CodeIllegalState, State: coupon.Running.String(),
+					Message: fmt.Sprintf("campaign %s is still getting its codes: %d of %d are ready", b.Budget, b.Done, b.Count),
+					Instead: "try again once all are (coffer code batch list)",
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // Batches returns one page of the batches of budget b, ordered by ID. If b has only its Tenant set, Batches lists the

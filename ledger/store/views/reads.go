@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
@@ -25,16 +26,41 @@ func (s *Views) budget(ctx context.Context, id ledger.BudgetID, detail grantDeta
 	err := s.db.Read(ctx, func(r kv.Reader) error {
 		budgetRow := r.Get(s.keys.Budget(id))
 		rows := r.Range(s.keys.BucketsOf(id), kv.RangeOptions{})
-		b, err := AwaitBudget(budgetRow, id)
-		if err == nil {
-			view, err = s.View(b, rows)
+		var codes kv.Rows
+		if detail == allGrants {
+			codes = r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: 1})
 		}
-		if err == nil {
-			err = s.makeCurrent(r, view, detail)
+
+		var err error
+		view, err = s.awaitCurrent(r, id, budgetRow, rows, detail)
+		if err != nil || codes == nil {
+			return err
 		}
+
+		found, _, err := codes.Wait()
+		view.Codeless = len(found) == 0
 		return err
 	})
 	return view, err
+}
+
+// BudgetsNamed is like [Views.Budget] for each of ids.
+func (s *Views) BudgetsNamed(ctx context.Context, ids []ledger.BudgetID) ([]*Budget, error) {
+	return db.ReadEach(ctx, s.db, ids, db.MaxPageSize, func(r kv.Reader, id ledger.BudgetID) (*Budget, error) {
+		return s.awaitCurrent(r, id, r.Get(s.keys.Budget(id)), r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}), nextGrants)
+	})
+}
+
+func (s *Views) awaitCurrent(r kv.Reader, id ledger.BudgetID, budgetRow kv.Value, buckets kv.Rows, detail grantDetail) (*Budget, error) {
+	b, err := AwaitBudget(budgetRow, id)
+	if err != nil {
+		return nil, err
+	}
+	view, err := s.View(b, buckets)
+	if err != nil {
+		return nil, err
+	}
+	return view, s.makeCurrent(r, view, detail)
 }
 
 // AwaitBudget waits for and decodes a budget's row. It returns BUDGET_NOT_FOUND if the row is absent.

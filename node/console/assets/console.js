@@ -1,13 +1,14 @@
 // Optional enhancements. Every page works without this script.
 
 // Sections with data-live are refreshed every few seconds while the page is visible, unless they
-// contain the focus or the selection.
+// contain the focus, the selection or an open menu.
 const interval = 5000
 const parts = [...document.querySelectorAll('[data-live]')]
 
 function busy(part) {
   const selection = document.getSelection()
-  return part.contains(document.activeElement) || (selection && !selection.isCollapsed && part.contains(selection.anchorNode))
+  return part.contains(document.activeElement) || part.querySelector('.menu[open]') ||
+    (selection && !selection.isCollapsed && part.contains(selection.anchorNode))
 }
 
 async function refresh() {
@@ -23,6 +24,9 @@ async function refresh() {
         if (now && !busy(part) && part.innerHTML !== now.innerHTML) {
           part.replaceChildren(...now.childNodes)
           copyable(part)
+        } else if (now && part.id === 'title') { // its state must not fall behind the figures
+          const state = now.querySelector('.state')
+          if (state) part.querySelector('.state')?.replaceWith(state)
         }
       }
       ok = true

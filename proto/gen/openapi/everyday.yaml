@@ -34,6 +34,30 @@ components:
           description: 'A text to show: a shared code, the end of any other code, or the campaign of a discount without a code. For an automatic campaign, that is its display name if it has one.'
           type: string
       type: object
+    Availability:
+      description: |-
+        Availability says whether a campaign, a code or a gift card pays for a new cart in this region now, and otherwise why not. It does as OPEN, ACTIVE or IN_STOCK, if the cart and its customer meet the terms.
+
+        A code that could otherwise be redeemed has the value of its campaign or wallet, such as ENDED.
+      enum:
+        - AVAILABILITY_UNSPECIFIED
+        - AVAILABILITY_OPEN
+        - AVAILABILITY_ACTIVE
+        - AVAILABILITY_IN_STOCK
+        - AVAILABILITY_SCHEDULED
+        - AVAILABILITY_NOT_FUNDED
+        - AVAILABILITY_SOLD_OUT
+        - AVAILABILITY_FROZEN
+        - AVAILABILITY_ENDED
+        - AVAILABILITY_CLOSED
+        - AVAILABILITY_PAUSED
+        - AVAILABILITY_USED
+        - AVAILABILITY_EXPIRED
+        - AVAILABILITY_REVOKED
+        - AVAILABILITY_REPLACED
+        - AVAILABILITY_HELD
+        - AVAILABILITY_AWAITING_APPROVAL
+      type: string
     Balances:
       additionalProperties: true
       description: Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed = funded.
@@ -119,6 +143,8 @@ components:
       properties:
         alerts:
           $ref: '#/components/schemas/BudgetAlerts'
+        availability:
+          $ref: '#/components/schemas/Availability'
         balances:
           $ref: '#/components/schemas/Balances'
         buckets:
@@ -158,6 +184,8 @@ components:
           type: string
         state:
           $ref: '#/components/schemas/BudgetState'
+        total_uses:
+          $ref: '#/components/schemas/TotalUses'
         version:
           description: Increases with every change to the budget other than its balances.
           example: "42"
@@ -431,6 +459,7 @@ components:
         - CODE_KIND_GIFT_CARD
       type: string
     CodeState:
+      description: CodeState is the state of the code itself. Availability also covers its campaign or wallet.
       enum:
         - CODE_STATE_UNSPECIFIED
         - CODE_STATE_IN_STOCK
@@ -592,6 +621,8 @@ components:
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
+        availability:
+          $ref: '#/components/schemas/Availability'
         batch_id:
           type: string
         batch_paused:
@@ -2675,9 +2706,25 @@ components:
         wallet:
           type: string
       type: object
+    TotalUses:
+      additionalProperties: true
+      description: TotalUses counts the uses of a campaign against a limit.
+      properties:
+        left:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        used:
+          description: The uses that are held or committed.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     Wallet:
       additionalProperties: true
       properties:
+        availability:
+          $ref: '#/components/schemas/Availability'
         balance_minor:
           description: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
           example: "1250"
@@ -2687,6 +2734,8 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        card:
+          $ref: '#/components/schemas/WalletCard'
         create_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -2765,7 +2814,7 @@ components:
             $ref: '#/components/schemas/ScheduledGrant'
           type: array
         spendable_minor:
-          description: The most that a charge without a kind can spend now, including the overdraft.
+          description: The most that a charge without a kind can spend now, including the overdraft. It is 0 unless the wallet is open.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2777,6 +2826,19 @@ components:
         state:
           $ref: '#/components/schemas/BudgetState'
         wallet:
+          type: string
+      type: object
+    WalletCard:
+      additionalProperties: true
+      description: WalletCard names a gift card by its code.
+      properties:
+        code_id:
+          type: string
+        customer:
+          description: The only customer who may redeem the code, if any.
+          type: string
+        masked_code:
+          description: The last characters of the code.
           type: string
       type: object
     WalletGrant:

@@ -802,6 +802,27 @@ components:
       properties:
         alerts:
           $ref: '#/components/schemas/BudgetAlerts'
+        availability:
+          description: What a new cart gets from the campaign, by its state, dates, funds and limits. Unset for a wallet.
+          enum:
+            - AVAILABILITY_UNSPECIFIED
+            - AVAILABILITY_OPEN
+            - AVAILABILITY_ACTIVE
+            - AVAILABILITY_IN_STOCK
+            - AVAILABILITY_SCHEDULED
+            - AVAILABILITY_NOT_FUNDED
+            - AVAILABILITY_SOLD_OUT
+            - AVAILABILITY_FROZEN
+            - AVAILABILITY_ENDED
+            - AVAILABILITY_CLOSED
+            - AVAILABILITY_PAUSED
+            - AVAILABILITY_USED
+            - AVAILABILITY_EXPIRED
+            - AVAILABILITY_REVOKED
+            - AVAILABILITY_REPLACED
+            - AVAILABILITY_HELD
+            - AVAILABILITY_AWAITING_APPROVAL
+          type: string
         balances:
           allOf:
             - $ref: '#/components/schemas/Balances'
@@ -854,6 +875,10 @@ components:
             - BUDGET_STATE_FROZEN
             - BUDGET_STATE_CLOSED
           type: string
+        total_uses:
+          allOf:
+            - $ref: '#/components/schemas/TotalUses'
+          description: Set if a limit caps the uses of the whole campaign, and never resets. Of several, it is the one with the fewest left.
         version:
           description: Increases with every change to the budget other than its balances.
           example: "42"
@@ -1189,6 +1214,17 @@ components:
         subject:
           description: 'The affected object: a payment, PAYMENT/REFUND, ORDER/BENEFIT, a bucket, a queue or a sink.'
           type: string
+      type: object
+    CaseCount:
+      description: CaseCount is the number of cases of one kind.
+      properties:
+        count:
+          description: Counts up to 1000. If there are further cases, more is true.
+          type: integer
+        kind:
+          type: string
+        more:
+          type: boolean
       type: object
     CaseEnding:
       description: CaseEnding counts the recent cases of one kind that had the same resolution.
@@ -2097,6 +2133,27 @@ components:
         assign_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
+          type: string
+        availability:
+          description: What a new cart gets for the code. Unlike state, it includes the campaign or wallet. Claims leave it unset.
+          enum:
+            - AVAILABILITY_UNSPECIFIED
+            - AVAILABILITY_OPEN
+            - AVAILABILITY_ACTIVE
+            - AVAILABILITY_IN_STOCK
+            - AVAILABILITY_SCHEDULED
+            - AVAILABILITY_NOT_FUNDED
+            - AVAILABILITY_SOLD_OUT
+            - AVAILABILITY_FROZEN
+            - AVAILABILITY_ENDED
+            - AVAILABILITY_CLOSED
+            - AVAILABILITY_PAUSED
+            - AVAILABILITY_USED
+            - AVAILABILITY_EXPIRED
+            - AVAILABILITY_REVOKED
+            - AVAILABILITY_REPLACED
+            - AVAILABILITY_HELD
+            - AVAILABILITY_AWAITING_APPROVAL
           type: string
         batch_id:
           type: string
@@ -3522,6 +3579,11 @@ components:
         next_page_token:
           description: Empty on the last page.
           type: string
+        wallets:
+          description: The wallets of these cards, as in ListWallets.
+          items:
+            $ref: '#/components/schemas/Wallet'
+          type: array
       type: object
     FindReservationsRequest:
       properties:
@@ -5641,6 +5703,9 @@ components:
         budget:
           maxLength: 257
           type: string
+        count_open:
+          description: If true, the response has open_counts instead of cases, and the other fields are ignored.
+          type: boolean
         kind:
           description: Returns only cases of this kind, such as HELD_TWICE.
           maxLength: 64
@@ -5683,6 +5748,11 @@ components:
           type: array
         next_page_token:
           type: string
+        open_counts:
+          description: The kinds that have open cases, most severe first.
+          items:
+            $ref: '#/components/schemas/CaseCount'
+          type: array
       type: object
     ListChannelsRequest:
       properties:
@@ -5735,6 +5805,9 @@ components:
         budget:
           maxLength: 257
           type: string
+        complete:
+          description: If true, the first page is rejected while a batch is still adding codes to the list.
+          type: boolean
         page_size:
           description: Maximum number of results, up to 1000. Defaults to 100.
           type: integer
@@ -10790,6 +10863,19 @@ components:
           format: date-time
           type: string
       type: object
+    TotalUses:
+      description: TotalUses counts the uses of a campaign against a limit.
+      properties:
+        left:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        used:
+          description: The uses that are held or committed.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+      type: object
     TransferCreditsRequest:
       properties:
         amount_minor:
@@ -11344,6 +11430,27 @@ components:
       type: object
     Wallet:
       properties:
+        availability:
+          description: For a gift card, what a new cart gets for its current code. For any other wallet, OPEN, FROZEN or CLOSED. Only GetWallet and ListWallets set it.
+          enum:
+            - AVAILABILITY_UNSPECIFIED
+            - AVAILABILITY_OPEN
+            - AVAILABILITY_ACTIVE
+            - AVAILABILITY_IN_STOCK
+            - AVAILABILITY_SCHEDULED
+            - AVAILABILITY_NOT_FUNDED
+            - AVAILABILITY_SOLD_OUT
+            - AVAILABILITY_FROZEN
+            - AVAILABILITY_ENDED
+            - AVAILABILITY_CLOSED
+            - AVAILABILITY_PAUSED
+            - AVAILABILITY_USED
+            - AVAILABILITY_EXPIRED
+            - AVAILABILITY_REVOKED
+            - AVAILABILITY_REPLACED
+            - AVAILABILITY_HELD
+            - AVAILABILITY_AWAITING_APPROVAL
+          type: string
         balance_minor:
           description: The available balance, which is the sum of the wallet's entries. A negative balance is owed.
           example: "1250"
@@ -11353,6 +11460,10 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        card:
+          allOf:
+            - $ref: '#/components/schemas/WalletCard'
+          description: The current code, if the wallet is a gift card. Only GetWallet and ListWallets set it.
         create_time:
           example: "2026-05-31T12:00:00Z"
           format: date-time
@@ -11431,7 +11542,7 @@ components:
             $ref: '#/components/schemas/ScheduledGrant'
           type: array
         spendable_minor:
-          description: The most that a charge without a kind can spend now, including the overdraft.
+          description: The most that a charge without a kind can spend now, including the overdraft. It is 0 unless the wallet is open.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -11459,6 +11570,18 @@ components:
             pattern: ^-?[0-9]+$
             type: string
           type: array
+      type: object
+    WalletCard:
+      description: WalletCard names a gift card by its code.
+      properties:
+        code_id:
+          type: string
+        customer:
+          description: The only customer who may redeem the code, if any.
+          type: string
+        masked_code:
+          description: The last characters of the code.
+          type: string
       type: object
     WalletChange:
       description: WalletChange is a wallet before and after a command.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
@@ -157,10 +156,9 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 	}
 }
 
-// PreviewResponseOf converts a preview's result to a response.
+// PreviewResponseOf converts a preview's result to a response, without the budget before and after.
 func PreviewResponseOf(op ledger.Op, p *store.Preview, hasFormat10 bool) *cofferv1.PreviewResponse {
-	m := &cofferv1.PreviewResponse{Before: optionalBudgetMessage(p.Before), After: optionalBudgetMessage(p.After)}
-	m.ApprovalsRequired = uint32(p.Approvals)
+	m := &cofferv1.PreviewResponse{ApprovalsRequired: uint32(p.Approvals)}
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)
 	}
@@ -177,13 +175,6 @@ func PreviewResponseOf(op ledger.Op, p *store.Preview, hasFormat10 bool) *coffer
 		m.Events = append(m.Events, e)
 	}
 	return m
-}
-
-func optionalBudgetMessage(v *views.Budget) *cofferv1.Budget {
-	if v == nil {
-		return nil
-	}
-	return BudgetOf(&v.Budget, v.Total)
 }
 
 // ChangeOf converts a budget change to a message.

@@ -106,6 +106,10 @@ func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant, ha
 		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,
 	}
+	if b.State != ledger.BudgetOpen {
+		m.SpendableMinor = 0
+	}
+
 	general := total.Available // what is in no grant, or the debt if negative
 	for i := range grants {
 		g := &grants[i]

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
@@ -22,7 +23,7 @@ import (
 // filterFlags selects codes.
 type filterFlags struct {
 	Batch string `help:"Only the codes of this batch." placeholder:"ID"`
-	State string `help:"Only the codes in this state: ${enum}." enum:"any,in-stock,active,used,expired,revoked,paused" default:"any"`
+	State string `help:"Only the codes in this state, whatever that of their campaign: ${enum}." enum:"any,in-stock,active,used,expired,revoked,paused" default:"any"`
 }
 
 func (f filterFlags) state() cofferv1.CodeState {
@@ -75,7 +76,7 @@ func (l *codeList) Run(c *cli.Context) error {
 				if m.GetMasked() { // a masked code can be referred to only by its ID
 					id = m.GetCodeId()
 				}
-				t.Row(m.GetCode(), m.GetBudget(), kindOf(m), stateOf(m), usedOf(m), m.GetCustomer(), terminal.Timestamp(m.GetExpireTime()), m.GetBatchId(), id)
+				t.Row(m.GetCode(), m.GetBudget(), kindOf(m), display.CodeState(m), usedOf(m), m.GetCustomer(), terminal.Timestamp(m.GetExpireTime()), m.GetBatchId(), id)
 			}
 			t.Print()
 		}
@@ -83,8 +84,7 @@ func (l *codeList) Run(c *cli.Context) error {
 	})
 }
 
-func kindOf(m *cofferv1.Coupon) string  { return terminal.Enum(m.GetKind(), "CODE_KIND_") }
-func stateOf(m *cofferv1.Coupon) string { return terminal.Enum(m.GetState(), "CODE_STATE_") }
+func kindOf(m *cofferv1.Coupon) string { return terminal.Enum(m.GetKind(), "CODE_KIND_") }
 
 // usedOf formats how often a code has been used, such as "3 of 10", or "3" if its uses are unlimited.
 func usedOf(m *cofferv1.Coupon) string {
@@ -120,7 +120,7 @@ func showCoupon(c *cli.Context, res interface {
 			{"id", m.GetCodeId()},
 			{"budget", m.GetBudget()},
 			{"kind", kindOf(m)},
-			{"state", stateOf(m)},
+			{"state", display.CodeState(m)},
 			{"reason", m.GetReason()},
 			{"used", usedOf(m)},
 			{"per customer", perCustomer},
@@ -190,6 +190,8 @@ type codeExport struct {
 
 func (codeExport) Help() string {
 	return `Only operators get unique codes in full. With --json, each line is one code as a JSON object.
+The column state is that of the code itself, and availability says what a cart gets for it.
+The export fails while a batch is still adding codes.
 
 Example:
   coffer code export SPRING --state in-stock`
@@ -203,7 +205,7 @@ func (l *codeExport) Run(c *cli.Context) error {
 	defer s.Close()
 	out, masked := tabular.NewWriter[exportRow](c.Out, tabular.CSV, time.UTC), false
 	write := func(m *cofferv1.Coupon) error {
-		t, state := m.GetTerms(), stateOf(m)
+		t, state := m.GetTerms(), terminal.Enum(m.GetState(), "CODE_STATE_")
 		if m.GetSuccessorId() != "" {
 			state = "REUSED"
 		}
@@ -211,13 +213,13 @@ func (l *codeExport) Run(c *cli.Context) error {
 			m.GetCode(), m.GetCustomer(), state, m.GetUsed(), m.GetExpireTime().AsTime().UnixMilli(), m.GetBatchId(), m.GetCodeId(),
 			kindOf(m), t.GetUses(), t.GetUsesPerCustomer(), t.GetStartTime().AsTime().UnixMilli(),
 			t.GetValidFor().AsDuration().Milliseconds(), t.GetPayload(), strconv.FormatBool(t.GetFold()),
-			strconv.FormatBool(t.GetPayloadInherited()),
+			strconv.FormatBool(t.GetPayloadInherited()), display.CodeState(m),
 		})
 	}
 	if c.JSON {
 		write = func(m *cofferv1.Coupon) error { return c.PrintMessage(m) }
 	}
-	req := &cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize}
+	req := &cofferv1.ListCodesRequest{Budget: l.Budget, BatchId: l.Batch, State: l.state(), PageSize: db.MaxPageSize, Complete: true}
 	for more := true; more; more = req.GetPageToken() != "" {
 		res, err := cli.Call(c, s, s.ListCodes, req)
 		if err != nil {
@@ -257,6 +259,8 @@ type exportRow struct {
 	Payload     string `parquet:"payload"`
 	Fold        string `parquet:"fold"`
 	Inherited   string `parquet:"payload_inherited"`
+
+	Availability string `parquet:"availability"`
 }
 
 type codeUsage struct {

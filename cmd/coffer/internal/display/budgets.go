@@ -28,22 +28,31 @@ func BudgetTable(c *cli.Context, list []*cofferv1.Budget) {
 	for _, b := range list {
 		m := b.GetBalances()
 		cur := b.GetCurrency()
-		t.Row(b.GetBudget(), budgetState(c, b), b.GetBuckets(),
+		t.Row(b.GetBudget(), budgetState(b), b.GetBuckets(),
 			terminal.Major(m.GetFundedMinor(), cur), terminal.Major(m.GetAvailableMinor(), cur), terminal.Major(m.GetReservedMinor(), cur),
 			terminal.Major(m.GetCommittedMinor(), cur), terminal.Major(m.GetReversedMinor(), cur), cur)
 	}
 	t.Print()
 }
 
-// budgetState returns a budget's state, or why an open budget takes no new orders.
-func budgetState(c *cli.Context, b *cofferv1.Budget) string {
-	if off := OffSchedule(c, b); off != "" && b.GetState() == cofferv1.BudgetState_BUDGET_STATE_OPEN {
-		return strings.ToUpper(off)
+// State returns the STATE column of a campaign, wallet or code. It is its availability, unless the response has none.
+func State(availability cofferv1.Availability, own string) string {
+	if availability == cofferv1.Availability_AVAILABILITY_UNSPECIFIED {
+		return own
 	}
-	return terminal.Enum(b.GetState(), "BUDGET_STATE_")
+	return terminal.Enum(availability, "AVAILABILITY_")
 }
 
-// Scheduled is a budget or a limit.
+func budgetState(b *cofferv1.Budget) string {
+	return State(b.GetAvailability(), terminal.Enum(b.GetState(), "BUDGET_STATE_"))
+}
+
+// CodeState returns the STATE column of a code or gift card.
+func CodeState(m *cofferv1.Coupon) string {
+	return State(m.GetAvailability(), terminal.Enum(m.GetState(), "CODE_STATE_"))
+}
+
+// Scheduled has a start and an end, such as a limit.
 type Scheduled interface {
 	GetStartTime() *timestamppb.Timestamp
 	GetEndTime() *timestamppb.Timestamp

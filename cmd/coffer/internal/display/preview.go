@@ -74,7 +74,7 @@ func Preview(ctx context.Context, c *cli.Context, s *cli.Server, command proto.M
 			continue
 		}
 		m, cur := b.GetBalances(), b.GetCurrency()
-		t.Row(b.GetBudget(), []string{"before", "after"}[i], budgetState(c, b), b.GetBuckets(), terminal.Major(m.GetFundedMinor(), cur),
+		t.Row(b.GetBudget(), []string{"before", "after"}[i], budgetState(b), b.GetBuckets(), terminal.Major(m.GetFundedMinor(), cur),
 			terminal.Major(m.GetAvailableMinor(), cur), terminal.Major(m.GetReservedMinor(), cur), terminal.Major(m.GetCommittedMinor(), cur),
 			terminal.Major(m.GetReversedMinor(), cur), cur)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
+	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -119,11 +120,7 @@ func printCard(c *cli.Context, w *cofferv1.Wallet, life *cofferv1.WalletLifetime
 
 	t := c.Table([]string{"code", "state", "customer", "created", "id", "reason"})
 	for _, code := range codes {
-		state := terminal.Enum(code.GetState(), "CODE_STATE_")
-		if code.GetPaused() {
-			state += " (paused)"
-		}
-		t.Row(code.GetCode(), state, code.GetCustomer(), terminal.Timestamp(code.GetCreateTime()), code.GetCodeId(), code.GetReason())
+		t.Row(code.GetCode(), display.CodeState(code), code.GetCustomer(), terminal.Timestamp(code.GetCreateTime()), code.GetCodeId(), code.GetReason())
 	}
 	t.Print()
 }

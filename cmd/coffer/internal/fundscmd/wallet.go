@@ -270,7 +270,8 @@ func walletTable(c *cli.Context, wallets ...*cofferv1.Wallet) {
 		if w.GetDebtMinor() > 0 {
 			debt = terminal.Major(w.GetDebtMinor(), cur)
 		}
-		t.Row(w.GetWallet(), terminal.Enum(w.GetState(), "BUDGET_STATE_"), terminal.Major(w.GetBalanceMinor(), cur), debt, terminal.Major(w.GetSpendableMinor(), cur),
+		state := display.State(w.GetAvailability(), terminal.Enum(w.GetState(), "BUDGET_STATE_"))
+		t.Row(w.GetWallet(), state, terminal.Major(w.GetBalanceMinor(), cur), debt, terminal.Major(w.GetSpendableMinor(), cur),
 			terminal.Major(w.GetHeldMinor(), cur), terminal.Major(w.GetSpentMinor(), cur), terminal.Major(w.GetGrantedMinor(), cur), cur)
 	}
 	t.Print()

@@ -49,6 +49,7 @@ and only its owner can read it. --timeout does not apply.
                amount_minor is the first amount, and attributes is JSON.
   codes        One row per code created in the period, with its current state and uses.
                max_uses is -1 if unlimited. Only operators get the text of private codes.
+               availability says what a cart gets, here and in wallets.
   wallets      One row per grant, and one for the rest of each wallet that was created in
                the period. It has today's balances, for a move to another installation.
   balances     One row per wallet that was not empty at the cutoff, with its balance and its

@@ -544,7 +544,11 @@ type Budget struct {
 	// Increases with every change to the budget other than its balances.
 	Version uint64 `protobuf:"varint,15,opt,name=version,proto3" json:"version,omitempty"`
 	// The campaign's discount, if it has one.
-	Discount      *Discount `protobuf:"bytes,16,opt,name=discount,proto3" json:"discount,omitempty"`
+	Discount *Discount `protobuf:"bytes,16,opt,name=discount,proto3" json:"discount,omitempty"`
+	// What a new cart gets from the campaign, by its state, dates, funds and limits. Unset for a wallet.
+	Availability Availability `protobuf:"varint,17,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
+	// Set if a limit caps the uses of the whole campaign, and never resets. Of several, it is the one with the fewest left.
+	TotalUses     *TotalUses `protobuf:"bytes,18,opt,name=total_uses,json=totalUses,proto3" json:"total_uses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -691,6 +695,74 @@ func (x *Budget) GetDiscount() *Discount {
 	return nil
 }
 
+func (x *Budget) GetAvailability() Availability {
+	if x != nil {
+		return x.Availability
+	}
+	return Availability_AVAILABILITY_UNSPECIFIED
+}
+
+func (x *Budget) GetTotalUses() *TotalUses {
+	if x != nil {
+		return x.TotalUses
+	}
+	return nil
+}
+
+// TotalUses counts the uses of a campaign against a limit.
+type TotalUses struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The uses that are held or committed.
+	Used          int64 `protobuf:"varint,1,opt,name=used,proto3" json:"used,omitempty"`
+	Left          int64 `protobuf:"varint,2,opt,name=left,proto3" json:"left,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TotalUses) Reset() {
+	*x = TotalUses{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TotalUses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TotalUses) ProtoMessage() {}
+
+func (x *TotalUses) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TotalUses.ProtoReflect.Descriptor instead.
+func (*TotalUses) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TotalUses) GetUsed() int64 {
+	if x != nil {
+		return x.Used
+	}
+	return 0
+}
+
+func (x *TotalUses) GetLeft() int64 {
+	if x != nil {
+		return x.Left
+	}
+	return 0
+}
+
 // BudgetAlerts configures the events that warn that a budget is running low. Each alert fires once for a given funded
 // total. A shared budget has them for this region's share, and for all regions together.
 type BudgetAlerts struct {
@@ -705,7 +777,7 @@ type BudgetAlerts struct {
 
 func (x *BudgetAlerts) Reset() {
 	*x = BudgetAlerts{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[3]
+	mi := &file_coffer_v1_budget_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +789,7 @@ func (x *BudgetAlerts) String() string {
 func (*BudgetAlerts) ProtoMessage() {}
 
 func (x *BudgetAlerts) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[3]
+	mi := &file_coffer_v1_budget_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +802,7 @@ func (x *BudgetAlerts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BudgetAlerts.ProtoReflect.Descriptor instead.
 func (*BudgetAlerts) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BudgetAlerts) GetSpentPercent() uint32 {
@@ -762,7 +834,7 @@ type BucketBalances struct {
 
 func (x *BucketBalances) Reset() {
 	*x = BucketBalances{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[4]
+	mi := &file_coffer_v1_budget_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -774,7 +846,7 @@ func (x *BucketBalances) String() string {
 func (*BucketBalances) ProtoMessage() {}
 
 func (x *BucketBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[4]
+	mi := &file_coffer_v1_budget_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -787,7 +859,7 @@ func (x *BucketBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketBalances.ProtoReflect.Descriptor instead.
 func (*BucketBalances) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BucketBalances) GetBucket() uint32 {
@@ -854,7 +926,7 @@ type CreateBudgetRequest struct {
 
 func (x *CreateBudgetRequest) Reset() {
 	*x = CreateBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[5]
+	mi := &file_coffer_v1_budget_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -866,7 +938,7 @@ func (x *CreateBudgetRequest) String() string {
 func (*CreateBudgetRequest) ProtoMessage() {}
 
 func (x *CreateBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[5]
+	mi := &file_coffer_v1_budget_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -879,7 +951,7 @@ func (x *CreateBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBudgetRequest.ProtoReflect.Descriptor instead.
 func (*CreateBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *CreateBudgetRequest) GetBudget() string {
@@ -963,7 +1035,7 @@ type CreateBudgetResponse struct {
 
 func (x *CreateBudgetResponse) Reset() {
 	*x = CreateBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[6]
+	mi := &file_coffer_v1_budget_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1047,7 @@ func (x *CreateBudgetResponse) String() string {
 func (*CreateBudgetResponse) ProtoMessage() {}
 
 func (x *CreateBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[6]
+	mi := &file_coffer_v1_budget_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1060,7 @@ func (x *CreateBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateBudgetResponse.ProtoReflect.Descriptor instead.
 func (*CreateBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateBudgetResponse) GetBudget() *Budget {
@@ -1014,7 +1086,7 @@ type GetBudgetRequest struct {
 
 func (x *GetBudgetRequest) Reset() {
 	*x = GetBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[7]
+	mi := &file_coffer_v1_budget_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1098,7 @@ func (x *GetBudgetRequest) String() string {
 func (*GetBudgetRequest) ProtoMessage() {}
 
 func (x *GetBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[7]
+	mi := &file_coffer_v1_budget_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1111,7 @@ func (x *GetBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBudgetRequest.ProtoReflect.Descriptor instead.
 func (*GetBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetBudgetRequest) GetBudget() string {
@@ -1059,7 +1131,7 @@ type GetBudgetResponse struct {
 
 func (x *GetBudgetResponse) Reset() {
 	*x = GetBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[8]
+	mi := &file_coffer_v1_budget_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1143,7 @@ func (x *GetBudgetResponse) String() string {
 func (*GetBudgetResponse) ProtoMessage() {}
 
 func (x *GetBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[8]
+	mi := &file_coffer_v1_budget_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1156,7 @@ func (x *GetBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBudgetResponse.ProtoReflect.Descriptor instead.
 func (*GetBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetBudgetResponse) GetBudget() *Budget {
@@ -1114,7 +1186,7 @@ type ListBudgetsRequest struct {
 
 func (x *ListBudgetsRequest) Reset() {
 	*x = ListBudgetsRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[9]
+	mi := &file_coffer_v1_budget_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1198,7 @@ func (x *ListBudgetsRequest) String() string {
 func (*ListBudgetsRequest) ProtoMessage() {}
 
 func (x *ListBudgetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[9]
+	mi := &file_coffer_v1_budget_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1211,7 @@ func (x *ListBudgetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetsRequest.ProtoReflect.Descriptor instead.
 func (*ListBudgetsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListBudgetsRequest) GetPageSize() uint32 {
@@ -1173,7 +1245,7 @@ type ListBudgetsResponse struct {
 
 func (x *ListBudgetsResponse) Reset() {
 	*x = ListBudgetsResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[10]
+	mi := &file_coffer_v1_budget_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1257,7 @@ func (x *ListBudgetsResponse) String() string {
 func (*ListBudgetsResponse) ProtoMessage() {}
 
 func (x *ListBudgetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[10]
+	mi := &file_coffer_v1_budget_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1270,7 @@ func (x *ListBudgetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetsResponse.ProtoReflect.Descriptor instead.
 func (*ListBudgetsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListBudgetsResponse) GetBudgets() []*Budget {
@@ -1231,7 +1303,7 @@ type FundBudgetRequest struct {
 
 func (x *FundBudgetRequest) Reset() {
 	*x = FundBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[11]
+	mi := &file_coffer_v1_budget_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1315,7 @@ func (x *FundBudgetRequest) String() string {
 func (*FundBudgetRequest) ProtoMessage() {}
 
 func (x *FundBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[11]
+	mi := &file_coffer_v1_budget_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1328,7 @@ func (x *FundBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FundBudgetRequest.ProtoReflect.Descriptor instead.
 func (*FundBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FundBudgetRequest) GetBudget() string {
@@ -1298,7 +1370,7 @@ type FundBudgetResponse struct {
 
 func (x *FundBudgetResponse) Reset() {
 	*x = FundBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[12]
+	mi := &file_coffer_v1_budget_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1310,7 +1382,7 @@ func (x *FundBudgetResponse) String() string {
 func (*FundBudgetResponse) ProtoMessage() {}
 
 func (x *FundBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[12]
+	mi := &file_coffer_v1_budget_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1323,7 +1395,7 @@ func (x *FundBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FundBudgetResponse.ProtoReflect.Descriptor instead.
 func (*FundBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FundBudgetResponse) GetBudget() *Budget {
@@ -1355,7 +1427,7 @@ type DefundBudgetRequest struct {
 
 func (x *DefundBudgetRequest) Reset() {
 	*x = DefundBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[13]
+	mi := &file_coffer_v1_budget_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1439,7 @@ func (x *DefundBudgetRequest) String() string {
 func (*DefundBudgetRequest) ProtoMessage() {}
 
 func (x *DefundBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[13]
+	mi := &file_coffer_v1_budget_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1452,7 @@ func (x *DefundBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefundBudgetRequest.ProtoReflect.Descriptor instead.
 func (*DefundBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DefundBudgetRequest) GetBudget() string {
@@ -1428,7 +1500,7 @@ type DefundBudgetResponse struct {
 
 func (x *DefundBudgetResponse) Reset() {
 	*x = DefundBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[14]
+	mi := &file_coffer_v1_budget_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1512,7 @@ func (x *DefundBudgetResponse) String() string {
 func (*DefundBudgetResponse) ProtoMessage() {}
 
 func (x *DefundBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[14]
+	mi := &file_coffer_v1_budget_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1525,7 @@ func (x *DefundBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefundBudgetResponse.ProtoReflect.Descriptor instead.
 func (*DefundBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DefundBudgetResponse) GetBudget() *Budget {
@@ -1480,7 +1552,7 @@ type FreezeBudgetRequest struct {
 
 func (x *FreezeBudgetRequest) Reset() {
 	*x = FreezeBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[15]
+	mi := &file_coffer_v1_budget_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1564,7 @@ func (x *FreezeBudgetRequest) String() string {
 func (*FreezeBudgetRequest) ProtoMessage() {}
 
 func (x *FreezeBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[15]
+	mi := &file_coffer_v1_budget_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1577,7 @@ func (x *FreezeBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeBudgetRequest.ProtoReflect.Descriptor instead.
 func (*FreezeBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FreezeBudgetRequest) GetBudget() string {
@@ -1534,7 +1606,7 @@ type FreezeBudgetResponse struct {
 
 func (x *FreezeBudgetResponse) Reset() {
 	*x = FreezeBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[16]
+	mi := &file_coffer_v1_budget_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +1618,7 @@ func (x *FreezeBudgetResponse) String() string {
 func (*FreezeBudgetResponse) ProtoMessage() {}
 
 func (x *FreezeBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[16]
+	mi := &file_coffer_v1_budget_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +1631,7 @@ func (x *FreezeBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeBudgetResponse.ProtoReflect.Descriptor instead.
 func (*FreezeBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FreezeBudgetResponse) GetBudget() *Budget {
@@ -1593,7 +1665,7 @@ type UnfreezeBudgetRequest struct {
 
 func (x *UnfreezeBudgetRequest) Reset() {
 	*x = UnfreezeBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[17]
+	mi := &file_coffer_v1_budget_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1677,7 @@ func (x *UnfreezeBudgetRequest) String() string {
 func (*UnfreezeBudgetRequest) ProtoMessage() {}
 
 func (x *UnfreezeBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[17]
+	mi := &file_coffer_v1_budget_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1690,7 @@ func (x *UnfreezeBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfreezeBudgetRequest.ProtoReflect.Descriptor instead.
 func (*UnfreezeBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *UnfreezeBudgetRequest) GetBudget() string {
@@ -1647,7 +1719,7 @@ type UnfreezeBudgetResponse struct {
 
 func (x *UnfreezeBudgetResponse) Reset() {
 	*x = UnfreezeBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[18]
+	mi := &file_coffer_v1_budget_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1731,7 @@ func (x *UnfreezeBudgetResponse) String() string {
 func (*UnfreezeBudgetResponse) ProtoMessage() {}
 
 func (x *UnfreezeBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[18]
+	mi := &file_coffer_v1_budget_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1744,7 @@ func (x *UnfreezeBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnfreezeBudgetResponse.ProtoReflect.Descriptor instead.
 func (*UnfreezeBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UnfreezeBudgetResponse) GetBudget() *Budget {
@@ -1706,7 +1778,7 @@ type CloseBudgetRequest struct {
 
 func (x *CloseBudgetRequest) Reset() {
 	*x = CloseBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[19]
+	mi := &file_coffer_v1_budget_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1790,7 @@ func (x *CloseBudgetRequest) String() string {
 func (*CloseBudgetRequest) ProtoMessage() {}
 
 func (x *CloseBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[19]
+	mi := &file_coffer_v1_budget_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1803,7 @@ func (x *CloseBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseBudgetRequest.ProtoReflect.Descriptor instead.
 func (*CloseBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CloseBudgetRequest) GetBudget() string {
@@ -1760,7 +1832,7 @@ type CloseBudgetResponse struct {
 
 func (x *CloseBudgetResponse) Reset() {
 	*x = CloseBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[20]
+	mi := &file_coffer_v1_budget_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +1844,7 @@ func (x *CloseBudgetResponse) String() string {
 func (*CloseBudgetResponse) ProtoMessage() {}
 
 func (x *CloseBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[20]
+	mi := &file_coffer_v1_budget_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +1857,7 @@ func (x *CloseBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseBudgetResponse.ProtoReflect.Descriptor instead.
 func (*CloseBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CloseBudgetResponse) GetBudget() *Budget {
@@ -1835,7 +1907,7 @@ type UpdateBudgetRequest struct {
 
 func (x *UpdateBudgetRequest) Reset() {
 	*x = UpdateBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[21]
+	mi := &file_coffer_v1_budget_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1847,7 +1919,7 @@ func (x *UpdateBudgetRequest) String() string {
 func (*UpdateBudgetRequest) ProtoMessage() {}
 
 func (x *UpdateBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[21]
+	mi := &file_coffer_v1_budget_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1860,7 +1932,7 @@ func (x *UpdateBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateBudgetRequest.ProtoReflect.Descriptor instead.
 func (*UpdateBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UpdateBudgetRequest) GetBudget() string {
@@ -1942,7 +2014,7 @@ type BudgetLimits struct {
 
 func (x *BudgetLimits) Reset() {
 	*x = BudgetLimits{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[22]
+	mi := &file_coffer_v1_budget_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2026,7 @@ func (x *BudgetLimits) String() string {
 func (*BudgetLimits) ProtoMessage() {}
 
 func (x *BudgetLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[22]
+	mi := &file_coffer_v1_budget_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2039,7 @@ func (x *BudgetLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BudgetLimits.ProtoReflect.Descriptor instead.
 func (*BudgetLimits) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BudgetLimits) GetNames() []string {
@@ -1987,7 +2059,7 @@ type UpdateBudgetResponse struct {
 
 func (x *UpdateBudgetResponse) Reset() {
 	*x = UpdateBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[23]
+	mi := &file_coffer_v1_budget_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1999,7 +2071,7 @@ func (x *UpdateBudgetResponse) String() string {
 func (*UpdateBudgetResponse) ProtoMessage() {}
 
 func (x *UpdateBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[23]
+	mi := &file_coffer_v1_budget_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,7 +2084,7 @@ func (x *UpdateBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateBudgetResponse.ProtoReflect.Descriptor instead.
 func (*UpdateBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UpdateBudgetResponse) GetBudget() *Budget {
@@ -2041,7 +2113,7 @@ type ListBudgetChangesRequest struct {
 
 func (x *ListBudgetChangesRequest) Reset() {
 	*x = ListBudgetChangesRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[24]
+	mi := &file_coffer_v1_budget_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2053,7 +2125,7 @@ func (x *ListBudgetChangesRequest) String() string {
 func (*ListBudgetChangesRequest) ProtoMessage() {}
 
 func (x *ListBudgetChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[24]
+	mi := &file_coffer_v1_budget_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2066,7 +2138,7 @@ func (x *ListBudgetChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetChangesRequest.ProtoReflect.Descriptor instead.
 func (*ListBudgetChangesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ListBudgetChangesRequest) GetBudget() string {
@@ -2101,7 +2173,7 @@ type ListBudgetChangesResponse struct {
 
 func (x *ListBudgetChangesResponse) Reset() {
 	*x = ListBudgetChangesResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[25]
+	mi := &file_coffer_v1_budget_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2185,7 @@ func (x *ListBudgetChangesResponse) String() string {
 func (*ListBudgetChangesResponse) ProtoMessage() {}
 
 func (x *ListBudgetChangesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[25]
+	mi := &file_coffer_v1_budget_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2198,7 @@ func (x *ListBudgetChangesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetChangesResponse.ProtoReflect.Descriptor instead.
 func (*ListBudgetChangesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ListBudgetChangesResponse) GetChanges() []*BudgetChange {
@@ -2162,7 +2234,7 @@ type BudgetChange struct {
 
 func (x *BudgetChange) Reset() {
 	*x = BudgetChange{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[26]
+	mi := &file_coffer_v1_budget_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2246,7 @@ func (x *BudgetChange) String() string {
 func (*BudgetChange) ProtoMessage() {}
 
 func (x *BudgetChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[26]
+	mi := &file_coffer_v1_budget_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2259,7 @@ func (x *BudgetChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BudgetChange.ProtoReflect.Descriptor instead.
 func (*BudgetChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BudgetChange) GetVersion() uint64 {
@@ -2243,7 +2315,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[27]
+	mi := &file_coffer_v1_budget_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2327,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[27]
+	mi := &file_coffer_v1_budget_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2340,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2304,7 +2376,7 @@ type ReshardBudgetRequest struct {
 
 func (x *ReshardBudgetRequest) Reset() {
 	*x = ReshardBudgetRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[28]
+	mi := &file_coffer_v1_budget_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2316,7 +2388,7 @@ func (x *ReshardBudgetRequest) String() string {
 func (*ReshardBudgetRequest) ProtoMessage() {}
 
 func (x *ReshardBudgetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[28]
+	mi := &file_coffer_v1_budget_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2329,7 +2401,7 @@ func (x *ReshardBudgetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReshardBudgetRequest.ProtoReflect.Descriptor instead.
 func (*ReshardBudgetRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReshardBudgetRequest) GetBudget() string {
@@ -2363,7 +2435,7 @@ type ReshardBudgetResponse struct {
 
 func (x *ReshardBudgetResponse) Reset() {
 	*x = ReshardBudgetResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[29]
+	mi := &file_coffer_v1_budget_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2375,7 +2447,7 @@ func (x *ReshardBudgetResponse) String() string {
 func (*ReshardBudgetResponse) ProtoMessage() {}
 
 func (x *ReshardBudgetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[29]
+	mi := &file_coffer_v1_budget_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2460,7 @@ func (x *ReshardBudgetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReshardBudgetResponse.ProtoReflect.Descriptor instead.
 func (*ReshardBudgetResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReshardBudgetResponse) GetBudget() *Budget {
@@ -2414,7 +2486,7 @@ type GetBucketsRequest struct {
 
 func (x *GetBucketsRequest) Reset() {
 	*x = GetBucketsRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[30]
+	mi := &file_coffer_v1_budget_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2426,7 +2498,7 @@ func (x *GetBucketsRequest) String() string {
 func (*GetBucketsRequest) ProtoMessage() {}
 
 func (x *GetBucketsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[30]
+	mi := &file_coffer_v1_budget_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2439,7 +2511,7 @@ func (x *GetBucketsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBucketsRequest.ProtoReflect.Descriptor instead.
 func (*GetBucketsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetBucketsRequest) GetBudget() string {
@@ -2462,7 +2534,7 @@ type GetBucketsResponse struct {
 
 func (x *GetBucketsResponse) Reset() {
 	*x = GetBucketsResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[31]
+	mi := &file_coffer_v1_budget_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2546,7 @@ func (x *GetBucketsResponse) String() string {
 func (*GetBucketsResponse) ProtoMessage() {}
 
 func (x *GetBucketsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[31]
+	mi := &file_coffer_v1_budget_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2559,7 @@ func (x *GetBucketsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBucketsResponse.ProtoReflect.Descriptor instead.
 func (*GetBucketsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetBucketsResponse) GetBudget() *Budget {
@@ -2532,7 +2604,7 @@ type BucketStatus struct {
 
 func (x *BucketStatus) Reset() {
 	*x = BucketStatus{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[32]
+	mi := &file_coffer_v1_budget_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2616,7 @@ func (x *BucketStatus) String() string {
 func (*BucketStatus) ProtoMessage() {}
 
 func (x *BucketStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[32]
+	mi := &file_coffer_v1_budget_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2629,7 @@ func (x *BucketStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketStatus.ProtoReflect.Descriptor instead.
 func (*BucketStatus) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BucketStatus) GetBalances() *BucketBalances {
@@ -2631,7 +2703,7 @@ type GetSpendingRequest struct {
 
 func (x *GetSpendingRequest) Reset() {
 	*x = GetSpendingRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[33]
+	mi := &file_coffer_v1_budget_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2715,7 @@ func (x *GetSpendingRequest) String() string {
 func (*GetSpendingRequest) ProtoMessage() {}
 
 func (x *GetSpendingRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[33]
+	mi := &file_coffer_v1_budget_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2728,7 @@ func (x *GetSpendingRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpendingRequest.ProtoReflect.Descriptor instead.
 func (*GetSpendingRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetSpendingRequest) GetBudget() string {
@@ -2700,7 +2772,7 @@ type GetSpendingResponse struct {
 
 func (x *GetSpendingResponse) Reset() {
 	*x = GetSpendingResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[34]
+	mi := &file_coffer_v1_budget_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2784,7 @@ func (x *GetSpendingResponse) String() string {
 func (*GetSpendingResponse) ProtoMessage() {}
 
 func (x *GetSpendingResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[34]
+	mi := &file_coffer_v1_budget_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2797,7 @@ func (x *GetSpendingResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSpendingResponse.ProtoReflect.Descriptor instead.
 func (*GetSpendingResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetSpendingResponse) GetCurrency() string {
@@ -2760,7 +2832,7 @@ type SpendingPoint struct {
 
 func (x *SpendingPoint) Reset() {
 	*x = SpendingPoint{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[35]
+	mi := &file_coffer_v1_budget_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2772,7 +2844,7 @@ func (x *SpendingPoint) String() string {
 func (*SpendingPoint) ProtoMessage() {}
 
 func (x *SpendingPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[35]
+	mi := &file_coffer_v1_budget_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2785,7 +2857,7 @@ func (x *SpendingPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingPoint.ProtoReflect.Descriptor instead.
 func (*SpendingPoint) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SpendingPoint) GetTime() *timestamppb.Timestamp {
@@ -2817,7 +2889,7 @@ type GetSharesRequest struct {
 
 func (x *GetSharesRequest) Reset() {
 	*x = GetSharesRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[36]
+	mi := &file_coffer_v1_budget_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2829,7 +2901,7 @@ func (x *GetSharesRequest) String() string {
 func (*GetSharesRequest) ProtoMessage() {}
 
 func (x *GetSharesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[36]
+	mi := &file_coffer_v1_budget_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2842,7 +2914,7 @@ func (x *GetSharesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSharesRequest.ProtoReflect.Descriptor instead.
 func (*GetSharesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetSharesRequest) GetBudget() string {
@@ -2888,7 +2960,7 @@ type GetSharesResponse struct {
 
 func (x *GetSharesResponse) Reset() {
 	*x = GetSharesResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[37]
+	mi := &file_coffer_v1_budget_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2900,7 +2972,7 @@ func (x *GetSharesResponse) String() string {
 func (*GetSharesResponse) ProtoMessage() {}
 
 func (x *GetSharesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[37]
+	mi := &file_coffer_v1_budget_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2913,7 +2985,7 @@ func (x *GetSharesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSharesResponse.ProtoReflect.Descriptor instead.
 func (*GetSharesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetSharesResponse) GetRegion() string {
@@ -3004,7 +3076,7 @@ type Share struct {
 
 func (x *Share) Reset() {
 	*x = Share{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[38]
+	mi := &file_coffer_v1_budget_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3088,7 @@ func (x *Share) String() string {
 func (*Share) ProtoMessage() {}
 
 func (x *Share) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[38]
+	mi := &file_coffer_v1_budget_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3101,7 @@ func (x *Share) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Share.ProtoReflect.Descriptor instead.
 func (*Share) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Share) GetRegion() string {
@@ -3133,7 +3205,7 @@ type ShareDemand struct {
 
 func (x *ShareDemand) Reset() {
 	*x = ShareDemand{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	mi := &file_coffer_v1_budget_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3145,7 +3217,7 @@ func (x *ShareDemand) String() string {
 func (*ShareDemand) ProtoMessage() {}
 
 func (x *ShareDemand) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[39]
+	mi := &file_coffer_v1_budget_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3158,7 +3230,7 @@ func (x *ShareDemand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareDemand.ProtoReflect.Descriptor instead.
 func (*ShareDemand) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ShareDemand) GetRefusals() []*RefusedAmount {
@@ -3182,7 +3254,7 @@ type RefusedAmount struct {
 
 func (x *RefusedAmount) Reset() {
 	*x = RefusedAmount{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	mi := &file_coffer_v1_budget_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3266,7 @@ func (x *RefusedAmount) String() string {
 func (*RefusedAmount) ProtoMessage() {}
 
 func (x *RefusedAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[40]
+	mi := &file_coffer_v1_budget_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3279,7 @@ func (x *RefusedAmount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedAmount.ProtoReflect.Descriptor instead.
 func (*RefusedAmount) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RefusedAmount) GetAmount() int64 {
@@ -3246,7 +3318,7 @@ type ShareDefinitions struct {
 
 func (x *ShareDefinitions) Reset() {
 	*x = ShareDefinitions{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	mi := &file_coffer_v1_budget_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3258,7 +3330,7 @@ func (x *ShareDefinitions) String() string {
 func (*ShareDefinitions) ProtoMessage() {}
 
 func (x *ShareDefinitions) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[41]
+	mi := &file_coffer_v1_budget_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3271,7 +3343,7 @@ func (x *ShareDefinitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareDefinitions.ProtoReflect.Descriptor instead.
 func (*ShareDefinitions) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ShareDefinitions) GetCodes() []*CodeDefinition {
@@ -3321,7 +3393,7 @@ type CodeDefinition struct {
 
 func (x *CodeDefinition) Reset() {
 	*x = CodeDefinition{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3405,7 @@ func (x *CodeDefinition) String() string {
 func (*CodeDefinition) ProtoMessage() {}
 
 func (x *CodeDefinition) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[42]
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3418,7 @@ func (x *CodeDefinition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeDefinition.ProtoReflect.Descriptor instead.
 func (*CodeDefinition) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CodeDefinition) GetCode() string {
@@ -3455,7 +3527,7 @@ type SharedCodes struct {
 
 func (x *SharedCodes) Reset() {
 	*x = SharedCodes{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3467,7 +3539,7 @@ func (x *SharedCodes) String() string {
 func (*SharedCodes) ProtoMessage() {}
 
 func (x *SharedCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3480,7 +3552,7 @@ func (x *SharedCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedCodes.ProtoReflect.Descriptor instead.
 func (*SharedCodes) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SharedCodes) GetUsable() []string {
@@ -3537,7 +3609,7 @@ type SharedSetting struct {
 
 func (x *SharedSetting) Reset() {
 	*x = SharedSetting{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3549,7 +3621,7 @@ func (x *SharedSetting) String() string {
 func (*SharedSetting) ProtoMessage() {}
 
 func (x *SharedSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3562,7 +3634,7 @@ func (x *SharedSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedSetting.ProtoReflect.Descriptor instead.
 func (*SharedSetting) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SharedSetting) GetLimit() string {
@@ -3642,7 +3714,7 @@ type LimitShare struct {
 
 func (x *LimitShare) Reset() {
 	*x = LimitShare{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3654,7 +3726,7 @@ func (x *LimitShare) String() string {
 func (*LimitShare) ProtoMessage() {}
 
 func (x *LimitShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3667,7 +3739,7 @@ func (x *LimitShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitShare.ProtoReflect.Descriptor instead.
 func (*LimitShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LimitShare) GetLimit() string {
@@ -3730,7 +3802,7 @@ type MoneyInTransit struct {
 
 func (x *MoneyInTransit) Reset() {
 	*x = MoneyInTransit{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3742,7 +3814,7 @@ func (x *MoneyInTransit) String() string {
 func (*MoneyInTransit) ProtoMessage() {}
 
 func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3755,7 +3827,7 @@ func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyInTransit.ProtoReflect.Descriptor instead.
 func (*MoneyInTransit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MoneyInTransit) GetFromRegion() string {
@@ -3792,7 +3864,7 @@ type SendShareRequest struct {
 
 func (x *SendShareRequest) Reset() {
 	*x = SendShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3804,7 +3876,7 @@ func (x *SendShareRequest) String() string {
 func (*SendShareRequest) ProtoMessage() {}
 
 func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3817,7 +3889,7 @@ func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareRequest.ProtoReflect.Descriptor instead.
 func (*SendShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SendShareRequest) GetBudget() string {
@@ -3861,7 +3933,7 @@ type SendShareResponse struct {
 
 func (x *SendShareResponse) Reset() {
 	*x = SendShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3873,7 +3945,7 @@ func (x *SendShareResponse) String() string {
 func (*SendShareResponse) ProtoMessage() {}
 
 func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3886,7 +3958,7 @@ func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareResponse.ProtoReflect.Descriptor instead.
 func (*SendShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SendShareResponse) GetBudget() *Budget {
@@ -3924,7 +3996,7 @@ type ReceiveShareRequest struct {
 
 func (x *ReceiveShareRequest) Reset() {
 	*x = ReceiveShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[49]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3936,7 +4008,7 @@ func (x *ReceiveShareRequest) String() string {
 func (*ReceiveShareRequest) ProtoMessage() {}
 
 func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[49]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3949,7 +4021,7 @@ func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareRequest.ProtoReflect.Descriptor instead.
 func (*ReceiveShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReceiveShareRequest) GetBudget() string {
@@ -4003,7 +4075,7 @@ type ReceiveShareResponse struct {
 
 func (x *ReceiveShareResponse) Reset() {
 	*x = ReceiveShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[50]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4015,7 +4087,7 @@ func (x *ReceiveShareResponse) String() string {
 func (*ReceiveShareResponse) ProtoMessage() {}
 
 func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[50]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4028,7 +4100,7 @@ func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareResponse.ProtoReflect.Descriptor instead.
 func (*ReceiveShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReceiveShareResponse) GetReplayed() bool {
@@ -4052,7 +4124,7 @@ type RecoverShareRequest struct {
 
 func (x *RecoverShareRequest) Reset() {
 	*x = RecoverShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[51]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4064,7 +4136,7 @@ func (x *RecoverShareRequest) String() string {
 func (*RecoverShareRequest) ProtoMessage() {}
 
 func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[51]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4077,7 +4149,7 @@ func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareRequest.ProtoReflect.Descriptor instead.
 func (*RecoverShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RecoverShareRequest) GetBudget() string {
@@ -4115,7 +4187,7 @@ type RecoverShareResponse struct {
 
 func (x *RecoverShareResponse) Reset() {
 	*x = RecoverShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[52]
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4127,7 +4199,7 @@ func (x *RecoverShareResponse) String() string {
 func (*RecoverShareResponse) ProtoMessage() {}
 
 func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[52]
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4140,7 +4212,7 @@ func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareResponse.ProtoReflect.Descriptor instead.
 func (*RecoverShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RecoverShareResponse) GetBudget() *Budget {
@@ -4185,7 +4257,7 @@ type RecoveredLimit struct {
 
 func (x *RecoveredLimit) Reset() {
 	*x = RecoveredLimit{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	mi := &file_coffer_v1_budget_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4197,7 +4269,7 @@ func (x *RecoveredLimit) String() string {
 func (*RecoveredLimit) ProtoMessage() {}
 
 func (x *RecoveredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	mi := &file_coffer_v1_budget_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4210,7 +4282,7 @@ func (x *RecoveredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoveredLimit.ProtoReflect.Descriptor instead.
 func (*RecoveredLimit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RecoveredLimit) GetLimit() string {
@@ -4258,7 +4330,7 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\x04risk\x18\a \x01(\x0e2\x14.coffer.v1.RiskClassB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04risk\x12I\n" +
 	"\tretention\x18\b \x01(\v2\x19.google.protobuf.DurationB\x10\xbaH\r\xaa\x01\n" +
 	"\"\x06\b\x80\xbc\xe0\xdf\v2\x00R\tretention\x12\x1f\n" +
-	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\x9c\x05\n" +
+	"\x06region\x18\t \x01(\tB\a\xbaH\x04r\x02( R\x06region\"\x8e\x06\n" +
 	"\x06Budget\x12\x16\n" +
 	"\x06budget\x18\x01 \x01(\tR\x06budget\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -4278,7 +4350,13 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\bend_time\x18\r \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\x12/\n" +
 	"\x06alerts\x18\x0e \x01(\v2\x17.coffer.v1.BudgetAlertsR\x06alerts\x12\x18\n" +
 	"\aversion\x18\x0f \x01(\x04R\aversion\x12/\n" +
-	"\bdiscount\x18\x10 \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\"\x87\x01\n" +
+	"\bdiscount\x18\x10 \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\x12;\n" +
+	"\favailability\x18\x11 \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\x123\n" +
+	"\n" +
+	"total_uses\x18\x12 \x01(\v2\x14.coffer.v1.TotalUsesR\ttotalUses\"3\n" +
+	"\tTotalUses\x12\x12\n" +
+	"\x04used\x18\x01 \x01(\x03R\x04used\x12\x12\n" +
+	"\x04left\x18\x02 \x01(\x03R\x04left\"\x87\x01\n" +
 	"\fBudgetAlerts\x12,\n" +
 	"\rspent_percent\x18\x01 \x01(\rB\a\xbaH\x04*\x02\x18dR\fspentPercent\x12I\n" +
 	"\n" +
@@ -4656,7 +4734,7 @@ func file_coffer_v1_budget_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_budget_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_coffer_v1_budget_proto_goTypes = []any{
 	(BudgetState)(0),                  // 0: coffer.v1.BudgetState
 	(LateCommit)(0),                   // 1: coffer.v1.LateCommit
@@ -4667,196 +4745,200 @@ var file_coffer_v1_budget_proto_goTypes = []any{
 	(*OverCommit)(nil),                // 6: coffer.v1.OverCommit
 	(*BudgetPolicy)(nil),              // 7: coffer.v1.BudgetPolicy
 	(*Budget)(nil),                    // 8: coffer.v1.Budget
-	(*BudgetAlerts)(nil),              // 9: coffer.v1.BudgetAlerts
-	(*BucketBalances)(nil),            // 10: coffer.v1.BucketBalances
-	(*CreateBudgetRequest)(nil),       // 11: coffer.v1.CreateBudgetRequest
-	(*CreateBudgetResponse)(nil),      // 12: coffer.v1.CreateBudgetResponse
-	(*GetBudgetRequest)(nil),          // 13: coffer.v1.GetBudgetRequest
-	(*GetBudgetResponse)(nil),         // 14: coffer.v1.GetBudgetResponse
-	(*ListBudgetsRequest)(nil),        // 15: coffer.v1.ListBudgetsRequest
-	(*ListBudgetsResponse)(nil),       // 16: coffer.v1.ListBudgetsResponse
-	(*FundBudgetRequest)(nil),         // 17: coffer.v1.FundBudgetRequest
-	(*FundBudgetResponse)(nil),        // 18: coffer.v1.FundBudgetResponse
-	(*DefundBudgetRequest)(nil),       // 19: coffer.v1.DefundBudgetRequest
-	(*DefundBudgetResponse)(nil),      // 20: coffer.v1.DefundBudgetResponse
-	(*FreezeBudgetRequest)(nil),       // 21: coffer.v1.FreezeBudgetRequest
-	(*FreezeBudgetResponse)(nil),      // 22: coffer.v1.FreezeBudgetResponse
-	(*UnfreezeBudgetRequest)(nil),     // 23: coffer.v1.UnfreezeBudgetRequest
-	(*UnfreezeBudgetResponse)(nil),    // 24: coffer.v1.UnfreezeBudgetResponse
-	(*CloseBudgetRequest)(nil),        // 25: coffer.v1.CloseBudgetRequest
-	(*CloseBudgetResponse)(nil),       // 26: coffer.v1.CloseBudgetResponse
-	(*UpdateBudgetRequest)(nil),       // 27: coffer.v1.UpdateBudgetRequest
-	(*BudgetLimits)(nil),              // 28: coffer.v1.BudgetLimits
-	(*UpdateBudgetResponse)(nil),      // 29: coffer.v1.UpdateBudgetResponse
-	(*ListBudgetChangesRequest)(nil),  // 30: coffer.v1.ListBudgetChangesRequest
-	(*ListBudgetChangesResponse)(nil), // 31: coffer.v1.ListBudgetChangesResponse
-	(*BudgetChange)(nil),              // 32: coffer.v1.BudgetChange
-	(*FieldChange)(nil),               // 33: coffer.v1.FieldChange
-	(*ReshardBudgetRequest)(nil),      // 34: coffer.v1.ReshardBudgetRequest
-	(*ReshardBudgetResponse)(nil),     // 35: coffer.v1.ReshardBudgetResponse
-	(*GetBucketsRequest)(nil),         // 36: coffer.v1.GetBucketsRequest
-	(*GetBucketsResponse)(nil),        // 37: coffer.v1.GetBucketsResponse
-	(*BucketStatus)(nil),              // 38: coffer.v1.BucketStatus
-	(*GetSpendingRequest)(nil),        // 39: coffer.v1.GetSpendingRequest
-	(*GetSpendingResponse)(nil),       // 40: coffer.v1.GetSpendingResponse
-	(*SpendingPoint)(nil),             // 41: coffer.v1.SpendingPoint
-	(*GetSharesRequest)(nil),          // 42: coffer.v1.GetSharesRequest
-	(*GetSharesResponse)(nil),         // 43: coffer.v1.GetSharesResponse
-	(*Share)(nil),                     // 44: coffer.v1.Share
-	(*ShareDemand)(nil),               // 45: coffer.v1.ShareDemand
-	(*RefusedAmount)(nil),             // 46: coffer.v1.RefusedAmount
-	(*ShareDefinitions)(nil),          // 47: coffer.v1.ShareDefinitions
-	(*CodeDefinition)(nil),            // 48: coffer.v1.CodeDefinition
-	(*SharedCodes)(nil),               // 49: coffer.v1.SharedCodes
-	(*SharedSetting)(nil),             // 50: coffer.v1.SharedSetting
-	(*LimitShare)(nil),                // 51: coffer.v1.LimitShare
-	(*MoneyInTransit)(nil),            // 52: coffer.v1.MoneyInTransit
-	(*SendShareRequest)(nil),          // 53: coffer.v1.SendShareRequest
-	(*SendShareResponse)(nil),         // 54: coffer.v1.SendShareResponse
-	(*ReceiveShareRequest)(nil),       // 55: coffer.v1.ReceiveShareRequest
-	(*ReceiveShareResponse)(nil),      // 56: coffer.v1.ReceiveShareResponse
-	(*RecoverShareRequest)(nil),       // 57: coffer.v1.RecoverShareRequest
-	(*RecoverShareResponse)(nil),      // 58: coffer.v1.RecoverShareResponse
-	(*RecoveredLimit)(nil),            // 59: coffer.v1.RecoveredLimit
-	nil,                               // 60: coffer.v1.Share.SentMinorEntry
-	nil,                               // 61: coffer.v1.Share.ReceivedMinorEntry
-	nil,                               // 62: coffer.v1.SharedSetting.AttributesEntry
-	nil,                               // 63: coffer.v1.LimitShare.GivenEntry
-	nil,                               // 64: coffer.v1.LimitShare.GotEntry
-	(*durationpb.Duration)(nil),       // 65: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 66: google.protobuf.Timestamp
-	(*Balances)(nil),                  // 67: coffer.v1.Balances
-	(*Discount)(nil),                  // 68: coffer.v1.Discount
-	(*RegionConfirmations)(nil),       // 69: coffer.v1.RegionConfirmations
-	(EntryType)(0),                    // 70: coffer.v1.EntryType
-	(*Limit)(nil),                     // 71: coffer.v1.Limit
+	(*TotalUses)(nil),                 // 9: coffer.v1.TotalUses
+	(*BudgetAlerts)(nil),              // 10: coffer.v1.BudgetAlerts
+	(*BucketBalances)(nil),            // 11: coffer.v1.BucketBalances
+	(*CreateBudgetRequest)(nil),       // 12: coffer.v1.CreateBudgetRequest
+	(*CreateBudgetResponse)(nil),      // 13: coffer.v1.CreateBudgetResponse
+	(*GetBudgetRequest)(nil),          // 14: coffer.v1.GetBudgetRequest
+	(*GetBudgetResponse)(nil),         // 15: coffer.v1.GetBudgetResponse
+	(*ListBudgetsRequest)(nil),        // 16: coffer.v1.ListBudgetsRequest
+	(*ListBudgetsResponse)(nil),       // 17: coffer.v1.ListBudgetsResponse
+	(*FundBudgetRequest)(nil),         // 18: coffer.v1.FundBudgetRequest
+	(*FundBudgetResponse)(nil),        // 19: coffer.v1.FundBudgetResponse
+	(*DefundBudgetRequest)(nil),       // 20: coffer.v1.DefundBudgetRequest
+	(*DefundBudgetResponse)(nil),      // 21: coffer.v1.DefundBudgetResponse
+	(*FreezeBudgetRequest)(nil),       // 22: coffer.v1.FreezeBudgetRequest
+	(*FreezeBudgetResponse)(nil),      // 23: coffer.v1.FreezeBudgetResponse
+	(*UnfreezeBudgetRequest)(nil),     // 24: coffer.v1.UnfreezeBudgetRequest
+	(*UnfreezeBudgetResponse)(nil),    // 25: coffer.v1.UnfreezeBudgetResponse
+	(*CloseBudgetRequest)(nil),        // 26: coffer.v1.CloseBudgetRequest
+	(*CloseBudgetResponse)(nil),       // 27: coffer.v1.CloseBudgetResponse
+	(*UpdateBudgetRequest)(nil),       // 28: coffer.v1.UpdateBudgetRequest
+	(*BudgetLimits)(nil),              // 29: coffer.v1.BudgetLimits
+	(*UpdateBudgetResponse)(nil),      // 30: coffer.v1.UpdateBudgetResponse
+	(*ListBudgetChangesRequest)(nil),  // 31: coffer.v1.ListBudgetChangesRequest
+	(*ListBudgetChangesResponse)(nil), // 32: coffer.v1.ListBudgetChangesResponse
+	(*BudgetChange)(nil),              // 33: coffer.v1.BudgetChange
+	(*FieldChange)(nil),               // 34: coffer.v1.FieldChange
+	(*ReshardBudgetRequest)(nil),      // 35: coffer.v1.ReshardBudgetRequest
+	(*ReshardBudgetResponse)(nil),     // 36: coffer.v1.ReshardBudgetResponse
+	(*GetBucketsRequest)(nil),         // 37: coffer.v1.GetBucketsRequest
+	(*GetBucketsResponse)(nil),        // 38: coffer.v1.GetBucketsResponse
+	(*BucketStatus)(nil),              // 39: coffer.v1.BucketStatus
+	(*GetSpendingRequest)(nil),        // 40: coffer.v1.GetSpendingRequest
+	(*GetSpendingResponse)(nil),       // 41: coffer.v1.GetSpendingResponse
+	(*SpendingPoint)(nil),             // 42: coffer.v1.SpendingPoint
+	(*GetSharesRequest)(nil),          // 43: coffer.v1.GetSharesRequest
+	(*GetSharesResponse)(nil),         // 44: coffer.v1.GetSharesResponse
+	(*Share)(nil),                     // 45: coffer.v1.Share
+	(*ShareDemand)(nil),               // 46: coffer.v1.ShareDemand
+	(*RefusedAmount)(nil),             // 47: coffer.v1.RefusedAmount
+	(*ShareDefinitions)(nil),          // 48: coffer.v1.ShareDefinitions
+	(*CodeDefinition)(nil),            // 49: coffer.v1.CodeDefinition
+	(*SharedCodes)(nil),               // 50: coffer.v1.SharedCodes
+	(*SharedSetting)(nil),             // 51: coffer.v1.SharedSetting
+	(*LimitShare)(nil),                // 52: coffer.v1.LimitShare
+	(*MoneyInTransit)(nil),            // 53: coffer.v1.MoneyInTransit
+	(*SendShareRequest)(nil),          // 54: coffer.v1.SendShareRequest
+	(*SendShareResponse)(nil),         // 55: coffer.v1.SendShareResponse
+	(*ReceiveShareRequest)(nil),       // 56: coffer.v1.ReceiveShareRequest
+	(*ReceiveShareResponse)(nil),      // 57: coffer.v1.ReceiveShareResponse
+	(*RecoverShareRequest)(nil),       // 58: coffer.v1.RecoverShareRequest
+	(*RecoverShareResponse)(nil),      // 59: coffer.v1.RecoverShareResponse
+	(*RecoveredLimit)(nil),            // 60: coffer.v1.RecoveredLimit
+	nil,                               // 61: coffer.v1.Share.SentMinorEntry
+	nil,                               // 62: coffer.v1.Share.ReceivedMinorEntry
+	nil,                               // 63: coffer.v1.SharedSetting.AttributesEntry
+	nil,                               // 64: coffer.v1.LimitShare.GivenEntry
+	nil,                               // 65: coffer.v1.LimitShare.GotEntry
+	(*durationpb.Duration)(nil),       // 66: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),     // 67: google.protobuf.Timestamp
+	(*Balances)(nil),                  // 68: coffer.v1.Balances
+	(*Discount)(nil),                  // 69: coffer.v1.Discount
+	(Availability)(0),                 // 70: coffer.v1.Availability
+	(*RegionConfirmations)(nil),       // 71: coffer.v1.RegionConfirmations
+	(EntryType)(0),                    // 72: coffer.v1.EntryType
+	(*Limit)(nil),                     // 73: coffer.v1.Limit
 }
 var file_coffer_v1_budget_proto_depIdxs = []int32{
 	1,   // 0: coffer.v1.BudgetPolicy.late_commit:type_name -> coffer.v1.LateCommit
 	2,   // 1: coffer.v1.BudgetPolicy.exhaustion:type_name -> coffer.v1.Exhaustion
 	3,   // 2: coffer.v1.BudgetPolicy.on_unavailable:type_name -> coffer.v1.OnUnavailable
 	6,   // 3: coffer.v1.BudgetPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	65,  // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	66,  // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
 	4,   // 5: coffer.v1.BudgetPolicy.risk:type_name -> coffer.v1.RiskClass
-	65,  // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
+	66,  // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
 	0,   // 7: coffer.v1.Budget.state:type_name -> coffer.v1.BudgetState
 	7,   // 8: coffer.v1.Budget.policy:type_name -> coffer.v1.BudgetPolicy
-	66,  // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
-	67,  // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
+	67,  // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
+	68,  // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
 	5,   // 11: coffer.v1.Budget.kind:type_name -> coffer.v1.BudgetKind
-	66,  // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
-	66,  // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
-	9,   // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
-	68,  // 15: coffer.v1.Budget.discount:type_name -> coffer.v1.Discount
-	65,  // 16: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
-	67,  // 17: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
-	7,   // 18: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	66,  // 19: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	66,  // 20: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
-	9,   // 21: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
-	68,  // 22: coffer.v1.CreateBudgetRequest.discount:type_name -> coffer.v1.Discount
-	8,   // 23: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 24: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
-	10,  // 25: coffer.v1.GetBudgetResponse.buckets:type_name -> coffer.v1.BucketBalances
-	8,   // 26: coffer.v1.ListBudgetsResponse.budgets:type_name -> coffer.v1.Budget
-	8,   // 27: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 28: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 29: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	69,  // 30: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	8,   // 31: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	69,  // 32: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	8,   // 33: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
-	69,  // 34: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,   // 35: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	66,  // 36: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	66,  // 37: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
-	9,   // 38: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
-	28,  // 39: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
-	68,  // 40: coffer.v1.UpdateBudgetRequest.discount:type_name -> coffer.v1.Discount
-	8,   // 41: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
-	32,  // 42: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
-	70,  // 43: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
-	66,  // 44: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
-	33,  // 45: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
-	8,   // 46: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 47: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
-	38,  // 48: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
-	10,  // 49: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
-	65,  // 50: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
-	41,  // 51: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
-	66,  // 52: coffer.v1.GetSpendingResponse.order_times:type_name -> google.protobuf.Timestamp
-	66,  // 53: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
-	67,  // 54: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
-	66,  // 55: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
-	44,  // 56: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
-	52,  // 57: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
-	67,  // 58: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
-	44,  // 59: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
-	0,   // 60: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
-	67,  // 61: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
-	66,  // 62: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
-	60,  // 63: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
-	61,  // 64: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
-	51,  // 65: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
-	50,  // 66: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
-	49,  // 67: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
-	45,  // 68: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
-	47,  // 69: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
-	46,  // 70: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
-	66,  // 71: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
-	48,  // 72: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
-	71,  // 73: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
-	66,  // 74: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
-	66,  // 75: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
-	65,  // 76: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
-	62,  // 77: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
-	66,  // 78: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	66,  // 79: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
-	63,  // 80: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	64,  // 81: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	45,  // 82: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
-	8,   // 83: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 84: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	59,  // 85: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
-	11,  // 86: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	13,  // 87: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	15,  // 88: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	17,  // 89: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	19,  // 90: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	21,  // 91: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	23,  // 92: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	25,  // 93: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	27,  // 94: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	30,  // 95: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	34,  // 96: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	36,  // 97: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	39,  // 98: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	42,  // 99: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	53,  // 100: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	55,  // 101: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	57,  // 102: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	12,  // 103: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	14,  // 104: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	16,  // 105: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	18,  // 106: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	20,  // 107: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	22,  // 108: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	24,  // 109: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	26,  // 110: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	29,  // 111: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	31,  // 112: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	35,  // 113: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	37,  // 114: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	40,  // 115: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	43,  // 116: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	54,  // 117: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	56,  // 118: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	58,  // 119: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	103, // [103:120] is the sub-list for method output_type
-	86,  // [86:103] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	67,  // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
+	10,  // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
+	69,  // 15: coffer.v1.Budget.discount:type_name -> coffer.v1.Discount
+	70,  // 16: coffer.v1.Budget.availability:type_name -> coffer.v1.Availability
+	9,   // 17: coffer.v1.Budget.total_uses:type_name -> coffer.v1.TotalUses
+	66,  // 18: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
+	68,  // 19: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
+	7,   // 20: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
+	67,  // 21: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 22: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	10,  // 23: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
+	69,  // 24: coffer.v1.CreateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	8,   // 25: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 26: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
+	11,  // 27: coffer.v1.GetBudgetResponse.buckets:type_name -> coffer.v1.BucketBalances
+	8,   // 28: coffer.v1.ListBudgetsResponse.budgets:type_name -> coffer.v1.Budget
+	8,   // 29: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 30: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 31: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
+	71,  // 32: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	8,   // 33: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
+	71,  // 34: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	8,   // 35: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
+	71,  // 36: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,   // 37: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
+	67,  // 38: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 39: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	10,  // 40: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
+	29,  // 41: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
+	69,  // 42: coffer.v1.UpdateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	8,   // 43: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
+	33,  // 44: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
+	72,  // 45: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
+	67,  // 46: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
+	34,  // 47: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
+	8,   // 48: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 49: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
+	39,  // 50: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
+	11,  // 51: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
+	66,  // 52: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
+	42,  // 53: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
+	67,  // 54: coffer.v1.GetSpendingResponse.order_times:type_name -> google.protobuf.Timestamp
+	67,  // 55: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
+	68,  // 56: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
+	67,  // 57: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
+	45,  // 58: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
+	53,  // 59: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
+	68,  // 60: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
+	45,  // 61: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
+	0,   // 62: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
+	68,  // 63: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
+	67,  // 64: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
+	61,  // 65: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
+	62,  // 66: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
+	52,  // 67: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
+	51,  // 68: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
+	50,  // 69: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
+	46,  // 70: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
+	48,  // 71: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
+	47,  // 72: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
+	67,  // 73: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
+	49,  // 74: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
+	73,  // 75: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
+	67,  // 76: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
+	67,  // 77: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
+	66,  // 78: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
+	63,  // 79: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
+	67,  // 80: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
+	67,  // 81: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	64,  // 82: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	65,  // 83: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	46,  // 84: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
+	8,   // 85: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 86: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	60,  // 87: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
+	12,  // 88: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	14,  // 89: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	16,  // 90: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	18,  // 91: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	20,  // 92: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	22,  // 93: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	24,  // 94: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	26,  // 95: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	28,  // 96: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	31,  // 97: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	35,  // 98: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	37,  // 99: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	40,  // 100: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	43,  // 101: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	54,  // 102: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	56,  // 103: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	58,  // 104: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	13,  // 105: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	15,  // 106: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	17,  // 107: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	19,  // 108: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	21,  // 109: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	23,  // 110: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	25,  // 111: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	27,  // 112: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	30,  // 113: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	32,  // 114: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	36,  // 115: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	38,  // 116: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	41,  // 117: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	44,  // 118: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	55,  // 119: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	57,  // 120: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	59,  // 121: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	105, // [105:122] is the sub-list for method output_type
+	88,  // [88:105] is the sub-list for method input_type
+	88,  // [88:88] is the sub-list for extension type_name
+	88,  // [88:88] is the sub-list for extension extendee
+	0,   // [0:88] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }
@@ -4867,14 +4949,14 @@ func file_coffer_v1_budget_proto_init() {
 	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_limit_proto_init()
 	file_coffer_v1_types_proto_init()
-	file_coffer_v1_budget_proto_msgTypes[21].OneofWrappers = []any{}
+	file_coffer_v1_budget_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_budget_proto_rawDesc), len(file_coffer_v1_budget_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   59,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -308,7 +308,9 @@ type ListCasesRequest struct {
 	OrderId string `protobuf:"bytes,6,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
 	Budget  string `protobuf:"bytes,7,opt,name=budget,proto3" json:"budget,omitempty"`
 	// Returns only cases opened before this time.
-	OpenBefore    *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_before,json=openBefore,proto3" json:"open_before,omitempty"`
+	OpenBefore *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=open_before,json=openBefore,proto3" json:"open_before,omitempty"`
+	// If true, the response has open_counts instead of cases, and the other fields are ignored.
+	CountOpen     bool `protobuf:"varint,9,opt,name=count_open,json=countOpen,proto3" json:"count_open,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -399,10 +401,19 @@ func (x *ListCasesRequest) GetOpenBefore() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *ListCasesRequest) GetCountOpen() bool {
+	if x != nil {
+		return x.CountOpen
+	}
+	return false
+}
+
 type ListCasesResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Cases         []*Case                `protobuf:"bytes,1,rep,name=cases,proto3" json:"cases,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The kinds that have open cases, most severe first.
+	OpenCounts    []*CaseCount `protobuf:"bytes,3,rep,name=open_counts,json=openCounts,proto3" json:"open_counts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -451,6 +462,75 @@ func (x *ListCasesResponse) GetNextPageToken() string {
 	return ""
 }
 
+func (x *ListCasesResponse) GetOpenCounts() []*CaseCount {
+	if x != nil {
+		return x.OpenCounts
+	}
+	return nil
+}
+
+// CaseCount is the number of cases of one kind.
+type CaseCount struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Counts up to 1000. If there are further cases, more is true.
+	Count         uint32 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	More          bool   `protobuf:"varint,3,opt,name=more,proto3" json:"more,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CaseCount) Reset() {
+	*x = CaseCount{}
+	mi := &file_coffer_v1_case_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CaseCount) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CaseCount) ProtoMessage() {}
+
+func (x *CaseCount) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_case_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CaseCount.ProtoReflect.Descriptor instead.
+func (*CaseCount) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *CaseCount) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *CaseCount) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *CaseCount) GetMore() bool {
+	if x != nil {
+		return x.More
+	}
+	return false
+}
+
 type GetCaseRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	CaseId        string                 `protobuf:"bytes,1,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
@@ -460,7 +540,7 @@ type GetCaseRequest struct {
 
 func (x *GetCaseRequest) Reset() {
 	*x = GetCaseRequest{}
-	mi := &file_coffer_v1_case_proto_msgTypes[3]
+	mi := &file_coffer_v1_case_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -472,7 +552,7 @@ func (x *GetCaseRequest) String() string {
 func (*GetCaseRequest) ProtoMessage() {}
 
 func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[3]
+	mi := &file_coffer_v1_case_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -485,7 +565,7 @@ func (x *GetCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseRequest.ProtoReflect.Descriptor instead.
 func (*GetCaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GetCaseRequest) GetCaseId() string {
@@ -507,7 +587,7 @@ type CaseEnding struct {
 
 func (x *CaseEnding) Reset() {
 	*x = CaseEnding{}
-	mi := &file_coffer_v1_case_proto_msgTypes[4]
+	mi := &file_coffer_v1_case_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -519,7 +599,7 @@ func (x *CaseEnding) String() string {
 func (*CaseEnding) ProtoMessage() {}
 
 func (x *CaseEnding) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[4]
+	mi := &file_coffer_v1_case_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -532,7 +612,7 @@ func (x *CaseEnding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaseEnding.ProtoReflect.Descriptor instead.
 func (*CaseEnding) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CaseEnding) GetResolution() string {
@@ -581,7 +661,7 @@ type GetCaseResponse struct {
 
 func (x *GetCaseResponse) Reset() {
 	*x = GetCaseResponse{}
-	mi := &file_coffer_v1_case_proto_msgTypes[5]
+	mi := &file_coffer_v1_case_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -593,7 +673,7 @@ func (x *GetCaseResponse) String() string {
 func (*GetCaseResponse) ProtoMessage() {}
 
 func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[5]
+	mi := &file_coffer_v1_case_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -606,7 +686,7 @@ func (x *GetCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCaseResponse.ProtoReflect.Descriptor instead.
 func (*GetCaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetCaseResponse) GetCase() *Case {
@@ -667,7 +747,7 @@ type ExportCaseRequest struct {
 
 func (x *ExportCaseRequest) Reset() {
 	*x = ExportCaseRequest{}
-	mi := &file_coffer_v1_case_proto_msgTypes[6]
+	mi := &file_coffer_v1_case_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +759,7 @@ func (x *ExportCaseRequest) String() string {
 func (*ExportCaseRequest) ProtoMessage() {}
 
 func (x *ExportCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[6]
+	mi := &file_coffer_v1_case_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +772,7 @@ func (x *ExportCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportCaseRequest.ProtoReflect.Descriptor instead.
 func (*ExportCaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ExportCaseRequest) GetCaseId() string {
@@ -715,7 +795,7 @@ type ExportCaseResponse struct {
 
 func (x *ExportCaseResponse) Reset() {
 	*x = ExportCaseResponse{}
-	mi := &file_coffer_v1_case_proto_msgTypes[7]
+	mi := &file_coffer_v1_case_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +807,7 @@ func (x *ExportCaseResponse) String() string {
 func (*ExportCaseResponse) ProtoMessage() {}
 
 func (x *ExportCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[7]
+	mi := &file_coffer_v1_case_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +820,7 @@ func (x *ExportCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportCaseResponse.ProtoReflect.Descriptor instead.
 func (*ExportCaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ExportCaseResponse) GetCase() *GetCaseResponse {
@@ -768,7 +848,7 @@ type StoredRow struct {
 
 func (x *StoredRow) Reset() {
 	*x = StoredRow{}
-	mi := &file_coffer_v1_case_proto_msgTypes[8]
+	mi := &file_coffer_v1_case_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -780,7 +860,7 @@ func (x *StoredRow) String() string {
 func (*StoredRow) ProtoMessage() {}
 
 func (x *StoredRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[8]
+	mi := &file_coffer_v1_case_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -793,7 +873,7 @@ func (x *StoredRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredRow.ProtoReflect.Descriptor instead.
 func (*StoredRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StoredRow) GetKey() []byte {
@@ -824,7 +904,7 @@ type CloseCaseRequest struct {
 
 func (x *CloseCaseRequest) Reset() {
 	*x = CloseCaseRequest{}
-	mi := &file_coffer_v1_case_proto_msgTypes[9]
+	mi := &file_coffer_v1_case_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -836,7 +916,7 @@ func (x *CloseCaseRequest) String() string {
 func (*CloseCaseRequest) ProtoMessage() {}
 
 func (x *CloseCaseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[9]
+	mi := &file_coffer_v1_case_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -849,7 +929,7 @@ func (x *CloseCaseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCaseRequest.ProtoReflect.Descriptor instead.
 func (*CloseCaseRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CloseCaseRequest) GetCaseId() string {
@@ -883,7 +963,7 @@ type CloseCaseResponse struct {
 
 func (x *CloseCaseResponse) Reset() {
 	*x = CloseCaseResponse{}
-	mi := &file_coffer_v1_case_proto_msgTypes[10]
+	mi := &file_coffer_v1_case_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -895,7 +975,7 @@ func (x *CloseCaseResponse) String() string {
 func (*CloseCaseResponse) ProtoMessage() {}
 
 func (x *CloseCaseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[10]
+	mi := &file_coffer_v1_case_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -908,7 +988,7 @@ func (x *CloseCaseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseCaseResponse.ProtoReflect.Descriptor instead.
 func (*CloseCaseResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CloseCaseResponse) GetCase() *Case {
@@ -934,7 +1014,7 @@ type RestoreEventsRequest struct {
 
 func (x *RestoreEventsRequest) Reset() {
 	*x = RestoreEventsRequest{}
-	mi := &file_coffer_v1_case_proto_msgTypes[11]
+	mi := &file_coffer_v1_case_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +1026,7 @@ func (x *RestoreEventsRequest) String() string {
 func (*RestoreEventsRequest) ProtoMessage() {}
 
 func (x *RestoreEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[11]
+	mi := &file_coffer_v1_case_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1039,7 @@ func (x *RestoreEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreEventsRequest.ProtoReflect.Descriptor instead.
 func (*RestoreEventsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreEventsRequest) GetCaseId() string {
@@ -980,7 +1060,7 @@ type RestoreEventsResponse struct {
 
 func (x *RestoreEventsResponse) Reset() {
 	*x = RestoreEventsResponse{}
-	mi := &file_coffer_v1_case_proto_msgTypes[12]
+	mi := &file_coffer_v1_case_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1072,7 @@ func (x *RestoreEventsResponse) String() string {
 func (*RestoreEventsResponse) ProtoMessage() {}
 
 func (x *RestoreEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_case_proto_msgTypes[12]
+	mi := &file_coffer_v1_case_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1085,7 @@ func (x *RestoreEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreEventsResponse.ProtoReflect.Descriptor instead.
 func (*RestoreEventsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_case_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_case_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RestoreEventsResponse) GetCase() *Case {
@@ -1046,7 +1126,7 @@ const file_coffer_v1_case_proto_rawDesc = "" +
 	"resolution\x12\x1c\n" +
 	"\tdismissed\x18\x10 \x01(\bR\tdismissed\x12%\n" +
 	"\x0esettle_command\x18\x11 \x01(\tR\rsettleCommand\x12\x16\n" +
-	"\x06digest\x18\x12 \x01(\tR\x06digestJ\x04\b\x02\x10\x03J\x04\b\x03\x10\x04J\x04\b\a\x10\bR\vbenefit_keyR\aattemptR\x05state\"\xf8\x02\n" +
+	"\x06digest\x18\x12 \x01(\tR\x06digestJ\x04\b\x02\x10\x03J\x04\b\x03\x10\x04J\x04\b\a\x10\bR\vbenefit_keyR\aattemptR\x05state\"\x97\x03\n" +
 	"\x10ListCasesRequest\x12%\n" +
 	"\tpage_size\x18\x01 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
@@ -1057,10 +1137,18 @@ const file_coffer_v1_case_proto_rawDesc = "" +
 	"\border_id\x18\x06 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\aorderId\x12 \n" +
 	"\x06budget\x18\a \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12;\n" +
 	"\vopen_before\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"openBefore\"b\n" +
+	"openBefore\x12\x1d\n" +
+	"\n" +
+	"count_open\x18\t \x01(\bR\tcountOpen\"\x99\x01\n" +
 	"\x11ListCasesResponse\x12%\n" +
 	"\x05cases\x18\x01 \x03(\v2\x0f.coffer.v1.CaseR\x05cases\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"5\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x125\n" +
+	"\vopen_counts\x18\x03 \x03(\v2\x14.coffer.v1.CaseCountR\n" +
+	"openCounts\"I\n" +
+	"\tCaseCount\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\x12\x12\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"5\n" +
 	"\x0eGetCaseRequest\x12#\n" +
 	"\acase_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x04R\x06caseId\"B\n" +
@@ -1133,62 +1221,64 @@ func file_coffer_v1_case_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_case_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_case_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_coffer_v1_case_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_coffer_v1_case_proto_goTypes = []any{
 	(CaseState)(0),                // 0: coffer.v1.CaseState
 	(CaseSeverity)(0),             // 1: coffer.v1.CaseSeverity
 	(*Case)(nil),                  // 2: coffer.v1.Case
 	(*ListCasesRequest)(nil),      // 3: coffer.v1.ListCasesRequest
 	(*ListCasesResponse)(nil),     // 4: coffer.v1.ListCasesResponse
-	(*GetCaseRequest)(nil),        // 5: coffer.v1.GetCaseRequest
-	(*CaseEnding)(nil),            // 6: coffer.v1.CaseEnding
-	(*GetCaseResponse)(nil),       // 7: coffer.v1.GetCaseResponse
-	(*ExportCaseRequest)(nil),     // 8: coffer.v1.ExportCaseRequest
-	(*ExportCaseResponse)(nil),    // 9: coffer.v1.ExportCaseResponse
-	(*StoredRow)(nil),             // 10: coffer.v1.StoredRow
-	(*CloseCaseRequest)(nil),      // 11: coffer.v1.CloseCaseRequest
-	(*CloseCaseResponse)(nil),     // 12: coffer.v1.CloseCaseResponse
-	(*RestoreEventsRequest)(nil),  // 13: coffer.v1.RestoreEventsRequest
-	(*RestoreEventsResponse)(nil), // 14: coffer.v1.RestoreEventsResponse
-	(*timestamppb.Timestamp)(nil), // 15: google.protobuf.Timestamp
-	(*Command)(nil),               // 16: coffer.v1.Command
-	(*Reservation)(nil),           // 17: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 18: coffer.v1.TimelineEvent
-	(*Payment)(nil),               // 19: coffer.v1.Payment
+	(*CaseCount)(nil),             // 5: coffer.v1.CaseCount
+	(*GetCaseRequest)(nil),        // 6: coffer.v1.GetCaseRequest
+	(*CaseEnding)(nil),            // 7: coffer.v1.CaseEnding
+	(*GetCaseResponse)(nil),       // 8: coffer.v1.GetCaseResponse
+	(*ExportCaseRequest)(nil),     // 9: coffer.v1.ExportCaseRequest
+	(*ExportCaseResponse)(nil),    // 10: coffer.v1.ExportCaseResponse
+	(*StoredRow)(nil),             // 11: coffer.v1.StoredRow
+	(*CloseCaseRequest)(nil),      // 12: coffer.v1.CloseCaseRequest
+	(*CloseCaseResponse)(nil),     // 13: coffer.v1.CloseCaseResponse
+	(*RestoreEventsRequest)(nil),  // 14: coffer.v1.RestoreEventsRequest
+	(*RestoreEventsResponse)(nil), // 15: coffer.v1.RestoreEventsResponse
+	(*timestamppb.Timestamp)(nil), // 16: google.protobuf.Timestamp
+	(*Command)(nil),               // 17: coffer.v1.Command
+	(*Reservation)(nil),           // 18: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 19: coffer.v1.TimelineEvent
+	(*Payment)(nil),               // 20: coffer.v1.Payment
 }
 var file_coffer_v1_case_proto_depIdxs = []int32{
 	1,  // 0: coffer.v1.Case.severity:type_name -> coffer.v1.CaseSeverity
-	15, // 1: coffer.v1.Case.open_time:type_name -> google.protobuf.Timestamp
-	15, // 2: coffer.v1.Case.close_time:type_name -> google.protobuf.Timestamp
+	16, // 1: coffer.v1.Case.open_time:type_name -> google.protobuf.Timestamp
+	16, // 2: coffer.v1.Case.close_time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.ListCasesRequest.state:type_name -> coffer.v1.CaseState
 	1,  // 4: coffer.v1.ListCasesRequest.severity:type_name -> coffer.v1.CaseSeverity
-	15, // 5: coffer.v1.ListCasesRequest.open_before:type_name -> google.protobuf.Timestamp
+	16, // 5: coffer.v1.ListCasesRequest.open_before:type_name -> google.protobuf.Timestamp
 	2,  // 6: coffer.v1.ListCasesResponse.cases:type_name -> coffer.v1.Case
-	2,  // 7: coffer.v1.GetCaseResponse.case:type_name -> coffer.v1.Case
-	6,  // 8: coffer.v1.GetCaseResponse.similar:type_name -> coffer.v1.CaseEnding
-	16, // 9: coffer.v1.GetCaseResponse.repair:type_name -> coffer.v1.Command
-	17, // 10: coffer.v1.GetCaseResponse.reservations:type_name -> coffer.v1.Reservation
-	18, // 11: coffer.v1.GetCaseResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	19, // 12: coffer.v1.GetCaseResponse.payments:type_name -> coffer.v1.Payment
-	7,  // 13: coffer.v1.ExportCaseResponse.case:type_name -> coffer.v1.GetCaseResponse
-	10, // 14: coffer.v1.ExportCaseResponse.rows:type_name -> coffer.v1.StoredRow
-	2,  // 15: coffer.v1.CloseCaseResponse.case:type_name -> coffer.v1.Case
-	2,  // 16: coffer.v1.RestoreEventsResponse.case:type_name -> coffer.v1.Case
-	3,  // 17: coffer.v1.CaseService.ListCases:input_type -> coffer.v1.ListCasesRequest
-	5,  // 18: coffer.v1.CaseService.GetCase:input_type -> coffer.v1.GetCaseRequest
-	8,  // 19: coffer.v1.CaseService.ExportCase:input_type -> coffer.v1.ExportCaseRequest
-	11, // 20: coffer.v1.CaseService.CloseCase:input_type -> coffer.v1.CloseCaseRequest
-	13, // 21: coffer.v1.CaseService.RestoreEvents:input_type -> coffer.v1.RestoreEventsRequest
-	4,  // 22: coffer.v1.CaseService.ListCases:output_type -> coffer.v1.ListCasesResponse
-	7,  // 23: coffer.v1.CaseService.GetCase:output_type -> coffer.v1.GetCaseResponse
-	9,  // 24: coffer.v1.CaseService.ExportCase:output_type -> coffer.v1.ExportCaseResponse
-	12, // 25: coffer.v1.CaseService.CloseCase:output_type -> coffer.v1.CloseCaseResponse
-	14, // 26: coffer.v1.CaseService.RestoreEvents:output_type -> coffer.v1.RestoreEventsResponse
-	22, // [22:27] is the sub-list for method output_type
-	17, // [17:22] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	5,  // 7: coffer.v1.ListCasesResponse.open_counts:type_name -> coffer.v1.CaseCount
+	2,  // 8: coffer.v1.GetCaseResponse.case:type_name -> coffer.v1.Case
+	7,  // 9: coffer.v1.GetCaseResponse.similar:type_name -> coffer.v1.CaseEnding
+	17, // 10: coffer.v1.GetCaseResponse.repair:type_name -> coffer.v1.Command
+	18, // 11: coffer.v1.GetCaseResponse.reservations:type_name -> coffer.v1.Reservation
+	19, // 12: coffer.v1.GetCaseResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	20, // 13: coffer.v1.GetCaseResponse.payments:type_name -> coffer.v1.Payment
+	8,  // 14: coffer.v1.ExportCaseResponse.case:type_name -> coffer.v1.GetCaseResponse
+	11, // 15: coffer.v1.ExportCaseResponse.rows:type_name -> coffer.v1.StoredRow
+	2,  // 16: coffer.v1.CloseCaseResponse.case:type_name -> coffer.v1.Case
+	2,  // 17: coffer.v1.RestoreEventsResponse.case:type_name -> coffer.v1.Case
+	3,  // 18: coffer.v1.CaseService.ListCases:input_type -> coffer.v1.ListCasesRequest
+	6,  // 19: coffer.v1.CaseService.GetCase:input_type -> coffer.v1.GetCaseRequest
+	9,  // 20: coffer.v1.CaseService.ExportCase:input_type -> coffer.v1.ExportCaseRequest
+	12, // 21: coffer.v1.CaseService.CloseCase:input_type -> coffer.v1.CloseCaseRequest
+	14, // 22: coffer.v1.CaseService.RestoreEvents:input_type -> coffer.v1.RestoreEventsRequest
+	4,  // 23: coffer.v1.CaseService.ListCases:output_type -> coffer.v1.ListCasesResponse
+	8,  // 24: coffer.v1.CaseService.GetCase:output_type -> coffer.v1.GetCaseResponse
+	10, // 25: coffer.v1.CaseService.ExportCase:output_type -> coffer.v1.ExportCaseResponse
+	13, // 26: coffer.v1.CaseService.CloseCase:output_type -> coffer.v1.CloseCaseResponse
+	15, // 27: coffer.v1.CaseService.RestoreEvents:output_type -> coffer.v1.RestoreEventsResponse
+	23, // [23:28] is the sub-list for method output_type
+	18, // [18:23] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_case_proto_init() }
@@ -1205,7 +1295,7 @@ func file_coffer_v1_case_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_case_proto_rawDesc), len(file_coffer_v1_case_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

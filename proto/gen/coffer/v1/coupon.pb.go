@@ -81,6 +81,7 @@ func (CodeKind) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{0}
 }
 
+// CodeState is the state of the code itself. Availability also covers its campaign or wallet.
 type CodeState int32
 
 const (
@@ -506,7 +507,9 @@ type Coupon struct {
 	AllRegions bool `protobuf:"varint,24,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
 	Copied     bool `protobuf:"varint,25,opt,name=copied,proto3" json:"copied,omitempty"`
 	// What HoldCart takes off for the code, from its payload or its campaign. Unset if HoldCart finds no discount.
-	Discount      *Discount `protobuf:"bytes,26,opt,name=discount,proto3" json:"discount,omitempty"`
+	Discount *Discount `protobuf:"bytes,26,opt,name=discount,proto3" json:"discount,omitempty"`
+	// What a new cart gets for the code. Unlike state, it includes the campaign or wallet. Claims leave it unset.
+	Availability  Availability `protobuf:"varint,27,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -700,6 +703,13 @@ func (x *Coupon) GetDiscount() *Discount {
 		return x.Discount
 	}
 	return nil
+}
+
+func (x *Coupon) GetAvailability() Availability {
+	if x != nil {
+		return x.Availability
+	}
+	return Availability_AVAILABILITY_UNSPECIFIED
 }
 
 // CodeBatch creates many unique codes in the background, and resumes after a crash.
@@ -1533,8 +1543,10 @@ type ListCodesRequest struct {
 	// If set, lists only the codes in this state.
 	State CodeState `protobuf:"varint,3,opt,name=state,proto3,enum=coffer.v1.CodeState" json:"state,omitempty"`
 	// Maximum number of results, up to 1000. Defaults to 100.
-	PageSize      uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageSize  uint32 `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken string `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// If true, the first page is rejected while a batch is still adding codes to the list.
+	Complete      bool `protobuf:"varint,6,opt,name=complete,proto3" json:"complete,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1602,6 +1614,13 @@ func (x *ListCodesRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListCodesRequest) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
 }
 
 type ListCodesResponse struct {
@@ -3437,6 +3456,8 @@ type FindGiftCardsResponse struct {
 	Coupons []*Coupon              `protobuf:"bytes,1,rep,name=coupons,proto3" json:"coupons,omitempty"`
 	// Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	// The wallets of these cards, as in ListWallets.
+	Wallets       []*Wallet `protobuf:"bytes,3,rep,name=wallets,proto3" json:"wallets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3483,6 +3504,13 @@ func (x *FindGiftCardsResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *FindGiftCardsResponse) GetWallets() []*Wallet {
+	if x != nil {
+		return x.Wallets
+	}
+	return nil
 }
 
 type GetCodeRedemptionsRequest struct {
@@ -3768,7 +3796,7 @@ var File_coffer_v1_coupon_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
-	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/limit.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x04\n" +
+	"\x16coffer/v1/coupon.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x16coffer/v1/credit.proto\x1a\x18coffer/v1/discount.proto\x1a\x15coffer/v1/limit.proto\x1a\x1bcoffer/v1/reservation.proto\x1a\x15coffer/v1/types.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa6\x04\n" +
 	"\tCodeTerms\x12)\n" +
 	"\x04uses\x18\x01 \x01(\x03B\x10\xbaH\r\"\v(\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01H\x00R\x04uses\x88\x01\x01\x123\n" +
 	"\x11uses_per_customer\x18\x02 \x01(\x03B\a\xbaH\x04\"\x02(\x00R\x0fusesPerCustomer\x129\n" +
@@ -3787,7 +3815,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x05_uses\"\\\n" +
 	"\vEligibility\x12+\n" +
 	"\frule_version\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\vruleVersion\x12 \n" +
-	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\xda\x06\n" +
+	"\x06inputs\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\x06inputs\"\x97\a\n" +
 	"\x06Coupon\x12\x17\n" +
 	"\acode_id\x18\x01 \x01(\tR\x06codeId\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x16\n" +
@@ -3818,7 +3846,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\vall_regions\x18\x18 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
 	"\x06copied\x18\x19 \x01(\bR\x06copied\x12/\n" +
-	"\bdiscount\x18\x1a \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\"\x83\x04\n" +
+	"\bdiscount\x18\x1a \x01(\v2\x13.coffer.v1.DiscountR\bdiscount\x12;\n" +
+	"\favailability\x18\x1b \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\"\x83\x04\n" +
 	"\tCodeBatch\x12\x19\n" +
 	"\bbatch_id\x18\x01 \x01(\tR\abatchId\x12\x16\n" +
 	"\x06budget\x18\x02 \x01(\tR\x06budget\x12,\n" +
@@ -3900,7 +3929,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\bcustomer\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\"i\n" +
 	"\x0fGetCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12+\n" +
-	"\x05usage\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05usage\"\xe1\x01\n" +
+	"\x05usage\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05usage\"\xfd\x01\n" +
 	"\x10ListCodesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12#\n" +
@@ -3908,7 +3937,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2\x14.coffer.v1.CodeStateB\b\xbaH\x05\x82\x01\x02\x10\x01R\x05state\x12%\n" +
 	"\tpage_size\x18\x04 \x01(\rB\b\xbaH\x05*\x03\x18\xe8\aR\bpageSize\x12'\n" +
 	"\n" +
-	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\"h\n" +
+	"page_token\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12\x1a\n" +
+	"\bcomplete\x18\x06 \x01(\bR\bcomplete\"h\n" +
 	"\x11ListCodesResponse\x12+\n" +
 	"\acoupons\x18\x01 \x03(\v2\x11.coffer.v1.CouponR\acoupons\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xc8\x01\n" +
@@ -4057,10 +4087,11 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x10R\tpageToken\x12#\n" +
 	"\bsale_key\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\asaleKey\x12\x10\n" +
-	"\x03all\x18\x05 \x01(\bR\x03all\"l\n" +
+	"\x03all\x18\x05 \x01(\bR\x03all\"\x99\x01\n" +
 	"\x15FindGiftCardsResponse\x12+\n" +
 	"\acoupons\x18\x01 \x03(\v2\x11.coffer.v1.CouponR\acoupons\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"?\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12+\n" +
+	"\awallets\x18\x03 \x03(\v2\x11.coffer.v1.WalletR\awallets\"?\n" +
 	"\x19GetCodeRedemptionsRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\"\x83\x01\n" +
@@ -4204,11 +4235,13 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
 	(*LimitException)(nil),             // 55: coffer.v1.LimitException
 	(*Discount)(nil),                   // 56: coffer.v1.Discount
-	(*RegionConfirmations)(nil),        // 57: coffer.v1.RegionConfirmations
-	(CodeType)(0),                      // 58: coffer.v1.CodeType
-	(*ErrorDetail)(nil),                // 59: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 60: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 61: coffer.v1.CommandError
+	(Availability)(0),                  // 57: coffer.v1.Availability
+	(*RegionConfirmations)(nil),        // 58: coffer.v1.RegionConfirmations
+	(CodeType)(0),                      // 59: coffer.v1.CodeType
+	(*ErrorDetail)(nil),                // 60: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 61: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 62: coffer.v1.CommandError
+	(*Wallet)(nil),                     // 63: coffer.v1.Wallet
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
@@ -4224,105 +4257,107 @@ var file_coffer_v1_coupon_proto_depIdxs = []int32{
 	53, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
 	55, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
 	56, // 12: coffer.v1.Coupon.discount:type_name -> coffer.v1.Discount
-	2,  // 13: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
-	3,  // 14: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
-	4,  // 15: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	53, // 16: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	53, // 17: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
-	0,  // 18: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
-	4,  // 19: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
-	6,  // 20: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	57, // 21: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	52, // 22: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	58, // 23: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
-	59, // 24: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	0,  // 25: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	53, // 26: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
-	13, // 27: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	56, // 28: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
-	53, // 29: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
-	6,  // 30: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	60, // 31: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 32: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 33: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 34: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 35: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 36: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 37: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	20, // 38: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	21, // 39: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	61, // 40: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	23, // 41: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 42: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	57, // 43: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 44: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 45: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 46: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 47: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 48: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 49: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 50: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 51: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 52: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 53: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 54: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	53, // 55: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	53, // 56: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	55, // 57: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 58: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	57, // 59: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 60: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 61: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	6,  // 62: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 63: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 64: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	61, // 65: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	50, // 66: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 67: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 68: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	49, // 69: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 70: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 71: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 72: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 73: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 74: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 75: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 76: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 77: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 78: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 79: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 80: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 81: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 82: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 83: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 84: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 85: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 86: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 87: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 88: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	51, // 89: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 90: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 91: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 92: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 93: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 94: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 95: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 96: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 97: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 98: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 99: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 100: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 101: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 102: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 103: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 104: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 105: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 106: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	87, // [87:107] is the sub-list for method output_type
-	67, // [67:87] is the sub-list for method input_type
-	67, // [67:67] is the sub-list for extension type_name
-	67, // [67:67] is the sub-list for extension extendee
-	0,  // [0:67] is the sub-list for field type_name
+	57, // 13: coffer.v1.Coupon.availability:type_name -> coffer.v1.Availability
+	2,  // 14: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
+	3,  // 15: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
+	4,  // 16: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
+	53, // 17: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	53, // 18: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	0,  // 19: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
+	4,  // 20: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
+	6,  // 21: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	58, // 22: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	52, // 23: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	59, // 24: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	60, // 25: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	0,  // 26: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
+	53, // 27: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	13, // 28: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
+	56, // 29: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
+	53, // 30: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	6,  // 31: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	61, // 32: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	1,  // 33: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 34: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 35: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 36: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 37: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 38: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	20, // 39: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	21, // 40: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	62, // 41: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	23, // 42: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 43: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	58, // 44: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 45: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 46: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 47: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 48: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 49: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 50: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 51: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 52: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 53: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 54: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 55: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	53, // 56: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	53, // 57: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	55, // 58: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 59: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	58, // 60: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 61: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 62: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	63, // 63: coffer.v1.FindGiftCardsResponse.wallets:type_name -> coffer.v1.Wallet
+	6,  // 64: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 65: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 66: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	62, // 67: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	50, // 68: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 69: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 70: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	49, // 71: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 72: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	16, // 73: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	18, // 74: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	20, // 75: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	22, // 76: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	25, // 77: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	27, // 78: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	41, // 79: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	45, // 80: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	47, // 81: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	29, // 82: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	31, // 83: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	33, // 84: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	35, // 85: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	37, // 86: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	43, // 87: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	39, // 88: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 89: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 90: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	51, // 91: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 92: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	17, // 93: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	19, // 94: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	21, // 95: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	24, // 96: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	26, // 97: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	28, // 98: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	42, // 99: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	46, // 100: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	48, // 101: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	30, // 102: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	32, // 103: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	34, // 104: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	36, // 105: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	38, // 106: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	44, // 107: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	40, // 108: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	89, // [89:109] is the sub-list for method output_type
+	69, // [69:89] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -4330,6 +4365,7 @@ func file_coffer_v1_coupon_proto_init() {
 	if File_coffer_v1_coupon_proto != nil {
 		return
 	}
+	file_coffer_v1_credit_proto_init()
 	file_coffer_v1_discount_proto_init()
 	file_coffer_v1_limit_proto_init()
 	file_coffer_v1_reservation_proto_init()

@@ -444,7 +444,7 @@ type Wallet struct {
 	// The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and a
 	// positive balance at the same time.
 	DebtMinor int64 `protobuf:"varint,7,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
-	// The most that a charge without a kind can spend now, including the overdraft.
+	// The most that a charge without a kind can spend now, including the overdraft. It is 0 unless the wallet is open.
 	SpendableMinor int64 `protobuf:"varint,8,opt,name=spendable_minor,json=spendableMinor,proto3" json:"spendable_minor,omitempty"`
 	HeldMinor      int64 `protobuf:"varint,9,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	// The total charged, less refunds.
@@ -477,8 +477,13 @@ type Wallet struct {
 	// What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as in
 	// "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
 	ExpiringTotalMinor int64 `protobuf:"varint,24,opt,name=expiring_total_minor,json=expiringTotalMinor,proto3" json:"expiring_total_minor,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// For a gift card, what a new cart gets for its current code. For any other wallet, OPEN, FROZEN or CLOSED. Only
+	// GetWallet and ListWallets set it.
+	Availability Availability `protobuf:"varint,25,opt,name=availability,proto3,enum=coffer.v1.Availability" json:"availability,omitempty"`
+	// The current code, if the wallet is a gift card. Only GetWallet and ListWallets set it.
+	Card          *WalletCard `protobuf:"bytes,26,opt,name=card,proto3" json:"card,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
@@ -679,6 +684,83 @@ func (x *Wallet) GetExpiringTotalMinor() int64 {
 	return 0
 }
 
+func (x *Wallet) GetAvailability() Availability {
+	if x != nil {
+		return x.Availability
+	}
+	return Availability_AVAILABILITY_UNSPECIFIED
+}
+
+func (x *Wallet) GetCard() *WalletCard {
+	if x != nil {
+		return x.Card
+	}
+	return nil
+}
+
+// WalletCard names a gift card by its code.
+type WalletCard struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	CodeId string                 `protobuf:"bytes,1,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
+	// The last characters of the code.
+	MaskedCode string `protobuf:"bytes,2,opt,name=masked_code,json=maskedCode,proto3" json:"masked_code,omitempty"`
+	// The only customer who may redeem the code, if any.
+	Customer      string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WalletCard) Reset() {
+	*x = WalletCard{}
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WalletCard) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WalletCard) ProtoMessage() {}
+
+func (x *WalletCard) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WalletCard.ProtoReflect.Descriptor instead.
+func (*WalletCard) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *WalletCard) GetCodeId() string {
+	if x != nil {
+		return x.CodeId
+	}
+	return ""
+}
+
+func (x *WalletCard) GetMaskedCode() string {
+	if x != nil {
+		return x.MaskedCode
+	}
+	return ""
+}
+
+func (x *WalletCard) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
 // WalletPack is credits with their price. After a transfer, the amount and the price are those of the transferred part.
 type WalletPack struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -696,7 +778,7 @@ type WalletPack struct {
 
 func (x *WalletPack) Reset() {
 	*x = WalletPack{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +790,7 @@ func (x *WalletPack) String() string {
 func (*WalletPack) ProtoMessage() {}
 
 func (x *WalletPack) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[3]
+	mi := &file_coffer_v1_credit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +803,7 @@ func (x *WalletPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletPack.ProtoReflect.Descriptor instead.
 func (*WalletPack) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{3}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *WalletPack) GetGrant() string {
@@ -797,7 +879,7 @@ type WalletPlan struct {
 
 func (x *WalletPlan) Reset() {
 	*x = WalletPlan{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +891,7 @@ func (x *WalletPlan) String() string {
 func (*WalletPlan) ProtoMessage() {}
 
 func (x *WalletPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[4]
+	mi := &file_coffer_v1_credit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +904,7 @@ func (x *WalletPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletPlan.ProtoReflect.Descriptor instead.
 func (*WalletPlan) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{4}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *WalletPlan) GetPlan() string {
@@ -953,7 +1035,7 @@ type ScheduledGrant struct {
 
 func (x *ScheduledGrant) Reset() {
 	*x = ScheduledGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -965,7 +1047,7 @@ func (x *ScheduledGrant) String() string {
 func (*ScheduledGrant) ProtoMessage() {}
 
 func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[5]
+	mi := &file_coffer_v1_credit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -978,7 +1060,7 @@ func (x *ScheduledGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduledGrant.ProtoReflect.Descriptor instead.
 func (*ScheduledGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{5}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ScheduledGrant) GetGrant() string {
@@ -1071,7 +1153,7 @@ type WalletGrant struct {
 
 func (x *WalletGrant) Reset() {
 	*x = WalletGrant{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1083,7 +1165,7 @@ func (x *WalletGrant) String() string {
 func (*WalletGrant) ProtoMessage() {}
 
 func (x *WalletGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[6]
+	mi := &file_coffer_v1_credit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1096,7 +1178,7 @@ func (x *WalletGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletGrant.ProtoReflect.Descriptor instead.
 func (*WalletGrant) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{6}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *WalletGrant) GetGrant() string {
@@ -1168,7 +1250,7 @@ type CreateWalletRequest struct {
 
 func (x *CreateWalletRequest) Reset() {
 	*x = CreateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1180,7 +1262,7 @@ func (x *CreateWalletRequest) String() string {
 func (*CreateWalletRequest) ProtoMessage() {}
 
 func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[7]
+	mi := &file_coffer_v1_credit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1193,7 +1275,7 @@ func (x *CreateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletRequest.ProtoReflect.Descriptor instead.
 func (*CreateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{7}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CreateWalletRequest) GetWallet() string {
@@ -1242,7 +1324,7 @@ type CreateWalletResponse struct {
 
 func (x *CreateWalletResponse) Reset() {
 	*x = CreateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1254,7 +1336,7 @@ func (x *CreateWalletResponse) String() string {
 func (*CreateWalletResponse) ProtoMessage() {}
 
 func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[8]
+	mi := &file_coffer_v1_credit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1267,7 +1349,7 @@ func (x *CreateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWalletResponse.ProtoReflect.Descriptor instead.
 func (*CreateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{8}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CreateWalletResponse) GetWallet() *Wallet {
@@ -1344,7 +1426,7 @@ type GrantRequest struct {
 
 func (x *GrantRequest) Reset() {
 	*x = GrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1356,7 +1438,7 @@ func (x *GrantRequest) String() string {
 func (*GrantRequest) ProtoMessage() {}
 
 func (x *GrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[9]
+	mi := &file_coffer_v1_credit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1369,7 +1451,7 @@ func (x *GrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRequest.ProtoReflect.Descriptor instead.
 func (*GrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{9}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GrantRequest) GetWallet() string {
@@ -1526,7 +1608,7 @@ type GrantResponse struct {
 
 func (x *GrantResponse) Reset() {
 	*x = GrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1620,7 @@ func (x *GrantResponse) String() string {
 func (*GrantResponse) ProtoMessage() {}
 
 func (x *GrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[10]
+	mi := &file_coffer_v1_credit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1633,7 @@ func (x *GrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantResponse.ProtoReflect.Descriptor instead.
 func (*GrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{10}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GrantResponse) GetWallet() *Wallet {
@@ -1635,7 +1717,7 @@ type VoidGrantRequest struct {
 
 func (x *VoidGrantRequest) Reset() {
 	*x = VoidGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1729,7 @@ func (x *VoidGrantRequest) String() string {
 func (*VoidGrantRequest) ProtoMessage() {}
 
 func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[11]
+	mi := &file_coffer_v1_credit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1742,7 @@ func (x *VoidGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantRequest.ProtoReflect.Descriptor instead.
 func (*VoidGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{11}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *VoidGrantRequest) GetWallet() string {
@@ -1750,7 +1832,7 @@ type VoidGrantResponse struct {
 
 func (x *VoidGrantResponse) Reset() {
 	*x = VoidGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1844,7 @@ func (x *VoidGrantResponse) String() string {
 func (*VoidGrantResponse) ProtoMessage() {}
 
 func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[12]
+	mi := &file_coffer_v1_credit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1857,7 @@ func (x *VoidGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidGrantResponse.ProtoReflect.Descriptor instead.
 func (*VoidGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *VoidGrantResponse) GetWallet() *Wallet {
@@ -1838,7 +1920,7 @@ type UndoVoidRequest struct {
 
 func (x *UndoVoidRequest) Reset() {
 	*x = UndoVoidRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1932,7 @@ func (x *UndoVoidRequest) String() string {
 func (*UndoVoidRequest) ProtoMessage() {}
 
 func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[13]
+	mi := &file_coffer_v1_credit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +1945,7 @@ func (x *UndoVoidRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidRequest.ProtoReflect.Descriptor instead.
 func (*UndoVoidRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UndoVoidRequest) GetWallet() string {
@@ -1936,7 +2018,7 @@ type UndoVoidResponse struct {
 
 func (x *UndoVoidResponse) Reset() {
 	*x = UndoVoidResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1948,7 +2030,7 @@ func (x *UndoVoidResponse) String() string {
 func (*UndoVoidResponse) ProtoMessage() {}
 
 func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[14]
+	mi := &file_coffer_v1_credit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1961,7 +2043,7 @@ func (x *UndoVoidResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoVoidResponse.ProtoReflect.Descriptor instead.
 func (*UndoVoidResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UndoVoidResponse) GetWallet() *Wallet {
@@ -2008,7 +2090,7 @@ type UpdateGrantRequest struct {
 
 func (x *UpdateGrantRequest) Reset() {
 	*x = UpdateGrantRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2102,7 @@ func (x *UpdateGrantRequest) String() string {
 func (*UpdateGrantRequest) ProtoMessage() {}
 
 func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[15]
+	mi := &file_coffer_v1_credit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2115,7 @@ func (x *UpdateGrantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantRequest.ProtoReflect.Descriptor instead.
 func (*UpdateGrantRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UpdateGrantRequest) GetWallet() string {
@@ -2081,7 +2163,7 @@ type UpdateGrantResponse struct {
 
 func (x *UpdateGrantResponse) Reset() {
 	*x = UpdateGrantResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2093,7 +2175,7 @@ func (x *UpdateGrantResponse) String() string {
 func (*UpdateGrantResponse) ProtoMessage() {}
 
 func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[16]
+	mi := &file_coffer_v1_credit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2106,7 +2188,7 @@ func (x *UpdateGrantResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateGrantResponse.ProtoReflect.Descriptor instead.
 func (*UpdateGrantResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *UpdateGrantResponse) GetWallet() *Wallet {
@@ -2169,7 +2251,7 @@ type SetPlanRequest struct {
 
 func (x *SetPlanRequest) Reset() {
 	*x = SetPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2181,7 +2263,7 @@ func (x *SetPlanRequest) String() string {
 func (*SetPlanRequest) ProtoMessage() {}
 
 func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[17]
+	mi := &file_coffer_v1_credit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2194,7 +2276,7 @@ func (x *SetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanRequest.ProtoReflect.Descriptor instead.
 func (*SetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SetPlanRequest) GetWallet() string {
@@ -2335,7 +2417,7 @@ type SetPlanResponse struct {
 
 func (x *SetPlanResponse) Reset() {
 	*x = SetPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2347,7 +2429,7 @@ func (x *SetPlanResponse) String() string {
 func (*SetPlanResponse) ProtoMessage() {}
 
 func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[18]
+	mi := &file_coffer_v1_credit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2360,7 +2442,7 @@ func (x *SetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetPlanResponse.ProtoReflect.Descriptor instead.
 func (*SetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetPlanResponse) GetWallet() *Wallet {
@@ -2396,7 +2478,7 @@ type EndPlanRequest struct {
 
 func (x *EndPlanRequest) Reset() {
 	*x = EndPlanRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2408,7 +2490,7 @@ func (x *EndPlanRequest) String() string {
 func (*EndPlanRequest) ProtoMessage() {}
 
 func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[19]
+	mi := &file_coffer_v1_credit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2503,7 @@ func (x *EndPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanRequest.ProtoReflect.Descriptor instead.
 func (*EndPlanRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EndPlanRequest) GetWallet() string {
@@ -2455,7 +2537,7 @@ type EndPlanResponse struct {
 
 func (x *EndPlanResponse) Reset() {
 	*x = EndPlanResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2549,7 @@ func (x *EndPlanResponse) String() string {
 func (*EndPlanResponse) ProtoMessage() {}
 
 func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[20]
+	mi := &file_coffer_v1_credit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2562,7 @@ func (x *EndPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndPlanResponse.ProtoReflect.Descriptor instead.
 func (*EndPlanResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EndPlanResponse) GetWallet() *Wallet {
@@ -2524,7 +2606,7 @@ type UpdateWalletRequest struct {
 
 func (x *UpdateWalletRequest) Reset() {
 	*x = UpdateWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2618,7 @@ func (x *UpdateWalletRequest) String() string {
 func (*UpdateWalletRequest) ProtoMessage() {}
 
 func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[21]
+	mi := &file_coffer_v1_credit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2631,7 @@ func (x *UpdateWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UpdateWalletRequest) GetWallet() string {
@@ -2653,7 +2735,7 @@ type UpdateWalletResponse struct {
 
 func (x *UpdateWalletResponse) Reset() {
 	*x = UpdateWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2665,7 +2747,7 @@ func (x *UpdateWalletResponse) String() string {
 func (*UpdateWalletResponse) ProtoMessage() {}
 
 func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[22]
+	mi := &file_coffer_v1_credit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2678,7 +2760,7 @@ func (x *UpdateWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWalletResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UpdateWalletResponse) GetWallet() *Wallet {
@@ -2709,7 +2791,7 @@ type MergeWalletsRequest struct {
 
 func (x *MergeWalletsRequest) Reset() {
 	*x = MergeWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2721,7 +2803,7 @@ func (x *MergeWalletsRequest) String() string {
 func (*MergeWalletsRequest) ProtoMessage() {}
 
 func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[23]
+	mi := &file_coffer_v1_credit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2734,7 +2816,7 @@ func (x *MergeWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsRequest.ProtoReflect.Descriptor instead.
 func (*MergeWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *MergeWalletsRequest) GetWallet() string {
@@ -2770,7 +2852,7 @@ type MergeWalletsResponse struct {
 
 func (x *MergeWalletsResponse) Reset() {
 	*x = MergeWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2782,7 +2864,7 @@ func (x *MergeWalletsResponse) String() string {
 func (*MergeWalletsResponse) ProtoMessage() {}
 
 func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[24]
+	mi := &file_coffer_v1_credit_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2795,7 +2877,7 @@ func (x *MergeWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeWalletsResponse.ProtoReflect.Descriptor instead.
 func (*MergeWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MergeWalletsResponse) GetWallet() *Wallet {
@@ -2837,7 +2919,7 @@ type TransferCreditsRequest struct {
 
 func (x *TransferCreditsRequest) Reset() {
 	*x = TransferCreditsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2849,7 +2931,7 @@ func (x *TransferCreditsRequest) String() string {
 func (*TransferCreditsRequest) ProtoMessage() {}
 
 func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[25]
+	mi := &file_coffer_v1_credit_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2862,7 +2944,7 @@ func (x *TransferCreditsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsRequest.ProtoReflect.Descriptor instead.
 func (*TransferCreditsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TransferCreditsRequest) GetWallet() string {
@@ -2918,7 +3000,7 @@ type TransferCreditsResponse struct {
 
 func (x *TransferCreditsResponse) Reset() {
 	*x = TransferCreditsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2930,7 +3012,7 @@ func (x *TransferCreditsResponse) String() string {
 func (*TransferCreditsResponse) ProtoMessage() {}
 
 func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[26]
+	mi := &file_coffer_v1_credit_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2943,7 +3025,7 @@ func (x *TransferCreditsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCreditsResponse.ProtoReflect.Descriptor instead.
 func (*TransferCreditsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TransferCreditsResponse) GetWallet() *Wallet {
@@ -2984,7 +3066,7 @@ type RedeemCodeRequest struct {
 
 func (x *RedeemCodeRequest) Reset() {
 	*x = RedeemCodeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2996,7 +3078,7 @@ func (x *RedeemCodeRequest) String() string {
 func (*RedeemCodeRequest) ProtoMessage() {}
 
 func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[27]
+	mi := &file_coffer_v1_credit_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3009,7 +3091,7 @@ func (x *RedeemCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeRequest.ProtoReflect.Descriptor instead.
 func (*RedeemCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RedeemCodeRequest) GetWallet() string {
@@ -3096,7 +3178,7 @@ type RedeemCodeResponse struct {
 
 func (x *RedeemCodeResponse) Reset() {
 	*x = RedeemCodeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3108,7 +3190,7 @@ func (x *RedeemCodeResponse) String() string {
 func (*RedeemCodeResponse) ProtoMessage() {}
 
 func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[28]
+	mi := &file_coffer_v1_credit_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3121,7 +3203,7 @@ func (x *RedeemCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemCodeResponse.ProtoReflect.Descriptor instead.
 func (*RedeemCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RedeemCodeResponse) GetWallet() *Wallet {
@@ -3182,7 +3264,7 @@ type SellGiftCardRequest struct {
 
 func (x *SellGiftCardRequest) Reset() {
 	*x = SellGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3276,7 @@ func (x *SellGiftCardRequest) String() string {
 func (*SellGiftCardRequest) ProtoMessage() {}
 
 func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[29]
+	mi := &file_coffer_v1_credit_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3289,7 @@ func (x *SellGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*SellGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SellGiftCardRequest) GetWallet() string {
@@ -3311,7 +3393,7 @@ type SellGiftCardResponse struct {
 
 func (x *SellGiftCardResponse) Reset() {
 	*x = SellGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3405,7 @@ func (x *SellGiftCardResponse) String() string {
 func (*SellGiftCardResponse) ProtoMessage() {}
 
 func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[30]
+	mi := &file_coffer_v1_credit_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3418,7 @@ func (x *SellGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SellGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*SellGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SellGiftCardResponse) GetWallet() *Wallet {
@@ -3389,7 +3471,7 @@ type ExtendGiftCardRequest struct {
 
 func (x *ExtendGiftCardRequest) Reset() {
 	*x = ExtendGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3483,7 @@ func (x *ExtendGiftCardRequest) String() string {
 func (*ExtendGiftCardRequest) ProtoMessage() {}
 
 func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[31]
+	mi := &file_coffer_v1_credit_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3496,7 @@ func (x *ExtendGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ExtendGiftCardRequest) GetWallet() string {
@@ -3455,7 +3537,7 @@ type ExtendGiftCardResponse struct {
 
 func (x *ExtendGiftCardResponse) Reset() {
 	*x = ExtendGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3467,7 +3549,7 @@ func (x *ExtendGiftCardResponse) String() string {
 func (*ExtendGiftCardResponse) ProtoMessage() {}
 
 func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[32]
+	mi := &file_coffer_v1_credit_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3480,7 +3562,7 @@ func (x *ExtendGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ExtendGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ExtendGiftCardResponse) GetWallet() *Wallet {
@@ -3513,7 +3595,7 @@ type ReplaceGiftCardRequest struct {
 
 func (x *ReplaceGiftCardRequest) Reset() {
 	*x = ReplaceGiftCardRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3607,7 @@ func (x *ReplaceGiftCardRequest) String() string {
 func (*ReplaceGiftCardRequest) ProtoMessage() {}
 
 func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[33]
+	mi := &file_coffer_v1_credit_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3620,7 @@ func (x *ReplaceGiftCardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReplaceGiftCardRequest) GetWallet() string {
@@ -3582,7 +3664,7 @@ type ReplaceGiftCardResponse struct {
 
 func (x *ReplaceGiftCardResponse) Reset() {
 	*x = ReplaceGiftCardResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3594,7 +3676,7 @@ func (x *ReplaceGiftCardResponse) String() string {
 func (*ReplaceGiftCardResponse) ProtoMessage() {}
 
 func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[34]
+	mi := &file_coffer_v1_credit_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3607,7 +3689,7 @@ func (x *ReplaceGiftCardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceGiftCardResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceGiftCardResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReplaceGiftCardResponse) GetWallet() *Wallet {
@@ -3655,7 +3737,7 @@ type GetWalletRequest struct {
 
 func (x *GetWalletRequest) Reset() {
 	*x = GetWalletRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3667,7 +3749,7 @@ func (x *GetWalletRequest) String() string {
 func (*GetWalletRequest) ProtoMessage() {}
 
 func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[35]
+	mi := &file_coffer_v1_credit_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3680,7 +3762,7 @@ func (x *GetWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletRequest.ProtoReflect.Descriptor instead.
 func (*GetWalletRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetWalletRequest) GetWallet() string {
@@ -3722,7 +3804,7 @@ type GetWalletResponse struct {
 
 func (x *GetWalletResponse) Reset() {
 	*x = GetWalletResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3734,7 +3816,7 @@ func (x *GetWalletResponse) String() string {
 func (*GetWalletResponse) ProtoMessage() {}
 
 func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[36]
+	mi := &file_coffer_v1_credit_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3747,7 +3829,7 @@ func (x *GetWalletResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetWalletResponse.ProtoReflect.Descriptor instead.
 func (*GetWalletResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetWalletResponse) GetWallet() *Wallet {
@@ -3789,7 +3871,7 @@ type WalletLifetime struct {
 
 func (x *WalletLifetime) Reset() {
 	*x = WalletLifetime{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +3883,7 @@ func (x *WalletLifetime) String() string {
 func (*WalletLifetime) ProtoMessage() {}
 
 func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[37]
+	mi := &file_coffer_v1_credit_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +3896,7 @@ func (x *WalletLifetime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletLifetime.ProtoReflect.Descriptor instead.
 func (*WalletLifetime) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *WalletLifetime) GetGrantedMinor() int64 {
@@ -3884,7 +3966,7 @@ type ListWalletsRequest struct {
 
 func (x *ListWalletsRequest) Reset() {
 	*x = ListWalletsRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3896,7 +3978,7 @@ func (x *ListWalletsRequest) String() string {
 func (*ListWalletsRequest) ProtoMessage() {}
 
 func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[38]
+	mi := &file_coffer_v1_credit_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3909,7 +3991,7 @@ func (x *ListWalletsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsRequest.ProtoReflect.Descriptor instead.
 func (*ListWalletsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListWalletsRequest) GetPageSize() uint32 {
@@ -3936,7 +4018,7 @@ type ListWalletsResponse struct {
 
 func (x *ListWalletsResponse) Reset() {
 	*x = ListWalletsResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3948,7 +4030,7 @@ func (x *ListWalletsResponse) String() string {
 func (*ListWalletsResponse) ProtoMessage() {}
 
 func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[39]
+	mi := &file_coffer_v1_credit_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3961,7 +4043,7 @@ func (x *ListWalletsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWalletsResponse.ProtoReflect.Descriptor instead.
 func (*ListWalletsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListWalletsResponse) GetWallets() []*Wallet {
@@ -4020,7 +4102,7 @@ type StatementRequest struct {
 
 func (x *StatementRequest) Reset() {
 	*x = StatementRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4032,7 +4114,7 @@ func (x *StatementRequest) String() string {
 func (*StatementRequest) ProtoMessage() {}
 
 func (x *StatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[40]
+	mi := &file_coffer_v1_credit_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4045,7 +4127,7 @@ func (x *StatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRequest.ProtoReflect.Descriptor instead.
 func (*StatementRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StatementRequest) GetWallet() string {
@@ -4166,7 +4248,7 @@ type StatementResponse struct {
 
 func (x *StatementResponse) Reset() {
 	*x = StatementResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4178,7 +4260,7 @@ func (x *StatementResponse) String() string {
 func (*StatementResponse) ProtoMessage() {}
 
 func (x *StatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[41]
+	mi := &file_coffer_v1_credit_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4191,7 +4273,7 @@ func (x *StatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementResponse.ProtoReflect.Descriptor instead.
 func (*StatementResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StatementResponse) GetWallet() string {
@@ -4300,7 +4382,7 @@ type StatementDay struct {
 
 func (x *StatementDay) Reset() {
 	*x = StatementDay{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4312,7 +4394,7 @@ func (x *StatementDay) String() string {
 func (*StatementDay) ProtoMessage() {}
 
 func (x *StatementDay) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[42]
+	mi := &file_coffer_v1_credit_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4325,7 +4407,7 @@ func (x *StatementDay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementDay.ProtoReflect.Descriptor instead.
 func (*StatementDay) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *StatementDay) GetDate() string {
@@ -4389,7 +4471,7 @@ type StatementTotal struct {
 
 func (x *StatementTotal) Reset() {
 	*x = StatementTotal{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4401,7 +4483,7 @@ func (x *StatementTotal) String() string {
 func (*StatementTotal) ProtoMessage() {}
 
 func (x *StatementTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[43]
+	mi := &file_coffer_v1_credit_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4414,7 +4496,7 @@ func (x *StatementTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementTotal.ProtoReflect.Descriptor instead.
 func (*StatementTotal) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *StatementTotal) GetValue() string {
@@ -4484,7 +4566,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4496,7 +4578,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[44]
+	mi := &file_coffer_v1_credit_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4509,7 +4591,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *StatementRow) GetTime() *timestamppb.Timestamp {
@@ -4641,7 +4723,7 @@ type ChargeRequest struct {
 
 func (x *ChargeRequest) Reset() {
 	*x = ChargeRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4653,7 +4735,7 @@ func (x *ChargeRequest) String() string {
 func (*ChargeRequest) ProtoMessage() {}
 
 func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[45]
+	mi := &file_coffer_v1_credit_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4666,7 +4748,7 @@ func (x *ChargeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeRequest.ProtoReflect.Descriptor instead.
 func (*ChargeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ChargeRequest) GetJobId() string {
@@ -4742,7 +4824,7 @@ type ChargeResponse struct {
 
 func (x *ChargeResponse) Reset() {
 	*x = ChargeResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4754,7 +4836,7 @@ func (x *ChargeResponse) String() string {
 func (*ChargeResponse) ProtoMessage() {}
 
 func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[46]
+	mi := &file_coffer_v1_credit_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4767,7 +4849,7 @@ func (x *ChargeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChargeResponse.ProtoReflect.Descriptor instead.
 func (*ChargeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ChargeResponse) GetOutcome() *Outcome {
@@ -4797,7 +4879,7 @@ type RefundRequest struct {
 
 func (x *RefundRequest) Reset() {
 	*x = RefundRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4809,7 +4891,7 @@ func (x *RefundRequest) String() string {
 func (*RefundRequest) ProtoMessage() {}
 
 func (x *RefundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[47]
+	mi := &file_coffer_v1_credit_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4822,7 +4904,7 @@ func (x *RefundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundRequest.ProtoReflect.Descriptor instead.
 func (*RefundRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RefundRequest) GetJobId() string {
@@ -4877,7 +4959,7 @@ type RefundResponse struct {
 
 func (x *RefundResponse) Reset() {
 	*x = RefundResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4889,7 +4971,7 @@ func (x *RefundResponse) String() string {
 func (*RefundResponse) ProtoMessage() {}
 
 func (x *RefundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[48]
+	mi := &file_coffer_v1_credit_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4902,7 +4984,7 @@ func (x *RefundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefundResponse.ProtoReflect.Descriptor instead.
 func (*RefundResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RefundResponse) GetOutcome() *Outcome {
@@ -4926,7 +5008,7 @@ type CreditServiceReclaimRequest struct {
 
 func (x *CreditServiceReclaimRequest) Reset() {
 	*x = CreditServiceReclaimRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4938,7 +5020,7 @@ func (x *CreditServiceReclaimRequest) String() string {
 func (*CreditServiceReclaimRequest) ProtoMessage() {}
 
 func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[49]
+	mi := &file_coffer_v1_credit_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4951,7 +5033,7 @@ func (x *CreditServiceReclaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimRequest.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *CreditServiceReclaimRequest) GetJobId() string {
@@ -4993,7 +5075,7 @@ type CreditServiceReclaimResponse struct {
 
 func (x *CreditServiceReclaimResponse) Reset() {
 	*x = CreditServiceReclaimResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5005,7 +5087,7 @@ func (x *CreditServiceReclaimResponse) String() string {
 func (*CreditServiceReclaimResponse) ProtoMessage() {}
 
 func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[50]
+	mi := &file_coffer_v1_credit_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5018,7 +5100,7 @@ func (x *CreditServiceReclaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreditServiceReclaimResponse.ProtoReflect.Descriptor instead.
 func (*CreditServiceReclaimResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CreditServiceReclaimResponse) GetOutcome() *Outcome {
@@ -5053,7 +5135,7 @@ type HoldRequest struct {
 
 func (x *HoldRequest) Reset() {
 	*x = HoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5065,7 +5147,7 @@ func (x *HoldRequest) String() string {
 func (*HoldRequest) ProtoMessage() {}
 
 func (x *HoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[51]
+	mi := &file_coffer_v1_credit_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5078,7 +5160,7 @@ func (x *HoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRequest.ProtoReflect.Descriptor instead.
 func (*HoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *HoldRequest) GetJobId() string {
@@ -5147,7 +5229,7 @@ type HoldResponse struct {
 
 func (x *HoldResponse) Reset() {
 	*x = HoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5159,7 +5241,7 @@ func (x *HoldResponse) String() string {
 func (*HoldResponse) ProtoMessage() {}
 
 func (x *HoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[52]
+	mi := &file_coffer_v1_credit_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5172,7 +5254,7 @@ func (x *HoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldResponse.ProtoReflect.Descriptor instead.
 func (*HoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *HoldResponse) GetOutcome() *Outcome {
@@ -5208,7 +5290,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5220,7 +5302,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[53]
+	mi := &file_coffer_v1_credit_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5233,7 +5315,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SettleRequest) GetJobId() string {
@@ -5302,7 +5384,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5396,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[54]
+	mi := &file_coffer_v1_credit_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5409,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SettleResponse) GetOutcome() *Outcome {
@@ -5354,7 +5436,7 @@ type ReleaseHoldRequest struct {
 
 func (x *ReleaseHoldRequest) Reset() {
 	*x = ReleaseHoldRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5366,7 +5448,7 @@ func (x *ReleaseHoldRequest) String() string {
 func (*ReleaseHoldRequest) ProtoMessage() {}
 
 func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[55]
+	mi := &file_coffer_v1_credit_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5379,7 +5461,7 @@ func (x *ReleaseHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldRequest.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{55}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReleaseHoldRequest) GetJobId() string {
@@ -5427,7 +5509,7 @@ type ReleaseHoldResponse struct {
 
 func (x *ReleaseHoldResponse) Reset() {
 	*x = ReleaseHoldResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5439,7 +5521,7 @@ func (x *ReleaseHoldResponse) String() string {
 func (*ReleaseHoldResponse) ProtoMessage() {}
 
 func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[56]
+	mi := &file_coffer_v1_credit_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5452,7 +5534,7 @@ func (x *ReleaseHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseHoldResponse.ProtoReflect.Descriptor instead.
 func (*ReleaseHoldResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{56}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReleaseHoldResponse) GetOutcome() *Outcome {
@@ -5488,7 +5570,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5500,7 +5582,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[57]
+	mi := &file_coffer_v1_credit_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5513,7 +5595,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{57}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Job) GetJobId() string {
@@ -5616,7 +5698,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5628,7 +5710,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[58]
+	mi := &file_coffer_v1_credit_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +5723,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{58}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GetJobRequest) GetJobId() string {
@@ -5663,7 +5745,7 @@ type GetJobResponse struct {
 
 func (x *GetJobResponse) Reset() {
 	*x = GetJobResponse{}
-	mi := &file_coffer_v1_credit_proto_msgTypes[59]
+	mi := &file_coffer_v1_credit_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +5757,7 @@ func (x *GetJobResponse) String() string {
 func (*GetJobResponse) ProtoMessage() {}
 
 func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_credit_proto_msgTypes[59]
+	mi := &file_coffer_v1_credit_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +5770,7 @@ func (x *GetJobResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobResponse.ProtoReflect.Descriptor instead.
 func (*GetJobResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{59}
+	return file_coffer_v1_credit_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *GetJobResponse) GetAttempts() []*Job {
@@ -5726,7 +5808,7 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\x11_settle_into_debt\"9\n" +
 	"\fWalletAlerts\x12)\n" +
 	"\vbelow_minor\x18\x01 \x03(\x03B\b\xbaH\x05\x92\x01\x02\x10\x03R\n" +
-	"belowMinor\"\xd5\a\n" +
+	"belowMinor\"\xbd\b\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12,\n" +
@@ -5760,7 +5842,15 @@ const file_coffer_v1_credit_proto_rawDesc = "" +
 	"\vmore_grants\x18\x16 \x01(\bR\n" +
 	"moreGrants\x12+\n" +
 	"\x05packs\x18\x17 \x03(\v2\x15.coffer.v1.WalletPackR\x05packs\x120\n" +
-	"\x14expiring_total_minor\x18\x18 \x01(\x03R\x12expiringTotalMinor\"\xe7\x01\n" +
+	"\x14expiring_total_minor\x18\x18 \x01(\x03R\x12expiringTotalMinor\x12;\n" +
+	"\favailability\x18\x19 \x01(\x0e2\x17.coffer.v1.AvailabilityR\favailability\x12)\n" +
+	"\x04card\x18\x1a \x01(\v2\x15.coffer.v1.WalletCardR\x04card\"b\n" +
+	"\n" +
+	"WalletCard\x12\x17\n" +
+	"\acode_id\x18\x01 \x01(\tR\x06codeId\x12\x1f\n" +
+	"\vmasked_code\x18\x02 \x01(\tR\n" +
+	"maskedCode\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xe7\x01\n" +
 	"\n" +
 	"WalletPack\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12!\n" +
@@ -6375,7 +6465,7 @@ func file_coffer_v1_credit_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_credit_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_coffer_v1_credit_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_coffer_v1_credit_proto_goTypes = []any{
 	(PlanPeriod)(0),                      // 0: coffer.v1.PlanPeriod
 	(StatementRowKind)(0),                // 1: coffer.v1.StatementRowKind
@@ -6383,230 +6473,234 @@ var file_coffer_v1_credit_proto_goTypes = []any{
 	(*WalletPolicy)(nil),                 // 3: coffer.v1.WalletPolicy
 	(*WalletAlerts)(nil),                 // 4: coffer.v1.WalletAlerts
 	(*Wallet)(nil),                       // 5: coffer.v1.Wallet
-	(*WalletPack)(nil),                   // 6: coffer.v1.WalletPack
-	(*WalletPlan)(nil),                   // 7: coffer.v1.WalletPlan
-	(*ScheduledGrant)(nil),               // 8: coffer.v1.ScheduledGrant
-	(*WalletGrant)(nil),                  // 9: coffer.v1.WalletGrant
-	(*CreateWalletRequest)(nil),          // 10: coffer.v1.CreateWalletRequest
-	(*CreateWalletResponse)(nil),         // 11: coffer.v1.CreateWalletResponse
-	(*GrantRequest)(nil),                 // 12: coffer.v1.GrantRequest
-	(*GrantResponse)(nil),                // 13: coffer.v1.GrantResponse
-	(*VoidGrantRequest)(nil),             // 14: coffer.v1.VoidGrantRequest
-	(*VoidGrantResponse)(nil),            // 15: coffer.v1.VoidGrantResponse
-	(*UndoVoidRequest)(nil),              // 16: coffer.v1.UndoVoidRequest
-	(*UndoVoidResponse)(nil),             // 17: coffer.v1.UndoVoidResponse
-	(*UpdateGrantRequest)(nil),           // 18: coffer.v1.UpdateGrantRequest
-	(*UpdateGrantResponse)(nil),          // 19: coffer.v1.UpdateGrantResponse
-	(*SetPlanRequest)(nil),               // 20: coffer.v1.SetPlanRequest
-	(*SetPlanResponse)(nil),              // 21: coffer.v1.SetPlanResponse
-	(*EndPlanRequest)(nil),               // 22: coffer.v1.EndPlanRequest
-	(*EndPlanResponse)(nil),              // 23: coffer.v1.EndPlanResponse
-	(*UpdateWalletRequest)(nil),          // 24: coffer.v1.UpdateWalletRequest
-	(*UpdateWalletResponse)(nil),         // 25: coffer.v1.UpdateWalletResponse
-	(*MergeWalletsRequest)(nil),          // 26: coffer.v1.MergeWalletsRequest
-	(*MergeWalletsResponse)(nil),         // 27: coffer.v1.MergeWalletsResponse
-	(*TransferCreditsRequest)(nil),       // 28: coffer.v1.TransferCreditsRequest
-	(*TransferCreditsResponse)(nil),      // 29: coffer.v1.TransferCreditsResponse
-	(*RedeemCodeRequest)(nil),            // 30: coffer.v1.RedeemCodeRequest
-	(*RedeemCodeResponse)(nil),           // 31: coffer.v1.RedeemCodeResponse
-	(*SellGiftCardRequest)(nil),          // 32: coffer.v1.SellGiftCardRequest
-	(*SellGiftCardResponse)(nil),         // 33: coffer.v1.SellGiftCardResponse
-	(*ExtendGiftCardRequest)(nil),        // 34: coffer.v1.ExtendGiftCardRequest
-	(*ExtendGiftCardResponse)(nil),       // 35: coffer.v1.ExtendGiftCardResponse
-	(*ReplaceGiftCardRequest)(nil),       // 36: coffer.v1.ReplaceGiftCardRequest
-	(*ReplaceGiftCardResponse)(nil),      // 37: coffer.v1.ReplaceGiftCardResponse
-	(*GetWalletRequest)(nil),             // 38: coffer.v1.GetWalletRequest
-	(*GetWalletResponse)(nil),            // 39: coffer.v1.GetWalletResponse
-	(*WalletLifetime)(nil),               // 40: coffer.v1.WalletLifetime
-	(*ListWalletsRequest)(nil),           // 41: coffer.v1.ListWalletsRequest
-	(*ListWalletsResponse)(nil),          // 42: coffer.v1.ListWalletsResponse
-	(*StatementRequest)(nil),             // 43: coffer.v1.StatementRequest
-	(*StatementResponse)(nil),            // 44: coffer.v1.StatementResponse
-	(*StatementDay)(nil),                 // 45: coffer.v1.StatementDay
-	(*StatementTotal)(nil),               // 46: coffer.v1.StatementTotal
-	(*StatementRow)(nil),                 // 47: coffer.v1.StatementRow
-	(*ChargeRequest)(nil),                // 48: coffer.v1.ChargeRequest
-	(*ChargeResponse)(nil),               // 49: coffer.v1.ChargeResponse
-	(*RefundRequest)(nil),                // 50: coffer.v1.RefundRequest
-	(*RefundResponse)(nil),               // 51: coffer.v1.RefundResponse
-	(*CreditServiceReclaimRequest)(nil),  // 52: coffer.v1.CreditServiceReclaimRequest
-	(*CreditServiceReclaimResponse)(nil), // 53: coffer.v1.CreditServiceReclaimResponse
-	(*HoldRequest)(nil),                  // 54: coffer.v1.HoldRequest
-	(*HoldResponse)(nil),                 // 55: coffer.v1.HoldResponse
-	(*SettleRequest)(nil),                // 56: coffer.v1.SettleRequest
-	(*SettleResponse)(nil),               // 57: coffer.v1.SettleResponse
-	(*ReleaseHoldRequest)(nil),           // 58: coffer.v1.ReleaseHoldRequest
-	(*ReleaseHoldResponse)(nil),          // 59: coffer.v1.ReleaseHoldResponse
-	(*Job)(nil),                          // 60: coffer.v1.Job
-	(*GetJobRequest)(nil),                // 61: coffer.v1.GetJobRequest
-	(*GetJobResponse)(nil),               // 62: coffer.v1.GetJobResponse
-	nil,                                  // 63: coffer.v1.GrantRequest.AttributesEntry
-	nil,                                  // 64: coffer.v1.RedeemCodeRequest.AttributesEntry
-	nil,                                  // 65: coffer.v1.StatementRequest.WhereEntry
-	nil,                                  // 66: coffer.v1.StatementRow.AttributesEntry
-	nil,                                  // 67: coffer.v1.ChargeRequest.AttributesEntry
-	nil,                                  // 68: coffer.v1.HoldRequest.AttributesEntry
-	(*OverCommit)(nil),                   // 69: coffer.v1.OverCommit
-	(LateCommit)(0),                      // 70: coffer.v1.LateCommit
-	(*durationpb.Duration)(nil),          // 71: google.protobuf.Duration
-	(BudgetState)(0),                     // 72: coffer.v1.BudgetState
-	(*timestamppb.Timestamp)(nil),        // 73: google.protobuf.Timestamp
-	(*BudgetLimits)(nil),                 // 74: coffer.v1.BudgetLimits
-	(*ModelUsage)(nil),                   // 75: coffer.v1.ModelUsage
-	(EntryType)(0),                       // 76: coffer.v1.EntryType
-	(*GrantShare)(nil),                   // 77: coffer.v1.GrantShare
-	(*Outcome)(nil),                      // 78: coffer.v1.Outcome
-	(*Receipt)(nil),                      // 79: coffer.v1.Receipt
-	(*TimelineEvent)(nil),                // 80: coffer.v1.TimelineEvent
+	(*WalletCard)(nil),                   // 6: coffer.v1.WalletCard
+	(*WalletPack)(nil),                   // 7: coffer.v1.WalletPack
+	(*WalletPlan)(nil),                   // 8: coffer.v1.WalletPlan
+	(*ScheduledGrant)(nil),               // 9: coffer.v1.ScheduledGrant
+	(*WalletGrant)(nil),                  // 10: coffer.v1.WalletGrant
+	(*CreateWalletRequest)(nil),          // 11: coffer.v1.CreateWalletRequest
+	(*CreateWalletResponse)(nil),         // 12: coffer.v1.CreateWalletResponse
+	(*GrantRequest)(nil),                 // 13: coffer.v1.GrantRequest
+	(*GrantResponse)(nil),                // 14: coffer.v1.GrantResponse
+	(*VoidGrantRequest)(nil),             // 15: coffer.v1.VoidGrantRequest
+	(*VoidGrantResponse)(nil),            // 16: coffer.v1.VoidGrantResponse
+	(*UndoVoidRequest)(nil),              // 17: coffer.v1.UndoVoidRequest
+	(*UndoVoidResponse)(nil),             // 18: coffer.v1.UndoVoidResponse
+	(*UpdateGrantRequest)(nil),           // 19: coffer.v1.UpdateGrantRequest
+	(*UpdateGrantResponse)(nil),          // 20: coffer.v1.UpdateGrantResponse
+	(*SetPlanRequest)(nil),               // 21: coffer.v1.SetPlanRequest
+	(*SetPlanResponse)(nil),              // 22: coffer.v1.SetPlanResponse
+	(*EndPlanRequest)(nil),               // 23: coffer.v1.EndPlanRequest
+	(*EndPlanResponse)(nil),              // 24: coffer.v1.EndPlanResponse
+	(*UpdateWalletRequest)(nil),          // 25: coffer.v1.UpdateWalletRequest
+	(*UpdateWalletResponse)(nil),         // 26: coffer.v1.UpdateWalletResponse
+	(*MergeWalletsRequest)(nil),          // 27: coffer.v1.MergeWalletsRequest
+	(*MergeWalletsResponse)(nil),         // 28: coffer.v1.MergeWalletsResponse
+	(*TransferCreditsRequest)(nil),       // 29: coffer.v1.TransferCreditsRequest
+	(*TransferCreditsResponse)(nil),      // 30: coffer.v1.TransferCreditsResponse
+	(*RedeemCodeRequest)(nil),            // 31: coffer.v1.RedeemCodeRequest
+	(*RedeemCodeResponse)(nil),           // 32: coffer.v1.RedeemCodeResponse
+	(*SellGiftCardRequest)(nil),          // 33: coffer.v1.SellGiftCardRequest
+	(*SellGiftCardResponse)(nil),         // 34: coffer.v1.SellGiftCardResponse
+	(*ExtendGiftCardRequest)(nil),        // 35: coffer.v1.ExtendGiftCardRequest
+	(*ExtendGiftCardResponse)(nil),       // 36: coffer.v1.ExtendGiftCardResponse
+	(*ReplaceGiftCardRequest)(nil),       // 37: coffer.v1.ReplaceGiftCardRequest
+	(*ReplaceGiftCardResponse)(nil),      // 38: coffer.v1.ReplaceGiftCardResponse
+	(*GetWalletRequest)(nil),             // 39: coffer.v1.GetWalletRequest
+	(*GetWalletResponse)(nil),            // 40: coffer.v1.GetWalletResponse
+	(*WalletLifetime)(nil),               // 41: coffer.v1.WalletLifetime
+	(*ListWalletsRequest)(nil),           // 42: coffer.v1.ListWalletsRequest
+	(*ListWalletsResponse)(nil),          // 43: coffer.v1.ListWalletsResponse
+	(*StatementRequest)(nil),             // 44: coffer.v1.StatementRequest
+	(*StatementResponse)(nil),            // 45: coffer.v1.StatementResponse
+	(*StatementDay)(nil),                 // 46: coffer.v1.StatementDay
+	(*StatementTotal)(nil),               // 47: coffer.v1.StatementTotal
+	(*StatementRow)(nil),                 // 48: coffer.v1.StatementRow
+	(*ChargeRequest)(nil),                // 49: coffer.v1.ChargeRequest
+	(*ChargeResponse)(nil),               // 50: coffer.v1.ChargeResponse
+	(*RefundRequest)(nil),                // 51: coffer.v1.RefundRequest
+	(*RefundResponse)(nil),               // 52: coffer.v1.RefundResponse
+	(*CreditServiceReclaimRequest)(nil),  // 53: coffer.v1.CreditServiceReclaimRequest
+	(*CreditServiceReclaimResponse)(nil), // 54: coffer.v1.CreditServiceReclaimResponse
+	(*HoldRequest)(nil),                  // 55: coffer.v1.HoldRequest
+	(*HoldResponse)(nil),                 // 56: coffer.v1.HoldResponse
+	(*SettleRequest)(nil),                // 57: coffer.v1.SettleRequest
+	(*SettleResponse)(nil),               // 58: coffer.v1.SettleResponse
+	(*ReleaseHoldRequest)(nil),           // 59: coffer.v1.ReleaseHoldRequest
+	(*ReleaseHoldResponse)(nil),          // 60: coffer.v1.ReleaseHoldResponse
+	(*Job)(nil),                          // 61: coffer.v1.Job
+	(*GetJobRequest)(nil),                // 62: coffer.v1.GetJobRequest
+	(*GetJobResponse)(nil),               // 63: coffer.v1.GetJobResponse
+	nil,                                  // 64: coffer.v1.GrantRequest.AttributesEntry
+	nil,                                  // 65: coffer.v1.RedeemCodeRequest.AttributesEntry
+	nil,                                  // 66: coffer.v1.StatementRequest.WhereEntry
+	nil,                                  // 67: coffer.v1.StatementRow.AttributesEntry
+	nil,                                  // 68: coffer.v1.ChargeRequest.AttributesEntry
+	nil,                                  // 69: coffer.v1.HoldRequest.AttributesEntry
+	(*OverCommit)(nil),                   // 70: coffer.v1.OverCommit
+	(LateCommit)(0),                      // 71: coffer.v1.LateCommit
+	(*durationpb.Duration)(nil),          // 72: google.protobuf.Duration
+	(BudgetState)(0),                     // 73: coffer.v1.BudgetState
+	(*timestamppb.Timestamp)(nil),        // 74: google.protobuf.Timestamp
+	(Availability)(0),                    // 75: coffer.v1.Availability
+	(*BudgetLimits)(nil),                 // 76: coffer.v1.BudgetLimits
+	(*ModelUsage)(nil),                   // 77: coffer.v1.ModelUsage
+	(EntryType)(0),                       // 78: coffer.v1.EntryType
+	(*GrantShare)(nil),                   // 79: coffer.v1.GrantShare
+	(*Outcome)(nil),                      // 80: coffer.v1.Outcome
+	(*Receipt)(nil),                      // 81: coffer.v1.Receipt
+	(*TimelineEvent)(nil),                // 82: coffer.v1.TimelineEvent
 }
 var file_coffer_v1_credit_proto_depIdxs = []int32{
-	69,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	70,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
-	71,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
-	71,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
-	72,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
+	70,  // 0: coffer.v1.WalletPolicy.over_commit:type_name -> coffer.v1.OverCommit
+	71,  // 1: coffer.v1.WalletPolicy.late_settle:type_name -> coffer.v1.LateCommit
+	72,  // 2: coffer.v1.WalletPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	72,  // 3: coffer.v1.WalletPolicy.refund_grace:type_name -> google.protobuf.Duration
+	73,  // 4: coffer.v1.Wallet.state:type_name -> coffer.v1.BudgetState
 	3,   // 5: coffer.v1.Wallet.policy:type_name -> coffer.v1.WalletPolicy
-	73,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
-	9,   // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
-	7,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
-	8,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
-	73,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
-	6,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
-	73,  // 12: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
-	0,   // 13: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
-	73,  // 14: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
-	73,  // 15: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
-	73,  // 16: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
-	73,  // 17: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
-	73,  // 18: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
-	73,  // 19: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
-	73,  // 20: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
-	3,   // 21: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
-	5,   // 22: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	71,  // 23: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
-	73,  // 24: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
-	73,  // 25: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 26: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
-	63,  // 27: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
-	5,   // 28: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 29: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 30: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
-	73,  // 31: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
-	5,   // 32: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
-	0,   // 33: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
-	73,  // 34: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
-	73,  // 35: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
-	5,   // 36: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 37: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
-	69,  // 38: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
-	70,  // 39: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
-	71,  // 40: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
-	71,  // 41: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
-	74,  // 42: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
-	4,   // 43: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
-	5,   // 44: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 45: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 46: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
-	64,  // 47: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
-	73,  // 48: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 49: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
-	71,  // 50: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
-	5,   // 51: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
-	73,  // 52: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	71,  // 53: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
-	71,  // 54: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
-	5,   // 55: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	73,  // 56: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
-	5,   // 57: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 58: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
-	5,   // 59: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
-	40,  // 60: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
-	5,   // 61: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
-	73,  // 62: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
-	73,  // 63: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	65,  // 64: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
-	73,  // 65: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
-	73,  // 66: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
-	47,  // 67: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
-	46,  // 68: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
-	45,  // 69: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
-	75,  // 70: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
-	73,  // 71: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
-	76,  // 72: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
-	77,  // 73: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
-	66,  // 74: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
-	1,   // 75: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
-	75,  // 76: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
-	67,  // 77: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
-	75,  // 78: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
-	78,  // 79: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
-	78,  // 80: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
-	78,  // 81: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
-	71,  // 82: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
-	68,  // 83: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
-	78,  // 84: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
-	75,  // 85: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
-	78,  // 86: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
-	78,  // 87: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
-	2,   // 88: coffer.v1.Job.state:type_name -> coffer.v1.JobState
-	73,  // 89: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
-	73,  // 90: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
-	79,  // 91: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
-	60,  // 92: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
-	80,  // 93: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
-	10,  // 94: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
-	12,  // 95: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
-	14,  // 96: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
-	16,  // 97: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
-	18,  // 98: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
-	20,  // 99: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
-	22,  // 100: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
-	24,  // 101: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
-	26,  // 102: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
-	28,  // 103: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
-	30,  // 104: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
-	32,  // 105: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
-	34,  // 106: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
-	36,  // 107: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
-	38,  // 108: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
-	41,  // 109: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
-	43,  // 110: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
-	48,  // 111: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
-	50,  // 112: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
-	52,  // 113: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
-	54,  // 114: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
-	56,  // 115: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
-	58,  // 116: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
-	61,  // 117: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
-	11,  // 118: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
-	13,  // 119: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
-	15,  // 120: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
-	17,  // 121: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
-	19,  // 122: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
-	21,  // 123: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
-	23,  // 124: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
-	25,  // 125: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
-	27,  // 126: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
-	29,  // 127: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
-	31,  // 128: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
-	33,  // 129: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
-	35,  // 130: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
-	37,  // 131: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
-	39,  // 132: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
-	42,  // 133: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
-	44,  // 134: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
-	49,  // 135: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
-	51,  // 136: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
-	53,  // 137: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
-	55,  // 138: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
-	57,  // 139: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
-	59,  // 140: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
-	62,  // 141: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
-	118, // [118:142] is the sub-list for method output_type
-	94,  // [94:118] is the sub-list for method input_type
-	94,  // [94:94] is the sub-list for extension type_name
-	94,  // [94:94] is the sub-list for extension extendee
-	0,   // [0:94] is the sub-list for field type_name
+	74,  // 6: coffer.v1.Wallet.create_time:type_name -> google.protobuf.Timestamp
+	10,  // 7: coffer.v1.Wallet.grants:type_name -> coffer.v1.WalletGrant
+	8,   // 8: coffer.v1.Wallet.plans:type_name -> coffer.v1.WalletPlan
+	9,   // 9: coffer.v1.Wallet.scheduled_grants:type_name -> coffer.v1.ScheduledGrant
+	74,  // 10: coffer.v1.Wallet.expire_time:type_name -> google.protobuf.Timestamp
+	7,   // 11: coffer.v1.Wallet.packs:type_name -> coffer.v1.WalletPack
+	75,  // 12: coffer.v1.Wallet.availability:type_name -> coffer.v1.Availability
+	6,   // 13: coffer.v1.Wallet.card:type_name -> coffer.v1.WalletCard
+	74,  // 14: coffer.v1.WalletPack.start_time:type_name -> google.protobuf.Timestamp
+	0,   // 15: coffer.v1.WalletPlan.period:type_name -> coffer.v1.PlanPeriod
+	74,  // 16: coffer.v1.WalletPlan.anchor_time:type_name -> google.protobuf.Timestamp
+	74,  // 17: coffer.v1.WalletPlan.end_time:type_name -> google.protobuf.Timestamp
+	74,  // 18: coffer.v1.WalletPlan.next_grant_time:type_name -> google.protobuf.Timestamp
+	74,  // 19: coffer.v1.WalletPlan.short_period_end_time:type_name -> google.protobuf.Timestamp
+	74,  // 20: coffer.v1.ScheduledGrant.start_time:type_name -> google.protobuf.Timestamp
+	74,  // 21: coffer.v1.ScheduledGrant.expire_time:type_name -> google.protobuf.Timestamp
+	74,  // 22: coffer.v1.WalletGrant.expire_time:type_name -> google.protobuf.Timestamp
+	3,   // 23: coffer.v1.CreateWalletRequest.policy:type_name -> coffer.v1.WalletPolicy
+	5,   // 24: coffer.v1.CreateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	72,  // 25: coffer.v1.GrantRequest.expires_in:type_name -> google.protobuf.Duration
+	74,  // 26: coffer.v1.GrantRequest.start_time:type_name -> google.protobuf.Timestamp
+	74,  // 27: coffer.v1.GrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	72,  // 28: coffer.v1.GrantRequest.notice:type_name -> google.protobuf.Duration
+	64,  // 29: coffer.v1.GrantRequest.attributes:type_name -> coffer.v1.GrantRequest.AttributesEntry
+	5,   // 30: coffer.v1.GrantResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 31: coffer.v1.VoidGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 32: coffer.v1.UndoVoidResponse.wallet:type_name -> coffer.v1.Wallet
+	74,  // 33: coffer.v1.UpdateGrantRequest.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 34: coffer.v1.UpdateGrantResponse.wallet:type_name -> coffer.v1.Wallet
+	0,   // 35: coffer.v1.SetPlanRequest.period:type_name -> coffer.v1.PlanPeriod
+	74,  // 36: coffer.v1.SetPlanRequest.anchor_time:type_name -> google.protobuf.Timestamp
+	74,  // 37: coffer.v1.SetPlanRequest.end_time:type_name -> google.protobuf.Timestamp
+	5,   // 38: coffer.v1.SetPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 39: coffer.v1.EndPlanResponse.wallet:type_name -> coffer.v1.Wallet
+	70,  // 40: coffer.v1.UpdateWalletRequest.over_commit:type_name -> coffer.v1.OverCommit
+	71,  // 41: coffer.v1.UpdateWalletRequest.late_settle:type_name -> coffer.v1.LateCommit
+	72,  // 42: coffer.v1.UpdateWalletRequest.max_lifetime:type_name -> google.protobuf.Duration
+	72,  // 43: coffer.v1.UpdateWalletRequest.refund_grace:type_name -> google.protobuf.Duration
+	76,  // 44: coffer.v1.UpdateWalletRequest.limits:type_name -> coffer.v1.BudgetLimits
+	4,   // 45: coffer.v1.UpdateWalletRequest.more_alerts:type_name -> coffer.v1.WalletAlerts
+	5,   // 46: coffer.v1.UpdateWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 47: coffer.v1.MergeWalletsResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 48: coffer.v1.TransferCreditsResponse.wallet:type_name -> coffer.v1.Wallet
+	65,  // 49: coffer.v1.RedeemCodeRequest.attributes:type_name -> coffer.v1.RedeemCodeRequest.AttributesEntry
+	74,  // 50: coffer.v1.RedeemCodeRequest.expire_time:type_name -> google.protobuf.Timestamp
+	72,  // 51: coffer.v1.RedeemCodeRequest.expires_in:type_name -> google.protobuf.Duration
+	72,  // 52: coffer.v1.RedeemCodeRequest.notice:type_name -> google.protobuf.Duration
+	5,   // 53: coffer.v1.RedeemCodeResponse.wallet:type_name -> coffer.v1.Wallet
+	74,  // 54: coffer.v1.SellGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	72,  // 55: coffer.v1.SellGiftCardRequest.expires_in:type_name -> google.protobuf.Duration
+	72,  // 56: coffer.v1.SellGiftCardRequest.notice:type_name -> google.protobuf.Duration
+	5,   // 57: coffer.v1.SellGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	74,  // 58: coffer.v1.ExtendGiftCardRequest.expire_time:type_name -> google.protobuf.Timestamp
+	5,   // 59: coffer.v1.ExtendGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 60: coffer.v1.ReplaceGiftCardResponse.wallet:type_name -> coffer.v1.Wallet
+	5,   // 61: coffer.v1.GetWalletResponse.wallet:type_name -> coffer.v1.Wallet
+	41,  // 62: coffer.v1.GetWalletResponse.lifetime:type_name -> coffer.v1.WalletLifetime
+	5,   // 63: coffer.v1.ListWalletsResponse.wallets:type_name -> coffer.v1.Wallet
+	74,  // 64: coffer.v1.StatementRequest.from_time:type_name -> google.protobuf.Timestamp
+	74,  // 65: coffer.v1.StatementRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	66,  // 66: coffer.v1.StatementRequest.where:type_name -> coffer.v1.StatementRequest.WhereEntry
+	74,  // 67: coffer.v1.StatementResponse.from_time:type_name -> google.protobuf.Timestamp
+	74,  // 68: coffer.v1.StatementResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	48,  // 69: coffer.v1.StatementResponse.rows:type_name -> coffer.v1.StatementRow
+	47,  // 70: coffer.v1.StatementResponse.totals:type_name -> coffer.v1.StatementTotal
+	46,  // 71: coffer.v1.StatementResponse.days:type_name -> coffer.v1.StatementDay
+	77,  // 72: coffer.v1.StatementTotal.usage:type_name -> coffer.v1.ModelUsage
+	74,  // 73: coffer.v1.StatementRow.time:type_name -> google.protobuf.Timestamp
+	78,  // 74: coffer.v1.StatementRow.type:type_name -> coffer.v1.EntryType
+	79,  // 75: coffer.v1.StatementRow.grants:type_name -> coffer.v1.GrantShare
+	67,  // 76: coffer.v1.StatementRow.attributes:type_name -> coffer.v1.StatementRow.AttributesEntry
+	1,   // 77: coffer.v1.StatementRow.kind:type_name -> coffer.v1.StatementRowKind
+	77,  // 78: coffer.v1.StatementRow.usage:type_name -> coffer.v1.ModelUsage
+	68,  // 79: coffer.v1.ChargeRequest.attributes:type_name -> coffer.v1.ChargeRequest.AttributesEntry
+	77,  // 80: coffer.v1.ChargeRequest.usage:type_name -> coffer.v1.ModelUsage
+	80,  // 81: coffer.v1.ChargeResponse.outcome:type_name -> coffer.v1.Outcome
+	80,  // 82: coffer.v1.RefundResponse.outcome:type_name -> coffer.v1.Outcome
+	80,  // 83: coffer.v1.CreditServiceReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	72,  // 84: coffer.v1.HoldRequest.ttl:type_name -> google.protobuf.Duration
+	69,  // 85: coffer.v1.HoldRequest.attributes:type_name -> coffer.v1.HoldRequest.AttributesEntry
+	80,  // 86: coffer.v1.HoldResponse.outcome:type_name -> coffer.v1.Outcome
+	77,  // 87: coffer.v1.SettleRequest.usage:type_name -> coffer.v1.ModelUsage
+	80,  // 88: coffer.v1.SettleResponse.outcome:type_name -> coffer.v1.Outcome
+	80,  // 89: coffer.v1.ReleaseHoldResponse.outcome:type_name -> coffer.v1.Outcome
+	2,   // 90: coffer.v1.Job.state:type_name -> coffer.v1.JobState
+	74,  // 91: coffer.v1.Job.create_time:type_name -> google.protobuf.Timestamp
+	74,  // 92: coffer.v1.Job.expire_time:type_name -> google.protobuf.Timestamp
+	81,  // 93: coffer.v1.Job.receipts:type_name -> coffer.v1.Receipt
+	61,  // 94: coffer.v1.GetJobResponse.attempts:type_name -> coffer.v1.Job
+	82,  // 95: coffer.v1.GetJobResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	11,  // 96: coffer.v1.CreditService.CreateWallet:input_type -> coffer.v1.CreateWalletRequest
+	13,  // 97: coffer.v1.CreditService.Grant:input_type -> coffer.v1.GrantRequest
+	15,  // 98: coffer.v1.CreditService.VoidGrant:input_type -> coffer.v1.VoidGrantRequest
+	17,  // 99: coffer.v1.CreditService.UndoVoid:input_type -> coffer.v1.UndoVoidRequest
+	19,  // 100: coffer.v1.CreditService.UpdateGrant:input_type -> coffer.v1.UpdateGrantRequest
+	21,  // 101: coffer.v1.CreditService.SetPlan:input_type -> coffer.v1.SetPlanRequest
+	23,  // 102: coffer.v1.CreditService.EndPlan:input_type -> coffer.v1.EndPlanRequest
+	25,  // 103: coffer.v1.CreditService.UpdateWallet:input_type -> coffer.v1.UpdateWalletRequest
+	27,  // 104: coffer.v1.CreditService.MergeWallets:input_type -> coffer.v1.MergeWalletsRequest
+	29,  // 105: coffer.v1.CreditService.TransferCredits:input_type -> coffer.v1.TransferCreditsRequest
+	31,  // 106: coffer.v1.CreditService.RedeemCode:input_type -> coffer.v1.RedeemCodeRequest
+	33,  // 107: coffer.v1.CreditService.SellGiftCard:input_type -> coffer.v1.SellGiftCardRequest
+	35,  // 108: coffer.v1.CreditService.ExtendGiftCard:input_type -> coffer.v1.ExtendGiftCardRequest
+	37,  // 109: coffer.v1.CreditService.ReplaceGiftCard:input_type -> coffer.v1.ReplaceGiftCardRequest
+	39,  // 110: coffer.v1.CreditService.GetWallet:input_type -> coffer.v1.GetWalletRequest
+	42,  // 111: coffer.v1.CreditService.ListWallets:input_type -> coffer.v1.ListWalletsRequest
+	44,  // 112: coffer.v1.CreditService.Statement:input_type -> coffer.v1.StatementRequest
+	49,  // 113: coffer.v1.CreditService.Charge:input_type -> coffer.v1.ChargeRequest
+	51,  // 114: coffer.v1.CreditService.Refund:input_type -> coffer.v1.RefundRequest
+	53,  // 115: coffer.v1.CreditService.Reclaim:input_type -> coffer.v1.CreditServiceReclaimRequest
+	55,  // 116: coffer.v1.CreditService.Hold:input_type -> coffer.v1.HoldRequest
+	57,  // 117: coffer.v1.CreditService.Settle:input_type -> coffer.v1.SettleRequest
+	59,  // 118: coffer.v1.CreditService.ReleaseHold:input_type -> coffer.v1.ReleaseHoldRequest
+	62,  // 119: coffer.v1.CreditService.GetJob:input_type -> coffer.v1.GetJobRequest
+	12,  // 120: coffer.v1.CreditService.CreateWallet:output_type -> coffer.v1.CreateWalletResponse
+	14,  // 121: coffer.v1.CreditService.Grant:output_type -> coffer.v1.GrantResponse
+	16,  // 122: coffer.v1.CreditService.VoidGrant:output_type -> coffer.v1.VoidGrantResponse
+	18,  // 123: coffer.v1.CreditService.UndoVoid:output_type -> coffer.v1.UndoVoidResponse
+	20,  // 124: coffer.v1.CreditService.UpdateGrant:output_type -> coffer.v1.UpdateGrantResponse
+	22,  // 125: coffer.v1.CreditService.SetPlan:output_type -> coffer.v1.SetPlanResponse
+	24,  // 126: coffer.v1.CreditService.EndPlan:output_type -> coffer.v1.EndPlanResponse
+	26,  // 127: coffer.v1.CreditService.UpdateWallet:output_type -> coffer.v1.UpdateWalletResponse
+	28,  // 128: coffer.v1.CreditService.MergeWallets:output_type -> coffer.v1.MergeWalletsResponse
+	30,  // 129: coffer.v1.CreditService.TransferCredits:output_type -> coffer.v1.TransferCreditsResponse
+	32,  // 130: coffer.v1.CreditService.RedeemCode:output_type -> coffer.v1.RedeemCodeResponse
+	34,  // 131: coffer.v1.CreditService.SellGiftCard:output_type -> coffer.v1.SellGiftCardResponse
+	36,  // 132: coffer.v1.CreditService.ExtendGiftCard:output_type -> coffer.v1.ExtendGiftCardResponse
+	38,  // 133: coffer.v1.CreditService.ReplaceGiftCard:output_type -> coffer.v1.ReplaceGiftCardResponse
+	40,  // 134: coffer.v1.CreditService.GetWallet:output_type -> coffer.v1.GetWalletResponse
+	43,  // 135: coffer.v1.CreditService.ListWallets:output_type -> coffer.v1.ListWalletsResponse
+	45,  // 136: coffer.v1.CreditService.Statement:output_type -> coffer.v1.StatementResponse
+	50,  // 137: coffer.v1.CreditService.Charge:output_type -> coffer.v1.ChargeResponse
+	52,  // 138: coffer.v1.CreditService.Refund:output_type -> coffer.v1.RefundResponse
+	54,  // 139: coffer.v1.CreditService.Reclaim:output_type -> coffer.v1.CreditServiceReclaimResponse
+	56,  // 140: coffer.v1.CreditService.Hold:output_type -> coffer.v1.HoldResponse
+	58,  // 141: coffer.v1.CreditService.Settle:output_type -> coffer.v1.SettleResponse
+	60,  // 142: coffer.v1.CreditService.ReleaseHold:output_type -> coffer.v1.ReleaseHoldResponse
+	63,  // 143: coffer.v1.CreditService.GetJob:output_type -> coffer.v1.GetJobResponse
+	120, // [120:144] is the sub-list for method output_type
+	96,  // [96:120] is the sub-list for method input_type
+	96,  // [96:96] is the sub-list for extension type_name
+	96,  // [96:96] is the sub-list for extension extendee
+	0,   // [0:96] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_credit_proto_init() }
@@ -6617,22 +6711,22 @@ func file_coffer_v1_credit_proto_init() {
 	file_coffer_v1_budget_proto_init()
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_credit_proto_msgTypes[0].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[9].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[11].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[13].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[17].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[21].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[29].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[40].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[45].OneofWrappers = []any{}
-	file_coffer_v1_credit_proto_msgTypes[53].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[10].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[12].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[14].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[18].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[22].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[30].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[41].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[46].OneofWrappers = []any{}
+	file_coffer_v1_credit_proto_msgTypes[54].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_credit_proto_rawDesc), len(file_coffer_v1_credit_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   66,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

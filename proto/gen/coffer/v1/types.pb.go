@@ -535,6 +535,113 @@ func (ReversalWallets) EnumDescriptor() ([]byte, []int) {
 	return file_coffer_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
+// Availability says whether a campaign, a code or a gift card pays for a new cart in this region now, and otherwise why
+// not. It does as OPEN, ACTIVE or IN_STOCK, if the cart and its customer meet the terms.
+//
+// A code that could otherwise be redeemed has the value of its campaign or wallet, such as ENDED.
+type Availability int32
+
+const (
+	Availability_AVAILABILITY_UNSPECIFIED Availability = 0
+	// A campaign, or a wallet that is no gift card, accepts new orders.
+	Availability_AVAILABILITY_OPEN Availability = 1
+	// A code or gift card can be redeemed.
+	Availability_AVAILABILITY_ACTIVE Availability = 2
+	// A code can be redeemed or claimed.
+	Availability_AVAILABILITY_IN_STOCK Availability = 3
+	// Its start is in the future.
+	Availability_AVAILABILITY_SCHEDULED  Availability = 4
+	Availability_AVAILABILITY_NOT_FUNDED Availability = 5
+	// A limit on the whole campaign is reached, or the funds are less than its fixed amount off. For any other discount,
+	// nothing is left, or under 1% is left and the latest hold was refused for funds. A smaller cart may still fit.
+	Availability_AVAILABILITY_SOLD_OUT Availability = 6
+	Availability_AVAILABILITY_FROZEN   Availability = 7
+	// The campaign's end has passed.
+	Availability_AVAILABILITY_ENDED  Availability = 8
+	Availability_AVAILABILITY_CLOSED Availability = 9
+	Availability_AVAILABILITY_PAUSED Availability = 10
+	// A code has no uses left, or a gift card is spent.
+	Availability_AVAILABILITY_USED Availability = 11
+	// The end of the code or gift card has passed.
+	Availability_AVAILABILITY_EXPIRED Availability = 12
+	Availability_AVAILABILITY_REVOKED Availability = 13
+	// The code is revoked, and its gift card has another.
+	Availability_AVAILABILITY_REPLACED Availability = 14
+	// Open orders hold the whole balance of a gift card.
+	Availability_AVAILABILITY_HELD Availability = 15
+	// A gift card gets its funds once they are approved.
+	Availability_AVAILABILITY_AWAITING_APPROVAL Availability = 16
+)
+
+// Enum value maps for Availability.
+var (
+	Availability_name = map[int32]string{
+		0:  "AVAILABILITY_UNSPECIFIED",
+		1:  "AVAILABILITY_OPEN",
+		2:  "AVAILABILITY_ACTIVE",
+		3:  "AVAILABILITY_IN_STOCK",
+		4:  "AVAILABILITY_SCHEDULED",
+		5:  "AVAILABILITY_NOT_FUNDED",
+		6:  "AVAILABILITY_SOLD_OUT",
+		7:  "AVAILABILITY_FROZEN",
+		8:  "AVAILABILITY_ENDED",
+		9:  "AVAILABILITY_CLOSED",
+		10: "AVAILABILITY_PAUSED",
+		11: "AVAILABILITY_USED",
+		12: "AVAILABILITY_EXPIRED",
+		13: "AVAILABILITY_REVOKED",
+		14: "AVAILABILITY_REPLACED",
+		15: "AVAILABILITY_HELD",
+		16: "AVAILABILITY_AWAITING_APPROVAL",
+	}
+	Availability_value = map[string]int32{
+		"AVAILABILITY_UNSPECIFIED":       0,
+		"AVAILABILITY_OPEN":              1,
+		"AVAILABILITY_ACTIVE":            2,
+		"AVAILABILITY_IN_STOCK":          3,
+		"AVAILABILITY_SCHEDULED":         4,
+		"AVAILABILITY_NOT_FUNDED":        5,
+		"AVAILABILITY_SOLD_OUT":          6,
+		"AVAILABILITY_FROZEN":            7,
+		"AVAILABILITY_ENDED":             8,
+		"AVAILABILITY_CLOSED":            9,
+		"AVAILABILITY_PAUSED":            10,
+		"AVAILABILITY_USED":              11,
+		"AVAILABILITY_EXPIRED":           12,
+		"AVAILABILITY_REVOKED":           13,
+		"AVAILABILITY_REPLACED":          14,
+		"AVAILABILITY_HELD":              15,
+		"AVAILABILITY_AWAITING_APPROVAL": 16,
+	}
+)
+
+func (x Availability) Enum() *Availability {
+	p := new(Availability)
+	*p = x
+	return p
+}
+
+func (x Availability) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Availability) Descriptor() protoreflect.EnumDescriptor {
+	return file_coffer_v1_types_proto_enumTypes[6].Descriptor()
+}
+
+func (Availability) Type() protoreflect.EnumType {
+	return &file_coffer_v1_types_proto_enumTypes[6]
+}
+
+func (x Availability) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Availability.Descriptor instead.
+func (Availability) EnumDescriptor() ([]byte, []int) {
+	return file_coffer_v1_types_proto_rawDescGZIP(), []int{6}
+}
+
 // Balances contains the totals of a bucket or budget. They always satisfy available + reserved + committed - reversed =
 // funded.
 type Balances struct {
@@ -2699,7 +2806,26 @@ const file_coffer_v1_types_proto_rawDesc = "" +
 	"\x0fReversalWallets\x12 \n" +
 	"\x1cREVERSAL_WALLETS_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17REVERSAL_WALLETS_RETURN\x10\x01\x12\x19\n" +
-	"\x15REVERSAL_WALLETS_KEEP\x10\x02B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
+	"\x15REVERSAL_WALLETS_KEEP\x10\x02*\xcf\x03\n" +
+	"\fAvailability\x12\x1c\n" +
+	"\x18AVAILABILITY_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11AVAILABILITY_OPEN\x10\x01\x12\x17\n" +
+	"\x13AVAILABILITY_ACTIVE\x10\x02\x12\x19\n" +
+	"\x15AVAILABILITY_IN_STOCK\x10\x03\x12\x1a\n" +
+	"\x16AVAILABILITY_SCHEDULED\x10\x04\x12\x1b\n" +
+	"\x17AVAILABILITY_NOT_FUNDED\x10\x05\x12\x19\n" +
+	"\x15AVAILABILITY_SOLD_OUT\x10\x06\x12\x17\n" +
+	"\x13AVAILABILITY_FROZEN\x10\a\x12\x16\n" +
+	"\x12AVAILABILITY_ENDED\x10\b\x12\x17\n" +
+	"\x13AVAILABILITY_CLOSED\x10\t\x12\x17\n" +
+	"\x13AVAILABILITY_PAUSED\x10\n" +
+	"\x12\x15\n" +
+	"\x11AVAILABILITY_USED\x10\v\x12\x18\n" +
+	"\x14AVAILABILITY_EXPIRED\x10\f\x12\x18\n" +
+	"\x14AVAILABILITY_REVOKED\x10\r\x12\x19\n" +
+	"\x15AVAILABILITY_REPLACED\x10\x0e\x12\x15\n" +
+	"\x11AVAILABILITY_HELD\x10\x0f\x12\"\n" +
+	"\x1eAVAILABILITY_AWAITING_APPROVAL\x10\x10B>Z<github.com/coffer-ledger/coffer/proto/gen/coffer/v1;cofferv1b\x06proto3"
 
 var (
 	file_coffer_v1_types_proto_rawDescOnce sync.Once
@@ -2713,7 +2839,7 @@ func file_coffer_v1_types_proto_rawDescGZIP() []byte {
 	return file_coffer_v1_types_proto_rawDescData
 }
 
-var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
+var file_coffer_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
 var file_coffer_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_coffer_v1_types_proto_goTypes = []any{
 	(ReservationState)(0),         // 0: coffer.v1.ReservationState
@@ -2722,60 +2848,61 @@ var file_coffer_v1_types_proto_goTypes = []any{
 	(Rounding)(0),                 // 3: coffer.v1.Rounding
 	(CodeType)(0),                 // 4: coffer.v1.CodeType
 	(ReversalWallets)(0),          // 5: coffer.v1.ReversalWallets
-	(*Balances)(nil),              // 6: coffer.v1.Balances
-	(*Outcome)(nil),               // 7: coffer.v1.Outcome
-	(*ModelUsage)(nil),            // 8: coffer.v1.ModelUsage
-	(*Reservation)(nil),           // 9: coffer.v1.Reservation
-	(*Allocation)(nil),            // 10: coffer.v1.Allocation
-	(*AllocationLine)(nil),        // 11: coffer.v1.AllocationLine
-	(*FunderShare)(nil),           // 12: coffer.v1.FunderShare
-	(*AllocationRefund)(nil),      // 13: coffer.v1.AllocationRefund
-	(*AllocationRefundLine)(nil),  // 14: coffer.v1.AllocationRefundLine
-	(*Receipt)(nil),               // 15: coffer.v1.Receipt
-	(*GrantShare)(nil),            // 16: coffer.v1.GrantShare
-	(*Entry)(nil),                 // 17: coffer.v1.Entry
-	(*TimelineEvent)(nil),         // 18: coffer.v1.TimelineEvent
-	(*ErrorDetail)(nil),           // 19: coffer.v1.ErrorDetail
-	(*BenefitError)(nil),          // 20: coffer.v1.BenefitError
-	(*LimitUsage)(nil),            // 21: coffer.v1.LimitUsage
-	(*RegionConfirmations)(nil),   // 22: coffer.v1.RegionConfirmations
-	nil,                           // 23: coffer.v1.Reservation.AttributesEntry
-	nil,                           // 24: coffer.v1.LimitUsage.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 25: google.protobuf.Timestamp
+	(Availability)(0),             // 6: coffer.v1.Availability
+	(*Balances)(nil),              // 7: coffer.v1.Balances
+	(*Outcome)(nil),               // 8: coffer.v1.Outcome
+	(*ModelUsage)(nil),            // 9: coffer.v1.ModelUsage
+	(*Reservation)(nil),           // 10: coffer.v1.Reservation
+	(*Allocation)(nil),            // 11: coffer.v1.Allocation
+	(*AllocationLine)(nil),        // 12: coffer.v1.AllocationLine
+	(*FunderShare)(nil),           // 13: coffer.v1.FunderShare
+	(*AllocationRefund)(nil),      // 14: coffer.v1.AllocationRefund
+	(*AllocationRefundLine)(nil),  // 15: coffer.v1.AllocationRefundLine
+	(*Receipt)(nil),               // 16: coffer.v1.Receipt
+	(*GrantShare)(nil),            // 17: coffer.v1.GrantShare
+	(*Entry)(nil),                 // 18: coffer.v1.Entry
+	(*TimelineEvent)(nil),         // 19: coffer.v1.TimelineEvent
+	(*ErrorDetail)(nil),           // 20: coffer.v1.ErrorDetail
+	(*BenefitError)(nil),          // 21: coffer.v1.BenefitError
+	(*LimitUsage)(nil),            // 22: coffer.v1.LimitUsage
+	(*RegionConfirmations)(nil),   // 23: coffer.v1.RegionConfirmations
+	nil,                           // 24: coffer.v1.Reservation.AttributesEntry
+	nil,                           // 25: coffer.v1.LimitUsage.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 26: google.protobuf.Timestamp
 }
 var file_coffer_v1_types_proto_depIdxs = []int32{
 	0,  // 0: coffer.v1.Outcome.state:type_name -> coffer.v1.ReservationState
-	25, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
-	25, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
+	26, // 1: coffer.v1.Outcome.expire_time:type_name -> google.protobuf.Timestamp
+	26, // 2: coffer.v1.Outcome.time:type_name -> google.protobuf.Timestamp
 	0,  // 3: coffer.v1.Reservation.state:type_name -> coffer.v1.ReservationState
-	25, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
-	25, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
-	15, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
-	10, // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
-	23, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
+	26, // 4: coffer.v1.Reservation.create_time:type_name -> google.protobuf.Timestamp
+	26, // 5: coffer.v1.Reservation.expire_time:type_name -> google.protobuf.Timestamp
+	16, // 6: coffer.v1.Reservation.receipts:type_name -> coffer.v1.Receipt
+	11, // 7: coffer.v1.Reservation.allocation:type_name -> coffer.v1.Allocation
+	24, // 8: coffer.v1.Reservation.attributes:type_name -> coffer.v1.Reservation.AttributesEntry
 	3,  // 9: coffer.v1.Allocation.rounding:type_name -> coffer.v1.Rounding
-	11, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
-	13, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
-	12, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
-	14, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
+	12, // 10: coffer.v1.Allocation.lines:type_name -> coffer.v1.AllocationLine
+	14, // 11: coffer.v1.Allocation.refunds:type_name -> coffer.v1.AllocationRefund
+	13, // 12: coffer.v1.AllocationLine.funders:type_name -> coffer.v1.FunderShare
+	15, // 13: coffer.v1.AllocationRefund.lines:type_name -> coffer.v1.AllocationRefundLine
 	1,  // 14: coffer.v1.Receipt.operation:type_name -> coffer.v1.Operation
-	7,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
-	16, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
-	8,  // 17: coffer.v1.Receipt.usage:type_name -> coffer.v1.ModelUsage
+	8,  // 15: coffer.v1.Receipt.outcome:type_name -> coffer.v1.Outcome
+	17, // 16: coffer.v1.Receipt.grants:type_name -> coffer.v1.GrantShare
+	9,  // 17: coffer.v1.Receipt.usage:type_name -> coffer.v1.ModelUsage
 	2,  // 18: coffer.v1.Entry.type:type_name -> coffer.v1.EntryType
-	25, // 19: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
-	6,  // 20: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
-	6,  // 21: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
-	25, // 22: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
+	26, // 19: coffer.v1.Entry.time:type_name -> google.protobuf.Timestamp
+	7,  // 20: coffer.v1.Entry.delta:type_name -> coffer.v1.Balances
+	7,  // 21: coffer.v1.Entry.after:type_name -> coffer.v1.Balances
+	26, // 22: coffer.v1.TimelineEvent.time:type_name -> google.protobuf.Timestamp
 	1,  // 23: coffer.v1.TimelineEvent.operation:type_name -> coffer.v1.Operation
-	17, // 24: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
-	25, // 25: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
-	7,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
-	21, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
-	20, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
-	19, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
-	24, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
-	25, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
+	18, // 24: coffer.v1.TimelineEvent.entry:type_name -> coffer.v1.Entry
+	26, // 25: coffer.v1.TimelineEvent.last_time:type_name -> google.protobuf.Timestamp
+	8,  // 26: coffer.v1.ErrorDetail.spent:type_name -> coffer.v1.Outcome
+	22, // 27: coffer.v1.ErrorDetail.limits:type_name -> coffer.v1.LimitUsage
+	21, // 28: coffer.v1.ErrorDetail.benefits:type_name -> coffer.v1.BenefitError
+	20, // 29: coffer.v1.BenefitError.detail:type_name -> coffer.v1.ErrorDetail
+	25, // 30: coffer.v1.LimitUsage.attributes:type_name -> coffer.v1.LimitUsage.AttributesEntry
+	26, // 31: coffer.v1.LimitUsage.renew_time:type_name -> google.protobuf.Timestamp
 	32, // [32:32] is the sub-list for method output_type
 	32, // [32:32] is the sub-list for method input_type
 	32, // [32:32] is the sub-list for extension type_name
@@ -2794,7 +2921,7 @@ func file_coffer_v1_types_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_types_proto_rawDesc), len(file_coffer_v1_types_proto_rawDesc)),
-			NumEnums:      6,
+			NumEnums:      7,
 			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,

@@ -6,4 +6,9 @@ wallets:
     - [wallet, state, grant, currency, balance, reserved, start_time, end_time, priority, kinds, free, price_currency, deferred_revenue]
   columns:
     price: [deferred_revenue_minor, deferred_revenue]
-  ignored: [price_decimals]
+  ignored: [price_decimals, availability]
+# The files of "coffer export codes" and "coffer code export". Their availability also depends on the campaign.
+codes:
+  recognize:
+    - [code, code_id, state, payload_inherited, availability]
+  ignored: [availability]

@@ -3648,6 +3648,7 @@ class CaseService(AsyncService):
         order_id: str | None = None,
         budget: str | None = None,
         open_before: Timestamp | None = None,
+        count_open: bool | None = None,
     ) -> messages.ListCasesResponse:
         """ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first
         within a kind.
@@ -3661,6 +3662,8 @@ class CaseService(AsyncService):
         order_id: Returns only this order's cases, in chronological order.
 
         open_before: Returns only cases opened before this time.
+
+        count_open: If true, the response has open_counts instead of cases, and the other fields are ignored.
         """
         return await self._unary("CaseService/ListCases", messages.ListCasesResponse, {
             "page_size": page_size,
@@ -3671,6 +3674,7 @@ class CaseService(AsyncService):
             "order_id": order_id,
             "budget": budget,
             "open_before": open_before,
+            "count_open": count_open,
         })
 
     async def get_case(
@@ -3874,6 +3878,7 @@ class CouponService(AsyncService):
         state: messages.CodeState | None = None,
         page_size: int | None = None,
         page_token: str | None = None,
+        complete: bool | None = None,
     ) -> messages.ListCodesResponse:
         """ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next
         token.
@@ -3883,6 +3888,8 @@ class CouponService(AsyncService):
         state: If set, lists only the codes in this state.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        complete: If true, the first page is rejected while a batch is still adding codes to the list.
         """
         return await self._unary("CouponService/ListCodes", messages.ListCodesResponse, {
             "budget": budget,
@@ -3890,6 +3897,7 @@ class CouponService(AsyncService):
             "state": state,
             "page_size": page_size,
             "page_token": page_token,
+            "complete": complete,
         })
 
     async def list_customer_codes(

@@ -337,6 +337,52 @@ BudgetKind = Literal[
 ]
 
 
+#: Availability says whether a campaign, a code or a gift card pays for a new cart in this region now, and otherwise
+#: why not. It does as OPEN, ACTIVE or IN_STOCK, if the cart and its customer meet the terms.
+#:
+#: A code that could otherwise be redeemed has the value of its campaign or wallet, such as ENDED.
+Availability = Literal[
+    "AVAILABILITY_UNSPECIFIED",
+    # A campaign, or a wallet that is no gift card, accepts new orders.
+    "AVAILABILITY_OPEN",
+    # A code or gift card can be redeemed.
+    "AVAILABILITY_ACTIVE",
+    # A code can be redeemed or claimed.
+    "AVAILABILITY_IN_STOCK",
+    # Its start is in the future.
+    "AVAILABILITY_SCHEDULED",
+    "AVAILABILITY_NOT_FUNDED",
+    # A limit on the whole campaign is reached, or the funds are less than its fixed amount off. For any other
+    # discount, nothing is left, or under 1% is left and the latest hold was refused for funds. A smaller cart may
+    # still fit.
+    "AVAILABILITY_SOLD_OUT",
+    "AVAILABILITY_FROZEN",
+    # The campaign's end has passed.
+    "AVAILABILITY_ENDED",
+    "AVAILABILITY_CLOSED",
+    "AVAILABILITY_PAUSED",
+    # A code has no uses left, or a gift card is spent.
+    "AVAILABILITY_USED",
+    # The end of the code or gift card has passed.
+    "AVAILABILITY_EXPIRED",
+    "AVAILABILITY_REVOKED",
+    # The code is revoked, and its gift card has another.
+    "AVAILABILITY_REPLACED",
+    # Open orders hold the whole balance of a gift card.
+    "AVAILABILITY_HELD",
+    # A gift card gets its funds once they are approved.
+    "AVAILABILITY_AWAITING_APPROVAL",
+]
+
+
+class TotalUses(TypedDict):
+    """TotalUses counts the uses of a campaign against a limit.
+    """
+    #: The uses that are held or committed.
+    used: int
+    left: int
+
+
 class Budget(TypedDict):
     budget: str
     currency: str
@@ -361,6 +407,11 @@ class Budget(TypedDict):
     version: int
     #: The campaign's discount, if it has one.
     discount: NotRequired[Discount]
+    #: What a new cart gets from the campaign, by its state, dates, funds and limits. Unset for a wallet.
+    availability: Availability
+    #: Set if a limit caps the uses of the whole campaign, and never resets. Of several, it is the one with the
+    #: fewest left.
+    total_uses: NotRequired[TotalUses]
 
 
 class CreateBudgetResponse(TypedDict):
@@ -853,6 +904,16 @@ class WalletPack(TypedDict):
     start_time: NotRequired[str]
 
 
+class WalletCard(TypedDict):
+    """WalletCard names a gift card by its code.
+    """
+    code_id: str
+    #: The last characters of the code.
+    masked_code: str
+    #: The only customer who may redeem the code, if any.
+    customer: str
+
+
 class Wallet(TypedDict):
     wallet: str
     currency: str
@@ -864,7 +925,8 @@ class Wallet(TypedDict):
     #: The amount owed. Grants restricted to certain kinds of jobs do not repay debt, so a wallet can have debt and
     #: a positive balance at the same time.
     debt_minor: int
-    #: The most that a charge without a kind can spend now, including the overdraft.
+    #: The most that a charge without a kind can spend now, including the overdraft. It is 0 unless the wallet is
+    #: open.
     spendable_minor: int
     held_minor: int
     #: The total charged, less refunds.
@@ -897,6 +959,11 @@ class Wallet(TypedDict):
     #: What the current grants that expire have brought, spent or not. A usage page shows expiring_minor of this, as
     #: in "200 of 1,300". It includes credits that rolled over, and none that were voided or transferred away.
     expiring_total_minor: int
+    #: For a gift card, what a new cart gets for its current code. For any other wallet, OPEN, FROZEN or CLOSED.
+    #: Only GetWallet and ListWallets set it.
+    availability: Availability
+    #: The current code, if the wallet is a gift card. Only GetWallet and ListWallets set it.
+    card: NotRequired[WalletCard]
 
 
 class CreateWalletResponse(TypedDict):
@@ -4275,9 +4342,20 @@ class Case(TypedDict):
     digest: str
 
 
+class CaseCount(TypedDict):
+    """CaseCount is the number of cases of one kind.
+    """
+    kind: str
+    #: Counts up to 1000. If there are further cases, more is true.
+    count: int
+    more: bool
+
+
 class ListCasesResponse(TypedDict):
     cases: List[Case]
     next_page_token: str
+    #: The kinds that have open cases, most severe first.
+    open_counts: List[CaseCount]
 
 
 class CaseEnding(TypedDict):
@@ -4391,6 +4469,7 @@ class CodeTerms(TypedDict, total=False):
     payload_inherited: bool
 
 
+#: CodeState is the state of the code itself. Availability also covers its campaign or wallet.
 CodeState = Literal[
     "CODE_STATE_UNSPECIFIED",
     # The code can be claimed, or redeemed by anyone who knows it.
@@ -4457,6 +4536,8 @@ class Coupon(TypedDict):
     copied: bool
     #: What HoldCart takes off for the code, from its payload or its campaign. Unset if HoldCart finds no discount.
     discount: NotRequired[Discount]
+    #: What a new cart gets for the code. Unlike state, it includes the campaign or wallet. Claims leave it unset.
+    availability: Availability
 
 
 class CreateCodeResponse(TypedDict):
@@ -4602,6 +4683,8 @@ class FindGiftCardsResponse(TypedDict):
     coupons: List[Coupon]
     #: Empty on the last page.
     next_page_token: str
+    #: The wallets of these cards, as in ListWallets.
+    wallets: List[Wallet]
 
 
 class GetCodeRedemptionsResponse(TypedDict):

@@ -3836,6 +3836,7 @@ class CaseService(Service):
         order_id: str | None = None,
         budget: str | None = None,
         open_before: Timestamp | None = None,
+        count_open: bool | None = None,
     ) -> messages.ListCasesResponse:
         """ListCases lists cases, open ones first, then by descending severity of their kind, and oldest first
         within a kind.
@@ -3849,6 +3850,8 @@ class CaseService(Service):
         order_id: Returns only this order's cases, in chronological order.
 
         open_before: Returns only cases opened before this time.
+
+        count_open: If true, the response has open_counts instead of cases, and the other fields are ignored.
         """
         return self._unary("CaseService/ListCases", messages.ListCasesResponse, {
             "page_size": page_size,
@@ -3859,6 +3862,7 @@ class CaseService(Service):
             "order_id": order_id,
             "budget": budget,
             "open_before": open_before,
+            "count_open": count_open,
         })
 
     def get_case(
@@ -4062,6 +4066,7 @@ class CouponService(Service):
         state: messages.CodeState | None = None,
         page_size: int | None = None,
         page_token: str | None = None,
+        complete: bool | None = None,
     ) -> messages.ListCodesResponse:
         """ListCodes lists the codes of a budget or of one of its batches. A page may be short and still have a next
         token.
@@ -4071,6 +4076,8 @@ class CouponService(Service):
         state: If set, lists only the codes in this state.
 
         page_size: Maximum number of results, up to 1000. Defaults to 100.
+
+        complete: If true, the first page is rejected while a batch is still adding codes to the list.
         """
         return self._unary("CouponService/ListCodes", messages.ListCodesResponse, {
             "budget": budget,
@@ -4078,6 +4085,7 @@ class CouponService(Service):
             "state": state,
             "page_size": page_size,
             "page_token": page_token,
+            "complete": complete,
         })
 
     def list_customer_codes(

@@ -18,7 +18,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file coffer/v1/case.proto.
  */
 export const file_coffer_v1_case: GenFile = /*@__PURE__*/
-  fileDesc("ChRjb2ZmZXIvdjEvY2FzZS5wcm90bxIJY29mZmVyLnYxIpoDCgRDYXNlEg8KB2Nhc2VfaWQYDiABKAkSDAoEa2luZBgIIAEoCRIpCghzZXZlcml0eRgPIAEoDjIXLmNvZmZlci52MS5DYXNlU2V2ZXJpdHkSDwoHc3ViamVjdBgJIAEoCRIQCghvcmRlcl9pZBgBIAEoCRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAogASgJEhAKCGV2aWRlbmNlGAsgASgJEi0KCW9wZW5fdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLgoKY2xvc2VfdGltZRgMIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEgoKcmVzb2x1dGlvbhgNIAEoCRIRCglkaXNtaXNzZWQYECABKAgSFgoOc2V0dGxlX2NvbW1hbmQYESABKAkSDgoGZGlnZXN0GBIgASgJSgQIAhADSgQIAxAESgQIBxAIUgtiZW5lZml0X2tleVIHYXR0ZW1wdFIFc3RhdGUi6gEKEExpc3RDYXNlc1JlcXVlc3QSEQoJcGFnZV9zaXplGAEgASgNEhIKCnBhZ2VfdG9rZW4YAiABKAkSIwoFc3RhdGUYAyABKA4yFC5jb2ZmZXIudjEuQ2FzZVN0YXRlEgwKBGtpbmQYBCABKAkSKQoIc2V2ZXJpdHkYBSABKA4yFy5jb2ZmZXIudjEuQ2FzZVNldmVyaXR5EhAKCG9yZGVyX2lkGAYgASgJEg4KBmJ1ZGdldBgHIAEoCRIvCgtvcGVuX2JlZm9yZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAiTAoRTGlzdENhc2VzUmVzcG9uc2USHgoFY2FzZXMYASADKAsyDy5jb2ZmZXIudjEuQ2FzZRIXCg9uZXh0X3BhZ2VfdG9rZW4YAiABKAkiIQoOR2V0Q2FzZVJlcXVlc3QSDwoHY2FzZV9pZBgBIAEoCSIvCgpDYXNlRW5kaW5nEhIKCnJlc29sdXRpb24YASABKAkSDQoFY291bnQYAiABKA0ikQIKD0dldENhc2VSZXNwb25zZRIdCgRjYXNlGAEgASgLMg8uY29mZmVyLnYxLkNhc2USJgoHc2ltaWxhchgCIAMoCzIVLmNvZmZlci52MS5DYXNlRW5kaW5nEiIKBnJlcGFpchgDIAEoCzISLmNvZmZlci52MS5Db21tYW5kEhMKC3JlcGFpcl90ZXh0GAQgASgJEiwKDHJlc2VydmF0aW9ucxgFIAMoCzIWLmNvZmZlci52MS5SZXNlcnZhdGlvbhIqCgh0aW1lbGluZRgGIAMoCzIYLmNvZmZlci52MS5UaW1lbGluZUV2ZW50EiQKCHBheW1lbnRzGAcgAygLMhIuY29mZmVyLnYxLlBheW1lbnQiJAoRRXhwb3J0Q2FzZVJlcXVlc3QSDwoHY2FzZV9pZBgBIAEoCSJiChJFeHBvcnRDYXNlUmVzcG9uc2USKAoEY2FzZRgBIAEoCzIaLmNvZmZlci52MS5HZXRDYXNlUmVzcG9uc2USIgoEcm93cxgCIAMoCzIULmNvZmZlci52MS5TdG9yZWRSb3ciJwoJU3RvcmVkUm93EgsKA2tleRgBIAEoDBINCgV2YWx1ZRgCIAEoDCJDChBDbG9zZUNhc2VSZXF1ZXN0Eg8KB2Nhc2VfaWQYASABKAkSDgoGcmVhc29uGAIgASgJEg4KBmRpZ2VzdBgDIAEoCSJEChFDbG9zZUNhc2VSZXNwb25zZRIdCgRjYXNlGAEgASgLMg8uY29mZmVyLnYxLkNhc2USEAoIcmVwbGF5ZWQYAiABKAgiJwoUUmVzdG9yZUV2ZW50c1JlcXVlc3QSDwoHY2FzZV9pZBgBIAEoCSJGChVSZXN0b3JlRXZlbnRzUmVzcG9uc2USHQoEY2FzZRgBIAEoCzIPLmNvZmZlci52MS5DYXNlEg4KBmV2ZW50cxgCIAEoDSpTCglDYXNlU3RhdGUSGgoWQ0FTRV9TVEFURV9VTlNQRUNJRklFRBAAEhMKD0NBU0VfU1RBVEVfT1BFThABEhUKEUNBU0VfU1RBVEVfQ0xPU0VEEAIqfgoMQ2FzZVNldmVyaXR5Eh0KGUNBU0VfU0VWRVJJVFlfVU5TUEVDSUZJRUQQABIYChRDQVNFX1NFVkVSSVRZX05PVElDRRABEhkKFUNBU0VfU0VWRVJJVFlfV0FSTklORxACEhoKFkNBU0VfU0VWRVJJVFlfQ1JJVElDQUwQAzKPAwoLQ2FzZVNlcnZpY2USSwoJTGlzdENhc2VzEhsuY29mZmVyLnYxLkxpc3RDYXNlc1JlcXVlc3QaHC5jb2ZmZXIudjEuTGlzdENhc2VzUmVzcG9uc2UiA5ACARJFCgdHZXRDYXNlEhkuY29mZmVyLnYxLkdldENhc2VSZXF1ZXN0GhouY29mZmVyLnYxLkdldENhc2VSZXNwb25zZSIDkAIBElAKCkV4cG9ydENhc2USHC5jb2ZmZXIudjEuRXhwb3J0Q2FzZVJlcXVlc3QaHS5jb2ZmZXIudjEuRXhwb3J0Q2FzZVJlc3BvbnNlIgOQAgEwARJGCglDbG9zZUNhc2USGy5jb2ZmZXIudjEuQ2xvc2VDYXNlUmVxdWVzdBocLmNvZmZlci52MS5DbG9zZUNhc2VSZXNwb25zZRJSCg1SZXN0b3JlRXZlbnRzEh8uY29mZmVyLnYxLlJlc3RvcmVFdmVudHNSZXF1ZXN0GiAuY29mZmVyLnYxLlJlc3RvcmVFdmVudHNSZXNwb25zZUI+WjxnaXRodWIuY29tL2NvZmZlci1sZWRnZXIvY29mZmVyL3Byb3RvL2dlbi9jb2ZmZXIvdjE7Y29mZmVydjFiBnByb3RvMw", [file_coffer_v1_payment, file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_timestamp]);
+  fileDesc("ChRjb2ZmZXIvdjEvY2FzZS5wcm90bxIJY29mZmVyLnYxIpoDCgRDYXNlEg8KB2Nhc2VfaWQYDiABKAkSDAoEa2luZBgIIAEoCRIpCghzZXZlcml0eRgPIAEoDjIXLmNvZmZlci52MS5DYXNlU2V2ZXJpdHkSDwoHc3ViamVjdBgJIAEoCRIQCghvcmRlcl9pZBgBIAEoCRIOCgZidWRnZXQYBCABKAkSFAoMYW1vdW50X21pbm9yGAUgASgDEhAKCGN1cnJlbmN5GAogASgJEhAKCGV2aWRlbmNlGAsgASgJEi0KCW9wZW5fdGltZRgGIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASLgoKY2xvc2VfdGltZRgMIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEgoKcmVzb2x1dGlvbhgNIAEoCRIRCglkaXNtaXNzZWQYECABKAgSFgoOc2V0dGxlX2NvbW1hbmQYESABKAkSDgoGZGlnZXN0GBIgASgJSgQIAhADSgQIAxAESgQIBxAIUgtiZW5lZml0X2tleVIHYXR0ZW1wdFIFc3RhdGUi/gEKEExpc3RDYXNlc1JlcXVlc3QSEQoJcGFnZV9zaXplGAEgASgNEhIKCnBhZ2VfdG9rZW4YAiABKAkSIwoFc3RhdGUYAyABKA4yFC5jb2ZmZXIudjEuQ2FzZVN0YXRlEgwKBGtpbmQYBCABKAkSKQoIc2V2ZXJpdHkYBSABKA4yFy5jb2ZmZXIudjEuQ2FzZVNldmVyaXR5EhAKCG9yZGVyX2lkGAYgASgJEg4KBmJ1ZGdldBgHIAEoCRIvCgtvcGVuX2JlZm9yZRgIIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASEgoKY291bnRfb3BlbhgJIAEoCCJ3ChFMaXN0Q2FzZXNSZXNwb25zZRIeCgVjYXNlcxgBIAMoCzIPLmNvZmZlci52MS5DYXNlEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCRIpCgtvcGVuX2NvdW50cxgDIAMoCzIULmNvZmZlci52MS5DYXNlQ291bnQiNgoJQ2FzZUNvdW50EgwKBGtpbmQYASABKAkSDQoFY291bnQYAiABKA0SDAoEbW9yZRgDIAEoCCIhCg5HZXRDYXNlUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJIi8KCkNhc2VFbmRpbmcSEgoKcmVzb2x1dGlvbhgBIAEoCRINCgVjb3VudBgCIAEoDSKRAgoPR2V0Q2FzZVJlc3BvbnNlEh0KBGNhc2UYASABKAsyDy5jb2ZmZXIudjEuQ2FzZRImCgdzaW1pbGFyGAIgAygLMhUuY29mZmVyLnYxLkNhc2VFbmRpbmcSIgoGcmVwYWlyGAMgASgLMhIuY29mZmVyLnYxLkNvbW1hbmQSEwoLcmVwYWlyX3RleHQYBCABKAkSLAoMcmVzZXJ2YXRpb25zGAUgAygLMhYuY29mZmVyLnYxLlJlc2VydmF0aW9uEioKCHRpbWVsaW5lGAYgAygLMhguY29mZmVyLnYxLlRpbWVsaW5lRXZlbnQSJAoIcGF5bWVudHMYByADKAsyEi5jb2ZmZXIudjEuUGF5bWVudCIkChFFeHBvcnRDYXNlUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJImIKEkV4cG9ydENhc2VSZXNwb25zZRIoCgRjYXNlGAEgASgLMhouY29mZmVyLnYxLkdldENhc2VSZXNwb25zZRIiCgRyb3dzGAIgAygLMhQuY29mZmVyLnYxLlN0b3JlZFJvdyInCglTdG9yZWRSb3cSCwoDa2V5GAEgASgMEg0KBXZhbHVlGAIgASgMIkMKEENsb3NlQ2FzZVJlcXVlc3QSDwoHY2FzZV9pZBgBIAEoCRIOCgZyZWFzb24YAiABKAkSDgoGZGlnZXN0GAMgASgJIkQKEUNsb3NlQ2FzZVJlc3BvbnNlEh0KBGNhc2UYASABKAsyDy5jb2ZmZXIudjEuQ2FzZRIQCghyZXBsYXllZBgCIAEoCCInChRSZXN0b3JlRXZlbnRzUmVxdWVzdBIPCgdjYXNlX2lkGAEgASgJIkYKFVJlc3RvcmVFdmVudHNSZXNwb25zZRIdCgRjYXNlGAEgASgLMg8uY29mZmVyLnYxLkNhc2USDgoGZXZlbnRzGAIgASgNKlMKCUNhc2VTdGF0ZRIaChZDQVNFX1NUQVRFX1VOU1BFQ0lGSUVEEAASEwoPQ0FTRV9TVEFURV9PUEVOEAESFQoRQ0FTRV9TVEFURV9DTE9TRUQQAip+CgxDYXNlU2V2ZXJpdHkSHQoZQ0FTRV9TRVZFUklUWV9VTlNQRUNJRklFRBAAEhgKFENBU0VfU0VWRVJJVFlfTk9USUNFEAESGQoVQ0FTRV9TRVZFUklUWV9XQVJOSU5HEAISGgoWQ0FTRV9TRVZFUklUWV9DUklUSUNBTBADMo8DCgtDYXNlU2VydmljZRJLCglMaXN0Q2FzZXMSGy5jb2ZmZXIudjEuTGlzdENhc2VzUmVxdWVzdBocLmNvZmZlci52MS5MaXN0Q2FzZXNSZXNwb25zZSIDkAIBEkUKB0dldENhc2USGS5jb2ZmZXIudjEuR2V0Q2FzZVJlcXVlc3QaGi5jb2ZmZXIudjEuR2V0Q2FzZVJlc3BvbnNlIgOQAgESUAoKRXhwb3J0Q2FzZRIcLmNvZmZlci52MS5FeHBvcnRDYXNlUmVxdWVzdBodLmNvZmZlci52MS5FeHBvcnRDYXNlUmVzcG9uc2UiA5ACATABEkYKCUNsb3NlQ2FzZRIbLmNvZmZlci52MS5DbG9zZUNhc2VSZXF1ZXN0GhwuY29mZmVyLnYxLkNsb3NlQ2FzZVJlc3BvbnNlElIKDVJlc3RvcmVFdmVudHMSHy5jb2ZmZXIudjEuUmVzdG9yZUV2ZW50c1JlcXVlc3QaIC5jb2ZmZXIudjEuUmVzdG9yZUV2ZW50c1Jlc3BvbnNlQj5aPGdpdGh1Yi5jb20vY29mZmVyLWxlZGdlci9jb2ZmZXIvcHJvdG8vZ2VuL2NvZmZlci92MTtjb2ZmZXJ2MWIGcHJvdG8z", [file_coffer_v1_payment, file_coffer_v1_reservation, file_coffer_v1_types, file_google_protobuf_timestamp]);
 
 /**
  * Case is a discrepancy or stalled operation that needs manual review.
@@ -182,6 +182,13 @@ export type ListCasesRequest = Message<"coffer.v1.ListCasesRequest"> & {
    * @generated from field: google.protobuf.Timestamp open_before = 8;
    */
   openBefore?: Timestamp | undefined;
+
+  /**
+   * If true, the response has open_counts instead of cases, and the other fields are ignored.
+   *
+   * @generated from field: bool count_open = 9;
+   */
+  countOpen: boolean;
 };
 
 /**
@@ -204,6 +211,13 @@ export type ListCasesResponse = Message<"coffer.v1.ListCasesResponse"> & {
    * @generated from field: string next_page_token = 2;
    */
   nextPageToken: string;
+
+  /**
+   * The kinds that have open cases, most severe first.
+   *
+   * @generated from field: repeated coffer.v1.CaseCount open_counts = 3;
+   */
+  openCounts: CaseCount[];
 };
 
 /**
@@ -212,6 +226,37 @@ export type ListCasesResponse = Message<"coffer.v1.ListCasesResponse"> & {
  */
 export const ListCasesResponseSchema: GenMessage<ListCasesResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_case, 2);
+
+/**
+ * CaseCount is the number of cases of one kind.
+ *
+ * @generated from message coffer.v1.CaseCount
+ */
+export type CaseCount = Message<"coffer.v1.CaseCount"> & {
+  /**
+   * @generated from field: string kind = 1;
+   */
+  kind: string;
+
+  /**
+   * Counts up to 1000. If there are further cases, more is true.
+   *
+   * @generated from field: uint32 count = 2;
+   */
+  count: number;
+
+  /**
+   * @generated from field: bool more = 3;
+   */
+  more: boolean;
+};
+
+/**
+ * Describes the message coffer.v1.CaseCount.
+ * Use `create(CaseCountSchema)` to create a new message.
+ */
+export const CaseCountSchema: GenMessage<CaseCount> = /*@__PURE__*/
+  messageDesc(file_coffer_v1_case, 3);
 
 /**
  * @generated from message coffer.v1.GetCaseRequest
@@ -228,7 +273,7 @@ export type GetCaseRequest = Message<"coffer.v1.GetCaseRequest"> & {
  * Use `create(GetCaseRequestSchema)` to create a new message.
  */
 export const GetCaseRequestSchema: GenMessage<GetCaseRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 3);
+  messageDesc(file_coffer_v1_case, 4);
 
 /**
  * CaseEnding counts the recent cases of one kind that had the same resolution.
@@ -254,7 +299,7 @@ export type CaseEnding = Message<"coffer.v1.CaseEnding"> & {
  * Use `create(CaseEndingSchema)` to create a new message.
  */
 export const CaseEndingSchema: GenMessage<CaseEnding> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 4);
+  messageDesc(file_coffer_v1_case, 5);
 
 /**
  * @generated from message coffer.v1.GetCaseResponse
@@ -321,7 +366,7 @@ export type GetCaseResponse = Message<"coffer.v1.GetCaseResponse"> & {
  * Use `create(GetCaseResponseSchema)` to create a new message.
  */
 export const GetCaseResponseSchema: GenMessage<GetCaseResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 5);
+  messageDesc(file_coffer_v1_case, 6);
 
 /**
  * @generated from message coffer.v1.ExportCaseRequest
@@ -338,7 +383,7 @@ export type ExportCaseRequest = Message<"coffer.v1.ExportCaseRequest"> & {
  * Use `create(ExportCaseRequestSchema)` to create a new message.
  */
 export const ExportCaseRequestSchema: GenMessage<ExportCaseRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 6);
+  messageDesc(file_coffer_v1_case, 7);
 
 /**
  * @generated from message coffer.v1.ExportCaseResponse
@@ -365,7 +410,7 @@ export type ExportCaseResponse = Message<"coffer.v1.ExportCaseResponse"> & {
  * Use `create(ExportCaseResponseSchema)` to create a new message.
  */
 export const ExportCaseResponseSchema: GenMessage<ExportCaseResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 7);
+  messageDesc(file_coffer_v1_case, 8);
 
 /**
  * StoredRow is a raw row of the store. Hashes cover its key and value.
@@ -389,7 +434,7 @@ export type StoredRow = Message<"coffer.v1.StoredRow"> & {
  * Use `create(StoredRowSchema)` to create a new message.
  */
 export const StoredRowSchema: GenMessage<StoredRow> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 8);
+  messageDesc(file_coffer_v1_case, 9);
 
 /**
  * @generated from message coffer.v1.CloseCaseRequest
@@ -421,7 +466,7 @@ export type CloseCaseRequest = Message<"coffer.v1.CloseCaseRequest"> & {
  * Use `create(CloseCaseRequestSchema)` to create a new message.
  */
 export const CloseCaseRequestSchema: GenMessage<CloseCaseRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 9);
+  messageDesc(file_coffer_v1_case, 10);
 
 /**
  * @generated from message coffer.v1.CloseCaseResponse
@@ -443,7 +488,7 @@ export type CloseCaseResponse = Message<"coffer.v1.CloseCaseResponse"> & {
  * Use `create(CloseCaseResponseSchema)` to create a new message.
  */
 export const CloseCaseResponseSchema: GenMessage<CloseCaseResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 10);
+  messageDesc(file_coffer_v1_case, 11);
 
 /**
  * @generated from message coffer.v1.RestoreEventsRequest
@@ -460,7 +505,7 @@ export type RestoreEventsRequest = Message<"coffer.v1.RestoreEventsRequest"> & {
  * Use `create(RestoreEventsRequestSchema)` to create a new message.
  */
 export const RestoreEventsRequestSchema: GenMessage<RestoreEventsRequest> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 11);
+  messageDesc(file_coffer_v1_case, 12);
 
 /**
  * @generated from message coffer.v1.RestoreEventsResponse
@@ -484,7 +529,7 @@ export type RestoreEventsResponse = Message<"coffer.v1.RestoreEventsResponse"> &
  * Use `create(RestoreEventsResponseSchema)` to create a new message.
  */
 export const RestoreEventsResponseSchema: GenMessage<RestoreEventsResponse> = /*@__PURE__*/
-  messageDesc(file_coffer_v1_case, 12);
+  messageDesc(file_coffer_v1_case, 13);
 
 /**
  * @generated from enum coffer.v1.CaseState
