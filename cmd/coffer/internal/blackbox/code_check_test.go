@@ -39,3 +39,13 @@ func TestCheckAndRedeemACode(t *testing.T) {
 		}
 	}
 }
+
+// The check of a gift card shows what unpaid orders hold beside its balance.
+func TestCodeCheckShowsHeldMoney(t *testing.T) {
+	t.Parallel()
+	s := serverAfter(t, "$ coffer card sell --amount 25.00 --currency BRL --key sale-1 --code GIFT-3C5V-8W2Z-K7PA\n"+
+		"$ coffer order cart o-3 --currency BRL --item cap=10.00 --code GIFT-3C5V-8W2Z-K7PA\n")
+
+	s.wantOutput(t, "code check GIFT-3C5V-8W2Z-K7PA --type gift-card --attribute address=203.0.113.7",
+		"…balance 15.00 BRL held 10.00 BRL more, by unpaid orders…")
+}

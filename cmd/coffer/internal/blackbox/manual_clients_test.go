@@ -84,3 +84,36 @@ func runTypeScript(t *testing.T, source string) string {
 	}
 	return foreign(t, "TypeScript", "sh", "-c", script, dir)
 }
+
+// Each client bills a debt of 5,000 credits with an overage grant, at a cent each.
+func TestClientsBillOverage(t *testing.T) {
+	long.Test(t)
+	t.Parallel()
+	for language, c := range map[string]struct {
+		run    func(*testing.T, string) string
+		source string
+	}{
+		"TypeScript": {runTypeScript, `import { Coffer } from "@coffer-ledger/client";
+const { wallets } = new Coffer({ baseUrl: "http://127.0.0.1:7420" });
+const billed = await wallets.grant({ wallet: "acme", currency: "CREDIT", overage: true, amountMinor: 100_000,
+  priceMinor: 100_000, priceCurrency: "USD", idempotencyKey: "overage" });
+console.log(billed.overageMinor, billed.overagePriceMinor, billed.wallet.balanceMinor);
+`},
+		"Python": {runPython, `from coffer import Client
+credits = Client("http://127.0.0.1:7420", deadline=5).credits
+billed = credits.grant(wallet="acme", currency="CREDIT", overage=True, amount_minor=100_000,
+                       price_minor=100_000, price_currency="USD", idempotency_key="overage")
+print(billed["overage_minor"], billed["overage_price_minor"], billed["wallet"]["balance_minor"])
+`},
+	} {
+		t.Run(language, func(t *testing.T) {
+			t.Parallel()
+			s := serverAfter(t, "$ coffer wallet create acme --currency CREDIT --overdraft 100000\n"+
+				"$ coffer charge create j-1 --wallet acme --amount 5000\n")
+
+			if got, want := c.run(t, sampleFor(s.url, c.source)), "5000 5000 0\n"; got != want {
+				t.Errorf("the credits, their price and the balance are %q, want %q", got, want)
+			}
+		})
+	}
+}
