@@ -92,7 +92,7 @@ func TestManualOutageWebhookRepeats(t *testing.T) {
 		t.Run(fence, func(t *testing.T) {
 			t.Parallel()
 			contains(t, run(t, sampleFor(s.url, codeBlocks(page, fence)[0])), "ORDER_VERDICT_SHIP")
-			s.wantOutput(t, "wallet get card-1", "…card-1 OPEN 50.00 50.00…")
+			s.wantOutput(t, "wallet get card-1", "…card-1 ACTIVE 50.00 50.00…")
 		})
 	}
 }
