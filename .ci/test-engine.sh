@@ -67,11 +67,17 @@ main_paths() {
     FactsTwiceAndOutOfOrder OneUseIsUsedOnce Subscribe RefusalsOfACartLookAlike PaidOrdersAreListed \
     AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit \
     EachOrderSaysWhyItsCodeWasRefused CodeFollowsItsCampaignAtOnceOnEveryNode RacingLaunchesStopAtTheMaximum \
-    TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants
+    TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants ViewsPriceLikeHolds ViewLeavesNoOrder HoldIsExactAfterAView \
+    HeldCardDoesNotLookSpent NewTermsWaitForTheRaise SalesByCodeCoverBucketsFundersAndTheArchive StoredTotalsCountEachSettlementForItsModel
 
-  # The rules of carts, promotions, collections and metered calls.
-  local scripts='cart-reloads|promotion-terms|promotion-choice|promotion-automatic|collection|collection-records|sold-card|usage|delivered-charges'
-  tests -timeout 30m -run "^TestScripts\$/./^($scripts)\$" ./cmd/coffer/internal/scripts || failed=1
+  # The rules of carts, promotions, collections, metered calls and subscriptions.
+  local scripts=(
+    cart-reloads cart-wallet-currencies promotion-terms promotion-choice promotion-automatic promotion-tiers promotion-gifts promotion-lines
+    collection collection-records sold-card returned-card revoked-card
+    usage delivered-charges finished-work renew overage forgive rewards member-caps
+  )
+  local IFS='|'
+  tests -timeout 30m -run "^TestScripts\$/./^(${scripts[*]})\$" ./cmd/coffer/internal/scripts || failed=1
 }
 
 releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa 0.8.0:1f25ecba 0.9.0:be1b67b7)
