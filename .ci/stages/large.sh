@@ -8,8 +8,8 @@ demo() {
 
 # These sizes check the results. The tests' comments have those for the figures.
 measurements() {
-  export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000
-  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders)$' ./cmd/coffer/internal/blackbox ./node/console
+  export COFFER_TEST_SCALE=2000 COFFER_TEST_CARDS=20000 COFFER_TEST_CODES=50000 COFFER_TEST_ORDERS=2000 COFFER_TEST_WALLETS=5000
+  go_test -run '^Test(Scale|ImportSurvivesKills|ForegroundDuringGeneration|PagesWithManyOrders|PagesDoNotReadOtherWallets)$' ./cmd/coffer/internal/blackbox ./node/console
 
   COFFER_TEST_DISTANCE=30ms go_test -run '^TestLargestListsAtADistance$' ./cmd/coffer/internal/blackbox
 }

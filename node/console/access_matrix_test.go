@@ -239,6 +239,9 @@ func TestRestrictedKeys(t *testing.T) {
 	}
 	w.catchUp()
 	acme := w.key(at, &cofferv1.CreateKeyRequest{Name: "acme", Roles: []string{"operator"}, Funders: []string{"acme"}})
+	for range 4 { // an export of codes waits for their batches
+		w.must(w.Coupons.Advance(ctx, tenant, 100))
+	}
 	for number := range cofferv1.ExportDataset_name {
 		var file strings.Builder
 		w.Clock.Advance(10 * time.Second)

@@ -20,11 +20,11 @@ func TestExtendSaysThatItShortens(t *testing.T) {
 		wallet, until, row string
 		shortens           bool
 	}{
-		{dated, "2030-06-29", "Ends 30 June 2030 29 June 2030", true},
-		{dated, "2030-06-30", "Ends 30 June 2030 30 June 2030", false},
-		{dated, "2031-01-05", "Ends 30 June 2030 5 January 2031", false},
-		{dated, "", "Ends 30 June 2030 never", false},
-		{endless, "2031-01-05", "Ends never 5 January 2031", true},
+		{dated, "2030-06-29", "Ends 30 Jun 2030 29 Jun 2030", true},
+		{dated, "2030-06-30", "Ends 30 Jun 2030 30 Jun 2030", false},
+		{dated, "2031-01-05", "Ends 30 Jun 2030 5 Jan 2031", false},
+		{dated, "", "Ends 30 Jun 2030 never", false},
+		{endless, "2031-01-05", "Ends never 5 Jan 2031", true},
 	} {
 		p := d.b.preview(d.b.open("extend-card?id="+tc.wallet), "until", tc.until, "reason", "asked").text()
 		p.has(t, tc.row)

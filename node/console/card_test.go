@@ -118,7 +118,7 @@ func TestListOfGiftCards(t *testing.T) {
 	d.Clock.Advance(2 * time.Hour)
 
 	list := d.b.open("cards")
-	list.text().has(t, "…AAAA active 50.00 BRL 31 Dec 2026 <i>ana</i>", "…BBBB used up 0.00 BRL never", "…CCCC replaced – –",
+	list.text().has(t, "…AAAA active 50.00 BRL 31 Dec 2026, 12:00 <i>ana</i>", "…BBBB used up 0.00 BRL never", "…CCCC replaced – –",
 		"…DDDD frozen 50.00 BRL never", "…EEEE expired 0.00 BRL")
 	list.omits(t, "8W2Z")
 	if strings.Contains(list.body+d.b.open("wallets").body, "<i>") {

@@ -2,6 +2,9 @@ package console_test
 
 import (
 	"fmt"
+	"os"
+	"strconv"
+	"strings"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -32,30 +35,49 @@ func walletPageCosts(t *testing.T, others int) map[string]pageCost {
 	d.giveGoodwill("c-1", "sorry")
 	d.must(d.api.VoidGrant(t.Context(), &cofferv1.VoidGrantRequest{Wallet: "w", Grant: anasStreet, IdempotencyKey: "v"}))
 	d.must(d.api.EraseCustomer(t.Context(), &cofferv1.EraseCustomerRequest{ErasureId: "T-1", Customer: "c-2"}))
+	d.must(d.api.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL"}))
+	d.must(d.api.CreateCode(t.Context(), &cofferv1.CreateCodeRequest{Budget: "SPRING", Code: "SAVE20"}))
+	card, code := d.sellCard(&cofferv1.SellGiftCardRequest{Code: printedCard})
 	d.repeat(others, func(i int) error {
 		_, err := d.api.CreateWallet(t.Context(), &cofferv1.CreateWalletRequest{Wallet: fmt.Sprint("other-", i), Currency: "BRL"})
 		return err
 	})
 	d.catchUp()
 
-	costs := map[string]pageCost{}
-	for path, text := range map[string]string{
+	pages := map[string]string{
 		"wallet?id=w": "Take back…", "undo-void?id=w": "Taken back as a whole", "customer": "T-1",
 		"download?list=totals&id=w&total_by=model": "attribute",
-	} {
+
+		"": "SPRING", "budgets": "SPRING", "budget?id=SPRING": "SAVE20", "codes?id=SPRING": "SAVE20", "download?list=budgets": "SPRING",
+		"cards": "…K7PA", "wallet?id=" + card: "Spendable", "code?id=" + code: "…K7PA",
+	}
+	if others >= 1000 { // fewer do not fill what the list reads ahead
+		pages["wallets"] = "…K7PA"
+	}
+
+	costs := map[string]pageCost{}
+	for path, text := range pages {
 		d.b.open(path).has(t, text) // this also fills what a node remembers
 
 		before := counter.Counts()
 		d.b.open(path)
 		used := counter.Counts().Sub(before)
-		costs[path] = pageCost{used.Reads(), used.RowsRead}
+		costs[strings.NewReplacer(card, "CARD", code, "CODE").Replace(path)] = pageCost{used.Reads(), used.RowsRead}
 	}
 	return costs
 }
 
+// COFFER_TEST_WALLETS compares that number of wallets with 1,000.
 func TestPagesDoNotReadOtherWallets(t *testing.T) {
 	t.Parallel()
-	const few, many = 10, 300
+	few, many := 10, 300
+	if size := os.Getenv("COFFER_TEST_WALLETS"); size != "" {
+		n, err := strconv.Atoi(size)
+		if err != nil {
+			t.Fatal(err)
+		}
+		few, many = 1000, n
+	}
 
 	small, large := walletPageCosts(t, few), walletPageCosts(t, many)
 	for path, want := range small {
@@ -63,6 +85,7 @@ func TestPagesDoNotReadOtherWallets(t *testing.T) {
 			t.Errorf("/%s costs %+v with %d wallets, and %+v with %d", path, want, few, got, many)
 		}
 	}
+	t.Logf("with %d wallets, the pages cost %+v", many, large)
 }
 
 func TestDownloadAddsUpMoreChargesThanThePage(t *testing.T) {

@@ -27,15 +27,15 @@ func (s *budgetService) GetBuckets(ctx context.Context, m *cofferv1.GetBucketsRe
 	if err != nil {
 		return nil, err
 	}
-	res := bucketStatuses(v, s.shard.Loads(id))
-	if res.Budget, err = (states{s.store}).budget(ctx, v); err != nil {
+	b, err := states{s.store}.budget(ctx, v)
+	if err != nil {
 		return nil, err
 	}
-	return res, nil
+	return bucketStatuses(b, v, s.shard.Loads(id)), nil
 }
 
-func bucketStatuses(v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
-	res := &cofferv1.GetBucketsResponse{Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
+func bucketStatuses(b *cofferv1.Budget, v *views.Budget, loads map[uint16]shard.BucketLoad) *cofferv1.GetBucketsResponse {
+	res := &cofferv1.GetBucketsResponse{Budget: b, Buckets: make([]*cofferv1.BucketStatus, len(v.Buckets))}
 	balances := convert.BucketsOf(v)
 	var activeBalances []int64
 	for i := range v.Buckets {

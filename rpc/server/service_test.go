@@ -126,7 +126,7 @@ func TestBuckets(t *testing.T) {
 		v.Buckets = append(v.Buckets, ledger.Bucket{ID: ledger.BucketID{Budget: v.Budget.ID, Index: uint16(i)}, Balances: ledger.Balances{Funded: a, Available: a}, Seq: 4})
 	}
 	v.Buckets = append(v.Buckets, ledger.Bucket{ID: ledger.BucketID{Budget: v.Budget.ID, Index: ledger.Unallocated}})
-	got := bucketStatuses(v, fakeLoads{}.Loads(v.Budget.ID))
+	got := bucketStatuses(convert.BudgetOf(&v.Budget, v.Total), v, fakeLoads{}.Loads(v.Budget.ID))
 	if got.GetBudget().GetRoutingEpoch() != 3 || got.GetBudget().GetBuckets() != 2 || len(got.GetBuckets()) != 4 || math.Abs(got.GetSkew()-30./45) > 1e-9 {
 		t.Errorf("%v", got)
 	}

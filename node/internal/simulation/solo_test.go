@@ -92,6 +92,7 @@ var solos = map[string]func(*solo){
 	"unpaid gift cards":      unpaySoldCards,
 	"written-off rests":      writeOffRest,
 	"zero or absent fields":  leaveOutFields,
+	"zigzagging states":      watchStates,
 }
 
 // startSolos deals the stories out to the seeds in turn, so that any defaultSeeds consecutive seeds play them all. The
