@@ -129,7 +129,7 @@ func TestLargestListsAtADistance(t *testing.T) {
 		return strings.Count(s.cli(t, "order", "list", "B", "--rows", "1000"), "row-") >= rows
 	})
 	until(t, "the batches of codes", func() bool {
-		return strings.Count(s.cli(t, "code", "list", "B", "--rows", "1000"), "ACTIVE") >= rows
+		return strings.Count(s.cli(t, "code", "list", "B", "--rows", "1000"), "mail-") >= rows
 	})
 	until(t, "the index of charges", func() bool {
 		return strings.Count(s.cli(t, "charge", "list", "W", "--rows", "1000"), "j-") >= rows

@@ -18,7 +18,7 @@ func TestListsShowTheSchedule(t *testing.T) {
 	} {
 		s.cli(t, "limit", "create", name, "--uses", "1")
 		s.cli(t, append([]string{"limit", "update", name}, schedule...)...)
-		s.cli(t, append([]string{"campaign", "create", name, "--currency", "BRL"}, schedule...)...)
+		s.cli(t, append([]string{"campaign", "create", name, "--currency", "BRL", "--funds", "10.00"}, schedule...)...)
 	}
 	s.cli(t, "campaign", "create", "frozen", "--currency", "BRL", "--ends", "2020-01-01T00:00:00Z")
 	s.cli(t, "campaign", "freeze", "frozen")

@@ -180,6 +180,9 @@ func moveTwice(t *testing.T, random *rand.Rand, dropsColumns bool) {
 		rows := s.exportSheet(t, "default", d.name)
 		if dropsColumns && d.optional != nil {
 			rows = rows.without(t, d.optional[random.IntN(len(d.optional))])
+			if slices.Contains(rows[0], "availability") { // only a whole export may have this column unread
+				rows = rows.without(t, "availability")
+			}
 		}
 
 		s.importSheet(t, "second", d.name, rows)

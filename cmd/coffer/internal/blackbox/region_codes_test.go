@@ -8,6 +8,7 @@ func TestRevokeNamesTheRegions(t *testing.T) {
 	eu.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "eu")
 	eu.cli(t, "code", "create", "SPRING", "SAVE20")
 	us.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--region", "us")
+	us.cli(t, "campaign", "fund", "SPRING", "--amount", "10.00")
 	us.cli(t, "code", "create", "SPRING", "SAVE20")
 
 	eu.cli(t, "region", "add", "us", "--address", us.url) // us cannot fetch from eu yet

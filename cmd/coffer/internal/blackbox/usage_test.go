@@ -87,7 +87,7 @@ func TestCardGet(t *testing.T) {
 	id, _ := replaced["code_id"].(string)
 
 	for _, name := range []string{"card-1", strings.ToLower(found), id} {
-		contains(t, s.cli(t, "card", "get", name), "50.00 BRL in wallet card-1, valid for ever", "K7PA", "REVOKED", "R8QB", "ACTIVE")
+		contains(t, s.cli(t, "card", "get", name), "50.00 BRL in wallet card-1, valid for ever", "K7PA", "REPLACED", "R8QB", "ACTIVE")
 	}
 	contains(t, s.cli(t, "card", "get", lost), "this code is revoked")
 

@@ -69,7 +69,7 @@ func (w *endAfter) Write(p []byte) (int, error) {
 func TestWatchServer(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
-	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL")
+	s.cli(t, "campaign", "create", "SPRING", "--currency", "BRL", "--funds", "10.00")
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	out := &endAfter{writes: 3, end: cancel}
