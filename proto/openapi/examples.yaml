@@ -939,7 +939,8 @@
                   "buy": 0,
                   "get": 0,
                   "except": ["sale"]
-                }
+                },
+                "availability": "AVAILABILITY_NOT_FUNDED"
               }
             }
         - text: The name is taken by a campaign in another currency.
@@ -1003,7 +1004,8 @@
                   "buy": 0,
                   "get": 0,
                   "except": ["sale"]
-                }
+                },
+                "availability": "AVAILABILITY_OPEN"
               }
             }
         - text: A second funding reuses the key of the first.
@@ -1059,7 +1061,8 @@
                   "buy": 0,
                   "get": 0,
                   "except": ["sale"]
-                }
+                },
+                "availability": "AVAILABILITY_ACTIVE"
               }
             }
         - text: The code exists with another discount.
@@ -1127,7 +1130,8 @@
                 "expiring_minor": "0",
                 "free_minor": "0",
                 "bought_minor": "5000",
-                "expiring_total_minor": "0"
+                "expiring_total_minor": "0",
+                "availability": "AVAILABILITY_UNSPECIFIED"
               },
               "code": "GIFT-3C5V-8W2Z-K7PA",
               "code_id": "cd_3b768a67f69f4c2d6890c9c4_K7PA"
@@ -1186,7 +1190,8 @@
                 "expiring_minor": "0",
                 "free_minor": "0",
                 "bought_minor": "0",
-                "expiring_total_minor": "0"
+                "expiring_total_minor": "0",
+                "availability": "AVAILABILITY_UNSPECIFIED"
               }
             }
         - text: The wallet exists with another unit.
@@ -1242,7 +1247,8 @@
                 "expiring_minor": "0",
                 "free_minor": "0",
                 "bought_minor": "1000",
-                "expiring_total_minor": "0"
+                "expiring_total_minor": "0",
+                "availability": "AVAILABILITY_UNSPECIFIED"
               },
               "carried_minor": "0",
               "overage_minor": "0",
@@ -1487,7 +1493,8 @@
                     "start_time": "2030-01-01T12:00:00Z"
                   }
                 ],
-                "expiring_total_minor": "0"
+                "expiring_total_minor": "0",
+                "availability": "AVAILABILITY_OPEN"
               }
             }
         - text: The wallet does not exist.
