@@ -140,6 +140,7 @@ var canonicalAdded = map[Op][]addedField{
 		{name: "gift_card_wallets", omitTrailing: true},
 		{name: "gift_card_not_issued", omitTrailing: true},
 		{name: "gift_card_override", omitTrailing: true},
+		{name: "never_received", omitTrailing: true},
 	},
 	OpCommitOrder: {{name: "revision"}, {name: "payment_amount_minor"}},
 	OpSetPlan:     {{name: "free"}, {name: "price", omitTrailing: true}, {name: "cleared_terms", omitTrailing: true}},

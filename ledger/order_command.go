@@ -66,6 +66,8 @@ type OrderCommand struct {
 	FromCart      bool
 	// CollectBy, if not zero, makes a CommitOrder name the date by which the rest is collected.
 	CollectBy time.Time
+	// ExpectedOwed, unless nil, is what the order must owe when a RefundOrder first arrives. It is not stored.
+	ExpectedOwed *int64
 
 	// The remaining fields are internal, and are not part of the request.
 

@@ -47,6 +47,8 @@ type OrderReturn struct {
 	GoodwillLine string
 	// CardsTaken is the part of Price for which gift cards were taken back.
 	CardsTaken int64
+	// Paid is what the customer had given for the lines, after discounts. Only an order's summary has it.
+	Paid int64
 }
 
 // SellsGiftCard reports whether one of the cart's lines is a gift card. c may be nil.

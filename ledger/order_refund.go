@@ -22,6 +22,8 @@ type RefundRequest struct {
 	// Reversal makes the request a ReversePayment. It requires Everything and Payment. Without PaymentAmount, all of the
 	// payment has gone back.
 	Reversal bool
+	// NeverReceived makes a reversal the undo of a collection that was recorded by mistake. It excludes PaymentAmount.
+	NeverReceived bool
 	// Fee is what the shop keeps of the lines' price, and Goodwill what it gives back without goods. Both require an order
 	// with priced lines.
 	Fee, Goodwill int64
@@ -59,6 +61,8 @@ type OrderRefund struct {
 	Payment       string
 	PaymentAmount *int64
 	Reversal      bool
+	// NeverReceived is that of the request.
+	NeverReceived bool
 	// OtherPayments lists the payments that stood beside the one that a refund of everything has named.
 	OtherPayments []string
 	// Return is nil unless the order has priced lines, and the refund is a return or goodwill.
@@ -103,7 +107,7 @@ func (r *RefundRequest) addedValues() []string {
 		return nil
 	}
 	values := []string{r.Payment, optionalValue(r.PaymentAmount), flagValue(r.Reversal), itoa(r.Fee), itoa(r.Goodwill), r.GoodwillLine}
-	return append(values, r.Cards.values()...)
+	return slices.Concat(values, r.Cards.values(), []string{flagValue(r.NeverReceived)})
 }
 
 // Differing returns the names of the fields in which a retry differs from r.
@@ -121,6 +125,7 @@ func (r *RefundRequest) Differing(retry *RefundRequest) []string {
 	d.Add("gift_card_wallets", slices.Equal(r.Cards.Wallets, retry.Cards.Wallets))
 	d.Add("gift_card_not_issued", r.Cards.NotIssued == retry.Cards.NotIssued)
 	d.Add("gift_card_override", r.Cards.Override == retry.Cards.Override)
+	d.Add("never_received", r.NeverReceived == retry.NeverReceived)
 	d.Add("reversal", r.Reversal == retry.Reversal || r.KeepWallets && retry.KeepWallets) // both are a chargeback
 	return d
 }
@@ -144,6 +149,8 @@ func (r *RefundRequest) checkPayment() *Rejection {
 	switch stated := r.PaymentAmount != nil; {
 	case r.Reversal && !r.Everything:
 		return Invalid("everything", "false", "true", "is required for a reversal")
+	case r.NeverReceived && stated:
+		return Invalid(field, itoa(*r.PaymentAmount), "none", "cannot be combined with never_received, which undoes the whole collection")
 	case r.Reversal && stated && *r.PaymentAmount == 0:
 		return Invalid(field, "0", "a positive amount, or none for the whole payment", "must be positive")
 	case !r.Reversal && stated && r.Everything:

@@ -123,6 +123,13 @@ func (f refundIntake) recordRefund(c *ledger.Command) error {
 	r := revision.Refund{ID: c.ID, Request: *c.Order.Refund}
 	f.attribute(&r, c)
 
+	if rejection := f.checkExpectedOwed(c); rejection != nil {
+		return rejection
+	}
+	if r.Request.NeverReceived {
+		return f.undoCollection(c, &r)
+	}
+
 	if r.Request.Cards.IsStated() && !f.HasFormat10 {
 		return ledger.CardsNeedUpgrade()
 	}

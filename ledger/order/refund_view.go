@@ -19,6 +19,7 @@ func refundView(o *Order, s revision.Standing, r *revision.Refund) *ledger.Order
 
 	view.Payment, view.PaymentAmount = r.Request.Payment, r.Request.PaymentAmount
 	view.Reversal = r.Request.Reversal || r.Reversal != nil
+	view.NeverReceived = r.Request.NeverReceived
 	view.OtherPayments = o.History.Payments.AlsoRepaidBy(r)
 
 	// The caller learns what has moved for its refund, even if a repair has moved it.

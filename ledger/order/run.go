@@ -82,7 +82,7 @@ func (c call) execute() (ledger.Result, error) {
 	if c.command.RepairsOrder() {
 		return runRepair(c)
 	}
-	if r := cmp.Or(checkCartCommit(c), checkCollection(c), checkOmitted(c)); r != nil {
+	if r := cmp.Or(checkCartCommit(c), checkCollection(c), checkUndoneID(c), checkOmitted(c)); r != nil {
 		return ledger.Result{}, r
 	}
 	return c.dispatch()

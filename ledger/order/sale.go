@@ -22,6 +22,24 @@ type Sale struct {
 	WrittenOff int64
 }
 
+// Amounts lists the amounts that are stored and exported, in their stored order.
+func (s *Sale) Amounts() [8]*int64 {
+	return [...]*int64{&s.Gross, &s.Total, &s.Owed, &s.Difference, &s.Discounts, &s.Wallets, &s.Payments, &s.StoreCredit}
+}
+
+// Since returns by how much the account has changed from an earlier one, and false if it is the same. After a write-off
+// of 90, Total is -90 and Difference is 90.
+func (s *Sale) Since(earlier *Sale) (change *Sale, changed bool) {
+	change = &Sale{Verdict: s.Verdict, Currency: s.Currency}
+	now, then := s.Amounts(), earlier.Amounts()
+
+	for i, amount := range change.Amounts() {
+		*amount = *now[i] - *then[i]
+		changed = changed || *amount != 0
+	}
+	return change, changed || s.Verdict != earlier.Verdict
+}
+
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.
 // Like [Order.Summarize], it changes o.
 func (o *Order) Sale() *Sale {
@@ -33,10 +51,13 @@ func (o *Order) Sale() *Sale {
 	if missing := err != nil; missing || !o.History.Funding().HasAccount() {
 		return nil
 	}
+	return o.saleOf(o.standing(), summary.Order.Bill.Verdict)
+}
 
-	a := o.standing().Account
+func (o *Order) saleOf(s revision.Standing, verdict ledger.Verdict) *Sale {
+	a := s.Account
 	sale := &Sale{
-		Verdict: summary.Order.Bill.Verdict, Currency: a.Price.Currency,
+		Verdict: verdict, Currency: a.Price.Currency,
 		Gross: a.Price.Gross(), Total: a.Total, Owed: a.Owed, Difference: a.Gap.Amount - a.ToCollect, ToCollect: a.ToCollect,
 		Payments: a.Settled.Amount, StoreCredit: a.Returns.Credited, WrittenOff: a.WrittenOff(),
 	}

@@ -24,6 +24,8 @@ type Summary struct {
 	Lines   []LineShares
 	Fees    int64
 	Credits []revision.Credit
+	// Waived adds up the shortfalls that a person has accepted or written off. An accepted excess is negative.
+	Waived int64
 	// Changing is set while the order has work left, and Archived if any benefit is in the archive.
 	Changing, Archived bool
 }
@@ -33,6 +35,8 @@ type LineShares struct {
 	ledger.PricedLine
 	Shares map[string]int64
 	Money  int64
+	// ListedPrice and ListedTax are the line's price and tax before goodwill and write-offs.
+	ListedPrice, ListedTax int64
 }
 
 // Success is a successful payment of an order.
@@ -46,6 +50,8 @@ type Success struct {
 	Returned         bool
 	// Uncaptured is what the captures in the statements lack of Amount.
 	Uncaptured int64
+	// IsCollection is set if the payment can be undone as never received.
+	IsCollection bool
 }
 
 // Summarize describes the order, or rejects one that does not exist. It changes o, which must not be stored afterwards.
@@ -68,10 +74,11 @@ func (o *Order) Summarize() (*Summary, error) {
 	standing := o.standing()
 	s.Order = viewOf(o, standing)
 	s.State = stateOf(o, s.Order)
-	s.Successes = successesOf(h, standing.Funding, s.Order.Bill.Currency)
+	s.Successes = successesOf(h, standing, s.Order.Bill.Currency)
 
 	if lines := standing.Lines(); lines != nil {
 		s.Lines, s.Fees, s.Credits = sharesOf(lines), lines.Fees(), h.Owing.Credits
+		s.Waived = standing.Account.Returns.Waived
 	}
 
 	s.Paid, _ = h.Payments.LastPurchase()
@@ -101,18 +108,27 @@ func (o *Order) Summarize() (*Summary, error) {
 
 	for i := range h.Refunds {
 		if r := &h.Refunds[i]; h.Refunds.ClaimantOf(r) == nil {
-			s.Refunds = append(s.Refunds, refundView(o, standing, r))
+			s.Refunds = append(s.Refunds, summaryOfRefund(o, standing, r))
 		}
 	}
 	return s, nil
 }
 
+func summaryOfRefund(o *Order, standing revision.Standing, r *revision.Refund) *ledger.OrderRefund {
+	view := refundView(o, standing, r)
+	if r.Return != nil {
+		view.Return.Paid = r.Return.Paid()
+	}
+	return view
+}
+
 func sharesOf(lines *revision.Lines) (all []LineShares) {
-	t := lines.Table()
+	t, listed := lines.Table(), lines.ListedPrices()
 	for _, l := range t.Lines {
 		s := LineShares{Shares: map[string]int64{}, Money: l.Shares[basket.MoneyColumn]}
 		s.PricedLine = ledger.PricedLine{ID: l.ID, Quantity: l.Quantity, Price: t.PriceOf(&l), Shipping: l.Shipping, GiftCard: l.GiftCard}
-		s.Tax = min(lines.TaxOf(&l), s.Price) // goodwill may have lowered the price
+		s.ListedPrice, s.ListedTax = listed[l.ID], lines.TaxOf(&l)
+		s.Tax = min(s.ListedTax, s.Price) // goodwill may have lowered the price
 
 		for column, p := range t.Payers {
 			if p.Kind != basket.Money {
@@ -124,13 +140,13 @@ func sharesOf(lines *revision.Lines) (all []LineShares) {
 	return all
 }
 
-func successesOf(h *revision.History, funding revision.Funding, currency string) (all []Success) {
+func successesOf(h *revision.History, standing revision.Standing, currency string) (all []Success) {
 	for _, p := range h.Payments.Successes() {
-		m := funding.MoneyOf(p)
+		m := standing.MoneyOf(p)
 		balance := m.Balance()
-		s := Success{Revision: p.Revision, Currency: cmp.Or(funding.CurrencyOf(p), currency), Returned: balance.GoneBack}
+		s := Success{Revision: p.Revision, Currency: cmp.Or(standing.CurrencyOf(p), currency), Returned: balance.GoneBack}
 		if !p.Anonymous {
-			s.ID = p.ID
+			s.ID, s.IsCollection = p.ID, standing.IsCollection(p.ID)
 		}
 		if m.Known {
 			s.Amount, s.Standing = &m.Amount, &balance.Left

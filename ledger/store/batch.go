@@ -75,7 +75,7 @@ type batch struct {
 func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 	b := &batch{s: s, tx: tx, now: now}
 	b.books = books.New(tx, s.keys, now, s.writer)
-	b.rows = rows.New(tx, s.keys, now)
+	b.rows = rows.New(tx, s.keys, now, s.db.KnownFormat())
 	b.usage = usage.New(tx, s.keys, now)
 	b.codes = redeem.New(tx, s.keys, now, &s.guesses, &b.usage)
 	b.review = review.New(tx, now, s.db, s.Approvals, s.Cases, &b.rows)

@@ -140,8 +140,11 @@ func (s *Store) ReplaceCard(ctx context.Context, req CardRequest, reason string)
 			next.State, next.Reason = coupon.Revoked, cmp.Or(reason, "replaced")
 			schema.Codes.Put(s.keys, b.tx, &c, &next)
 			b.tx.Set(s.keys.Note(next.Note(b.now, coupon.NoteRevoked)), nil)
+			s.Coupons.Log(b.tx, next.Act(b.now, coupon.ActReplaced, req.By.Person))
 			revoked++
 		}
+
+		s.Coupons.Log(b.tx, code.Act(b.now, coupon.ActReplacement, req.By.Person))
 		return nil
 	})
 	if err != nil {

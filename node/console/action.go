@@ -98,9 +98,10 @@ var actions = map[string]action{
 	undoRefundPath:  {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmUndoRefund, (*visit).undoRefund, "It is undone."},
 	refundOrderPath: {cofferv1connect.ReservationServiceRefundOrderProcedure, (*visit).confirmRefundOrder, (*visit).refundOrder, "The refund was recorded."},
 
-	collectPath:   {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollection, (*visit).recordCollection, "The collection was recorded."},
-	collectByPath: {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollectBy, (*visit).setCollectBy, "The date was saved."},
-	"write-off":   {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmWriteOff, (*visit).acceptDifference, "The amount was written off."},
+	collectPath:        {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollection, (*visit).recordCollection, "The collection was recorded."},
+	collectByPath:      {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmCollectBy, (*visit).setCollectBy, "The date was saved."},
+	undoCollectionPath: {cofferv1connect.ReservationServiceCommitOrderProcedure, (*visit).confirmUndoCollection, (*visit).undoCollection, "The collection is undone."},
+	"write-off":        {cofferv1connect.FactServiceResolveFactProcedure, (*visit).confirmWriteOff, (*visit).acceptDifference, "The amount was written off."},
 
 	"refund-job":  {cofferv1connect.CreditServiceRefundProcedure, (*visit).confirmRefundCharge, (*visit).refundCharge, "The charge was refunded."},
 	"reclaim-job": {cofferv1connect.CreditServiceReclaimProcedure, (*visit).confirmReclaimCharge, (*visit).reclaimCharge, "The amount was charged again."},

@@ -76,6 +76,9 @@ func (v *visit) collectionRequest(s orderSummary) (*cofferv1.CommitOrderRequest,
 	if v.arg("payment") == "" {
 		return nil, formError("Enter a payment ID, so that the collection counts once.")
 	}
+	if s.isUndoneCollection(v.arg("payment")) {
+		return nil, formError("The collection " + v.arg("payment") + " was undone. Enter a new payment ID.")
+	}
 
 	return &cofferv1.CommitOrderRequest{
 		OrderId: o.GetOrderId(), Revision: o.GetVerdictRevision(), Paid: true, PaymentId: v.arg("payment"), AmountMinor: &amount,
@@ -153,7 +156,11 @@ func (v *visit) setCollectBy() (string, error) { return v.sendCommit(v.collectBy
 
 // previewCommit adds to form what m would change of the order s.
 func (v *visit) previewCommit(form *confirmation, s orderSummary, m *cofferv1.CommitOrderRequest) error {
-	command := &cofferv1.Command{Command: &cofferv1.Command_CommitOrder{CommitOrder: m}}
+	return v.previewCollecting(form, s, &cofferv1.Command{Command: &cofferv1.Command_CommitOrder{CommitOrder: m}})
+}
+
+// previewCollecting adds to form what a command would change of the money to collect, and of the order's state.
+func (v *visit) previewCollecting(form *confirmation, s orderSummary, command *cofferv1.Command) error {
 	if err := v.preview(form, nil, orderPreview(command)); err != nil {
 		return err
 	}

@@ -249,7 +249,7 @@ func (v *visit) sendRefund(s orderSummary, build func(orderSummary) (*cofferv1.R
 		err = v.checkSeenOrder(s)
 	}
 	if err == nil {
-		_, err = v.reservations.RefundOrder(v.ctx, m)
+		err = v.refundSeenOrder(s, m)
 	}
 	return v.successURL(err, "order", "id", m.GetOrderId())
 }

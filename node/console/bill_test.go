@@ -200,7 +200,7 @@ func TestReceiptAddsUp(t *testing.T) {
 	// One sock of 20.00 returns 2.00 to the campaign and 10.00 to the card. Of the other 8.00, 3.00 are paid out.
 	b.perform("order?id=coded", "return", sockUnits, "1")
 	p = b.perform("order?id=coded", "payout", "payment", "pi_coded", "amount", "3", "refund", "re_1").unfolded()
-	p.text().has(t, "1 × socks 20.00 1 × socks returned, for 20.00 with any tax – Subtotal with any tax 80.00 Code TEN from AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
+	p.text().has(t, "1 × socks 20.00 1 × socks returned; the customer's share was 18.00 – Subtotal with any tax 80.00 Code TEN from AUTUMN after 2.00 went back -8.00 "+name+" after 10.00 went back -40.00",
 		"Total to pay 32.00 Payment pi_coded partly returned 40.00 Refunded in money -3.00 Owed to the customer 5.00")
 	p.has(t, `class="button main" href="payout?id=coded"`)
 }

@@ -79,8 +79,16 @@ func TestGiftCardHasOneName(t *testing.T) {
 
 	wantName := func(suffix string) {
 		t.Helper()
-		pages := []*page{d.b.preview(d.b.open("return?id=o"), sockUnits, "1", "reason", "torn")}
-		for _, path := range []string{"order?id=o", "wallets", "cards", "customer?id=c-1", "orders?with=customer%3Dc-1"} {
+
+		// The order keeps the name of the code that has paid it.
+		ofOrder := []*page{d.b.preview(d.b.open("return?id=o"), sockUnits, "1", "reason", "torn"), d.b.open("order?id=o"), d.b.open("orders?with=customer%3Dc-1")}
+		for _, p := range ofOrder {
+			p.unfolded().text().has(t, "ift card …K7PA")
+			p.unfolded().text().omits(t, wallet)
+		}
+
+		var pages []*page
+		for _, path := range []string{"wallets", "cards", "customer?id=c-1"} {
 			pages = append(pages, d.b.open(path))
 		}
 		for _, path := range []string{"wallet", "grant", "merge-wallet", "move-credits", "extend-card", "replace-card"} {

@@ -96,14 +96,16 @@ type codeData struct {
 	// Discount describes what HoldCart takes off, and Notes warns if it finds no discount. Payload is the code's own.
 	Discount, Payload string
 	Notes             []string
+	// History lists who has paused, resumed, changed, revoked or replaced the code.
+	History []*cofferv1.CodeHistoryEvent
 }
 
 func (v *visit) code() (*page, error) {
-	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id")})
+	res, err := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: v.arg("id"), History: true})
 	if err != nil {
 		return nil, err
 	}
-	d := &codeData{Coupon: res.GetCoupon(), Payload: launch.OwnPayload(res.GetCoupon().GetTerms())}
+	d := &codeData{Coupon: res.GetCoupon(), History: res.GetHistory(), Payload: launch.OwnPayload(res.GetCoupon().GetTerms())}
 	d.PerCustomer = limitText(customerLimit(d.Coupon))
 	if v.May(cofferv1connect.ReservationServiceListReservationsProcedure) {
 		orders, err := v.reservations.ListReservations(v.ctx, &cofferv1.ListReservationsRequest{

@@ -191,7 +191,7 @@ func TestOverdueCollectionIsExtendedAndWrittenOff(t *testing.T) {
 	writeOff.has(t, "Write off 3.00 BRL")
 	for range 2 {
 		p = b.fill(writeOff, "reason", "too small")
-		p.has(t, "The amount was written off.", subtotal("97.00"), "3.00 BRL were written off.", ">written off<")
+		p.has(t, "The amount was written off.", subtotal("100.00"), `Written off<td class="num">-3.00`, "3.00 BRL were written off.", ">written off<")
 		p.omits(t, "<dt>To collect", "Open case")
 	}
 

@@ -45,10 +45,15 @@ type customerData struct {
 	charged []string
 	// goodwill lists the random names of the customer's own wallets.
 	goodwill []string
+	// replaced lists the gift cards of which the customer has only a replaced code.
+	replaced []string
 }
 
 // IsGoodwill reports whether a wallet is the customer's, and has a random name.
 func (d *customerData) IsGoodwill(wallet string) bool { return slices.Contains(d.goodwill, wallet) }
+
+// IsReplaced reports whether a wallet is a gift card that is no longer the customer's.
+func (d *customerData) IsReplaced(wallet string) bool { return slices.Contains(d.replaced, wallet) }
 
 // allowance is a limit together with one customer's usage of it.
 type allowance struct {
@@ -168,6 +173,7 @@ func (v *visit) customer() (*page, error) {
 		return nil, err
 	}
 	d.Carts = slices.DeleteFunc(d.Carts, d.listsAsPaid)
+	d.replaced = v.keepOldCards(d.cardUses())
 
 	var g errgroup.Group
 	g.Go(func() error { return cmp.Or(v.loadAllowances(d), v.loadCodeAllowances(d)) })
@@ -275,7 +281,8 @@ func (v *visit) loadWallets(d *customerData) error {
 
 	ids := append([]string{d.ID}, goodwill...)
 	add := func(id string) {
-		if id != "" && len(ids) < maxCustomerWallets+len(goodwill) && !slices.Contains(ids, id) {
+		isOwn := id != "" && !slices.Contains(d.replaced, id)
+		if isOwn && len(ids) < maxCustomerWallets+len(goodwill) && !slices.Contains(ids, id) {
 			ids = append(ids, id)
 		}
 	}

@@ -150,18 +150,29 @@ type caseRecord struct {
 	Resolution string `parquet:"resolution"`
 	Opened     int64  `parquet:"open_time,timestamp(millisecond)"`
 	Closed     int64  `parquet:"close_time,optional,timestamp(millisecond)"`
+	Name       string `parquet:"name"`
+	Customer   string `parquet:"customer"`
 }
 
 func (v *visit) caseRecords(token string) (rows []caseRecord, next string, err error) {
 	m := v.casesRequest()
 	m.PageSize, m.PageToken = downloadPageSize, token
 	res, err := v.caseService.ListCases(v.ctx, m)
-	for _, c := range res.GetCases() {
-		rows = append(rows, caseRecord{
-			c.GetCaseId(), caseLabel(c.GetKind()), enumLabel(c.GetSeverity()), c.GetOrderId(), c.GetBudget(), c.GetCurrency(), decimals(c.GetCurrency()), c.GetAmountMinor(),
-			c.GetEvidence(), c.GetResolution(), millis(c.GetOpenTime()), millis(c.GetCloseTime()),
-		})
+	if err != nil {
+		return nil, "", err
 	}
+
+	defer v.cards.Clear() // the cache must not grow with the file
+	rows, err = mapConcurrently(res.GetCases(), func(c *cofferv1.Case) (caseRecord, error) {
+		row := caseRecord{
+			c.GetCaseId(), caseLabel(c.GetKind()), enumLabel(c.GetSeverity()), c.GetOrderId(), c.GetBudget(), c.GetCurrency(), decimals(c.GetCurrency()), c.GetAmountMinor(),
+			v.Plain(c.GetEvidence()), v.Plain(c.GetResolution()), millis(c.GetOpenTime()), millis(c.GetCloseTime()), "", "",
+		}
+		if id := c.GetBudget(); id != "" {
+			row.Name, row.Customer = v.Label(id), v.Card(id).GetCustomer()
+		}
+		return row, nil
+	})
 	return rows, res.GetNextPageToken(), err
 }
 

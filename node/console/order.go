@@ -40,6 +40,8 @@ func showOrder(v *visit) (*page, error) {
 		return p, nil
 	}
 
+	v.keepOldCards(usesOf(res.GetReservations()))
+
 	d.Summary, err = v.orderSummary(id)
 	if err != nil {
 		return nil, err

@@ -33,7 +33,7 @@ func (v *visit) readBenefitRows(o *cofferv1.Order, attempts []*cofferv1.Reservat
 }
 
 func (p *benefitRow) identify(v *visit) error {
-	if card := v.Card(p.GetBudget()); card != nil {
+	if card := v.usedCard(p.GetBudget(), p.CodeID); card != nil {
 		p.Name, p.CodeID, p.IsWallet = cardName(card), card.GetCodeId(), true
 		return nil
 	}

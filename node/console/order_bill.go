@@ -6,23 +6,27 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// bill holds the sums of an order with a total. Goods, discounts and gift cards are net of returns:
+// bill holds the sums of an order with a total. Goods, discounts and gift cards are net of returns. Goodwill and
+// write-offs leave the prices as they are:
 //
 //	goods       80.00   shoes and one sock; the other sock has come back
 //	discount    -8.00
 //	gift card  -40.00
-//	to pay      32.00
-//	paid        40.00   so 8.00 are owed, until they are refunded
+//	goodwill    -5.00
+//	to pay      27.00
+//	paid        40.00   so 13.00 are owed, until they are refunded
 type bill struct {
 	// Returns lists the goods that have come back, which no sum includes.
 	Returns []*cofferv1.OrderReturn
-	// Goods lists the lines, and Subtotal is the total, both without Tax. Tax is 0 if the prices include an unknown one.
+	// Goods lists the lines, and Subtotal adds them up with the fees, both without Tax. Tax is 0 if the prices include an unknown one.
 	Goods         []billLine
 	Subtotal, Tax int64
 	// Benefits has the discounts, which come before the tax, and then the gift cards and store credit.
 	Benefits [2][]*benefitRow
-	// Adjustment is what the total has beside its lines and fees, such as a write-off.
-	Adjustment int64
+	// UnpaidEdit is what an edit that is not paid yet adds to the total. It is part of Subtotal.
+	UnpaidEdit int64
+	// Concessions lists what has changed the total without changing the goods.
+	Concessions []concession
 	// ToPay is the total less the benefits.
 	ToPay int64
 	// FromWallets is what gift cards and store credit have paid before refunds, and ToWallets what they have received.
@@ -39,21 +43,31 @@ type billLine struct {
 	BeforeTax int64
 }
 
+// concession is a line of a bill, such as goodwill. Amount is negative if the customer pays less.
+type concession struct {
+	Name   string
+	Amount int64
+}
+
 // Bill adds up an order that has a total.
 func (s orderSummary) Bill() bill {
 	o := s.GetOrder()
 	r := bill{ToPay: o.GetTotalMinor()}
 
-	if s.HasLines() {
-		r.Adjustment = o.GetTotalMinor() - s.GetFeesMinor()
-	}
+	listed, lowered := s.GetFeesMinor(), s.GetFeesMinor()
 	for _, shares := range s.GetLines() {
-		l := shares.GetLine()
-		r.Goods = append(r.Goods, billLine{l, l.GetPriceMinor() - l.GetTaxMinor()})
-		r.Tax += l.GetTaxMinor()
-		r.Adjustment -= l.GetPriceMinor()
+		r.Goods = append(r.Goods, billLine{shares.GetLine(), shares.GetListedPriceMinor() - shares.GetListedTaxMinor()})
+		r.Tax += shares.GetListedTaxMinor()
+		listed += shares.GetListedPriceMinor()
+		lowered += shares.GetLine().GetPriceMinor()
 	}
-	r.Subtotal = o.GetTotalMinor() - r.Tax
+
+	r.Subtotal = o.GetTotalMinor()
+	if s.HasLines() {
+		r.UnpaidEdit = o.GetTotalMinor() - lowered
+		r.Subtotal = listed - r.Tax + r.UnpaidEdit
+		r.Concessions = s.concessions(lowered - listed)
+	}
 
 	var discounts, wallets []*benefitRow
 	for _, p := range s.BenefitRows {
@@ -95,6 +109,27 @@ func (s orderSummary) Bill() bill {
 		}
 	}
 	return r
+}
+
+// concessions explains by how much the remaining goods cost more or less than their listed prices.
+func (s orderSummary) concessions(change int64) []concession {
+	var goodwill int64
+	for _, r := range s.GetRefunds() {
+		if isAppliedReturn(r) && len(r.GetReturned().GetLines()) == 0 {
+			goodwill += r.GetReturned().GetPriceMinor()
+		}
+	}
+
+	waiver := "Accepted difference"
+	if s.GetOrder().GetWrittenOffMinor() > 0 {
+		waiver = "Written off"
+	}
+
+	// a of 60 and b of 40 have got goodwill of 10, and b has come back for 36. Only 6 of the 10 lower what a costs.
+	elsewhere := change + goodwill + s.GetWaivedMinor()
+
+	all := []concession{{"Goodwill", -goodwill}, {waiver, -s.GetWaivedMinor()}, {"Already counted in returns or edits", elsewhere}}
+	return slices.DeleteFunc(all, func(c concession) bool { return c.Amount == 0 })
 }
 
 // AllRefunded returns what the customer has got back in any form.

@@ -16,6 +16,8 @@ type orderPayment struct {
 	// Back is what has gone back to the customer, if anything.
 	Back       string
 	Registered bool
+	// IsCollection is set if the payment can be undone.
+	IsCollection bool
 }
 
 // paymentRows lists the payments that have succeeded, and then the other registered ones.
@@ -50,7 +52,7 @@ func isCommitWithoutMoney(p *cofferv1.OrderPayment) bool {
 }
 
 func succeededRow(p *cofferv1.OrderPayment) orderPayment {
-	row := orderPayment{ID: p.GetPaymentId(), State: "succeeded"}
+	row := orderPayment{ID: p.GetPaymentId(), State: "succeeded", IsCollection: p.GetCollection()}
 	if p.AmountMinor != nil {
 		row.Amount = money.Text(p.GetAmountMinor(), p.GetCurrency())
 	}

@@ -36,6 +36,20 @@ func (v *visit) checkSeenOrder(s orderSummary) error {
 	return nil
 }
 
+// refundSeenOrder sends m, on the condition that the order still owes what it does in s. That stops a colleague's form which
+// has passed checkSeenOrder at the same instant. A node of the last release would refuse the condition.
+func (v *visit) refundSeenOrder(s orderSummary, m *cofferv1.RefundOrderRequest) error {
+	if v.server.HasFormat10() {
+		m.ExpectedOwedMinor = new(s.GetOrder().GetOwedMinor())
+	}
+
+	_, err := v.reservations.RefundOrder(v.ctx, m)
+	if detailOf(err).GetField() == "expected_owed_minor" {
+		return errOrderChanged
+	}
+	return err
+}
+
 func (s orderSummary) hasRefund(id string) bool {
 	return slices.ContainsFunc(s.GetRefunds(), func(r *cofferv1.OrderRefund) bool { return r.GetRefundId() == id })
 }

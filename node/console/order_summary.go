@@ -42,9 +42,20 @@ func (v *visit) orderState(id string) (s orderSummary, err error) {
 		return s, err
 	}
 
+	// A collection that was never received is neither paid nor refunded. The order's history has it.
+	if s.GetOrderResponse != nil {
+		wasUndone := func(p *cofferv1.OrderPayment) bool { return s.isUndoneCollection(p.GetPaymentId()) }
+		s.GetOrderResponse.Payments = slices.DeleteFunc(s.GetPayments(), wasUndone)
+	}
+
 	date := s.GetOrder().GetCollectByTime()
 	s.CollectBy, s.Overdue = v.DueDate(date), v.hasPassed(date)
 	return s, nil
+}
+
+// Returns lists the order's returns, payouts and reversals.
+func (s orderSummary) Returns() []*cofferv1.OrderRefund {
+	return slices.DeleteFunc(slices.Clone(s.GetRefunds()), (*cofferv1.OrderRefund).GetNeverReceived)
 }
 
 // HasTotal reports whether the order's revision states its total.

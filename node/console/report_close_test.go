@@ -56,7 +56,7 @@ func TestReportsCloseTheLastMonth(t *testing.T) {
 		files += file.body
 	}
 
-	for _, row := range []string{"Credits sold,EUR,27.34", ",EUR,27.34\n", "team,WALLET,pack,2,EUR,12.34", "team,2026-03,WALLET,EUR,0.00,27.34"} {
+	for _, row := range []string{"Credits sold,EUR,27.34", ",EUR,27.34,team,\n", "team,WALLET,pack,2,EUR,12.34", "team,2026-03,WALLET,EUR,0.00,27.34"} {
 		if !strings.Contains(files, row) {
 			t.Errorf("no download has %q", row)
 		}

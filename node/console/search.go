@@ -154,7 +154,7 @@ func (v *visit) appendOrders(rows []searchResult, res *cofferv1.FindReservations
 		}
 	}
 	for _, r := range res.GetReservations() {
-		add("Order", r.GetOrderId(), "Paid by "+v.NameOf(r.GetBudget()))
+		add("Order", r.GetOrderId(), "Paid by "+v.NameUsed(r.GetBudget(), r.GetCodeId()))
 	}
 
 	// The page of a registered payment links to its order.

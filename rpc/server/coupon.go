@@ -108,7 +108,11 @@ func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest)
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.GetCodeResponse{Usage: usage, Coupon: code}, nil
+	history, err := s.history(ctx, m, id)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.GetCodeResponse{Usage: usage, Coupon: code, History: history}, nil
 }
 
 func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRequest) (*cofferv1.RevokeCodeResponse, error) {
@@ -121,7 +125,7 @@ func (s *couponService) RevokeCode(ctx context.Context, m *cofferv1.RevokeCodeRe
 	if err != nil {
 		return nil, err
 	}
-	v, replayed, err := s.store.RevokeCode(ctx, tenantOf(ctx), id, masker.Replace(m.GetReason()))
+	v, replayed, err := s.store.RevokeCode(withActor(ctx), tenantOf(ctx), id, masker.Replace(m.GetReason()))
 	if err != nil {
 		return nil, err
 	}

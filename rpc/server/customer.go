@@ -111,6 +111,9 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 	return m
 }
 
+// HasFormat10 reports whether the store has format 10, so that no node of the last release can get a call.
+func (s *Server) HasFormat10() bool { return hasFormat10Defaults(s.store) }
+
 // Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no
 // permissions.
 func (s *Server) Privacy() *privacy.Store { return s.store.Privacy }

@@ -48,7 +48,7 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	case cofferv1.ExportDataset_EXPORT_DATASET_ORDERS:
 		return export(ctx, f, "orders", s.orderRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_STATEMENTS:
-		return export(ctx, f, "statements", s.statementRows)
+		return exportNamed(ctx, s, f, "statements", s.statementRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_REPORT:
 		return export(ctx, f, "report", s.rollForwardRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_CODES:
@@ -62,11 +62,11 @@ func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, s
 	case cofferv1.ExportDataset_EXPORT_DATASET_SHARES:
 		return export(ctx, f, "shares", s.shareRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_SPENDING:
-		return export(ctx, f, "spending", s.spendingRows)
+		return exportNamed(ctx, s, f, "spending", s.spendingRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_JOURNAL:
 		return s.exportJournal(ctx, f, m.GetAccounts())
 	case cofferv1.ExportDataset_EXPORT_DATASET_BALANCES:
-		return export(ctx, f, "balances", s.balanceRows)
+		return exportNamed(ctx, s, f, "balances", s.balanceRows)
 	case cofferv1.ExportDataset_EXPORT_DATASET_SALES:
 		return s.exportSales(ctx, f, m.GetAllOrders())
 	case cofferv1.ExportDataset_EXPORT_DATASET_REVENUE:

@@ -51,6 +51,7 @@ type spendingRow struct {
 	SpentMinor    int64  `parquet:"spent_minor"`
 	RefundedMinor int64  `parquet:"refunded_minor"`
 	NetMinor      int64  `parquet:"net_minor"`
+	walletName
 }
 
 func (s *reportService) spendingRows(ctx context.Context, q reports.Query, write func(*spendingRow) error) error {
@@ -110,6 +111,7 @@ type balanceRow struct {
 	PriceCurrency string `parquet:"price_currency,dict,optional"`
 	PriceDecimals int32  `parquet:"price_decimals"`
 	DeferredMinor int64  `parquet:"deferred_minor"`
+	walletName
 }
 
 func (s *reportService) balanceRows(ctx context.Context, q reports.Query, write func(*balanceRow) error) error {
@@ -155,7 +157,10 @@ func (s *reportService) exportSales(ctx context.Context, f *exportFile, allOrder
 				return err
 			}
 		}
-		return s.reports.Sales(ctx, q, visit)
+		if err := s.reports.Sales(ctx, q, visit); err != nil {
+			return err
+		}
+		return s.reports.Corrections(ctx, q, allOrders, visit)
 	})
 }
 

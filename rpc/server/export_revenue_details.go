@@ -22,15 +22,17 @@ type creditSaleRow struct {
 	ImportedMinor  int64  `parquet:"imported_minor"`
 	IssuedMinor    int64  `parquet:"issued_minor"`
 	TakenBackMinor int64  `parquet:"taken_back_minor"`
+	walletName
 }
 
 type walletRevenueRow struct {
 	Wallet string `parquet:"wallet"`
 	revenueRow
+	walletName
 }
 
 func (s *reportService) exportCreditSales(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
-	return export(ctx, f, "revenue-details", func(ctx context.Context, q reports.Query, write func(*creditSaleRow) error) error {
+	return exportNamed(ctx, s, f, "revenue-details", func(ctx context.Context, q reports.Query, write func(*creditSaleRow) error) error {
 		return s.reports.CreditSales(ctx, q, func(c *reports.CreditSale) error {
 			if omitsCurrency(m, c.Currency) {
 				return nil
@@ -46,12 +48,12 @@ func (s *reportService) exportCreditSales(ctx context.Context, f *exportFile, m 
 }
 
 func (s *reportService) exportRevenueByWallet(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
-	return export(ctx, f, "revenue-by-wallet", func(ctx context.Context, q reports.Query, write func(*walletRevenueRow) error) error {
+	return exportNamed(ctx, s, f, "revenue-by-wallet", func(ctx context.Context, q reports.Query, write func(*walletRevenueRow) error) error {
 		return s.reports.RevenueByWallet(ctx, q, func(wallet ledger.BudgetID, r *report.Revenue) error {
 			if omitsCurrency(m, r.Currency) {
 				return nil
 			}
-			return write(&walletRevenueRow{wallet.String(), *revenueRowOf(r, false)})
+			return write(&walletRevenueRow{Wallet: wallet.String(), revenueRow: *revenueRowOf(r, false)})
 		})
 	})
 }

@@ -83,6 +83,7 @@ type statementRow struct {
 	BalanceMinor  int64  `parquet:"balance_minor"`
 	ReservedMinor int64  `parquet:"reserved_minor"`
 	Actor         string `parquet:"actor,dict,optional"`
+	walletName
 }
 
 func (s *reportService) statementRows(ctx context.Context, q reports.Query, write func(*statementRow) error) error {

@@ -33,6 +33,8 @@
 //   - collection-files: An order file may list what is to collect as paid. Its "cancelled" is then a return of everything.
 //   - collection-records: An order that awaits money is exported with it, and stays out of the archive.
 //   - collection-reversals: A chargeback or a missing benefit never hides in what is to collect (Collection.Awaited).
+//   - collection-undo: A collection that was never received is to collect again (package revision).
+//   - closed-month: A change of a paid order counts in the month in which it happens (package order).
 //   - statement: A row finds its payment through the order, changes the verdict, and moves no benefit (Payment.Balance).
 //   - rows: Each booking counts once, and a credit takes back the debit that it belongs to (Rows.Add).
 //   - shifted-dates: It also counts once if two statements date it differently (Rows.Bookings).

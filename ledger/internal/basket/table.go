@@ -110,6 +110,17 @@ func (t *Table) Share(column int) int64 {
 // Price returns the price of all lines.
 func (t *Table) Price() int64 { return sum(t.each(t.PriceOf)) }
 
+// Paid returns what the customer has given for all lines, in money and from wallets. A sock of 20.00 with a discount of
+// 2.00 and a tax of 1.44 has the price 21.44, of which the customer has paid 19.44.
+func (t *Table) Paid() (paid int64) {
+	for column, p := range t.Payers {
+		if p.Kind == Money || p.Kind == Wallet {
+			paid += t.Share(column)
+		}
+	}
+	return paid
+}
+
 // PriceOf returns the price of one of the table's lines.
 func (t *Table) PriceOf(l *Line) (price int64) {
 	for column, p := range t.Payers {

@@ -56,13 +56,19 @@ func (l Lines) collection() account.Collection {
 // awaited returns what the customer has yet to hand over for the revision, whether or not it has a date.
 func (l Lines) awaited() int64 {
 	r := l.revision
-	paidSince := l.standing.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Settled }) - r.PaidBefore
+	paidSince := l.standing.handedOver(r, func(p account.Payment) bool { return p.Settled }) - r.PaidBefore
 	return max(0, r.Price.Due-paidSince-l.returnedMoney()-r.WrittenOff)
+}
+
+// handedOver adds up the selected payments in the currency of r, apart from the collections that never took place.
+func (s Standing) handedOver(r *Revision, selected func(account.Payment) bool) int64 {
+	wasReceived := func(p account.Payment) bool { return selected(p) && !s.history.IsUndoneCollection(p.ID) }
+	return s.Money.HandedOver(r.Price.Currency, wasReceived)
 }
 
 // completeDeferral records what a new revision with priced lines needs, in case it gets a date.
 func (r *Revision) completeDeferral(s Standing) {
-	r.PaidBefore = s.Money.HandedOver(r.Price.Currency, func(p account.Payment) bool { return p.Arrived })
+	r.PaidBefore = s.handedOver(r, func(p account.Payment) bool { return p.Arrived })
 	if !s.InForce.hasLines() {
 		return
 	}

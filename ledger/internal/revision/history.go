@@ -49,6 +49,8 @@ type Bindings struct {
 
 	// Collecting is stored from format 9 on.
 	Collecting Collecting
+	// Logged counts the entries of the order's log. It is stored from format 10 on.
+	Logged uint32
 }
 
 // HasBindings reports whether there is anything to store.

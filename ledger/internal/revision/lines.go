@@ -108,6 +108,16 @@ func (l Lines) listed() *basket.Table {
 	return t
 }
 
+// ListedPrices returns, by line, what the revision states for the units that the customer still has. Unlike the prices of
+// [Lines.Table], they stay as they are after goodwill and write-offs.
+func (l Lines) ListedPrices() map[string]int64 {
+	t, prices := l.listed(), map[string]int64{}
+	for i := range t.Lines {
+		prices[t.Lines[i].ID] = t.PriceOf(&t.Lines[i])
+	}
+	return prices
+}
+
 // Table returns the units that the customer still has, with what each payer would get back for them.
 func (l Lines) Table() *basket.Table {
 	t, a := l.afterGoodwill(), l.account()

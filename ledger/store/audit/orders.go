@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -18,6 +19,9 @@ func (a *audit) readOrders(ctx context.Context) error {
 	if err := a.readHistories(ctx); err != nil {
 		return err
 	}
+	if err := a.readLogs(ctx); err != nil {
+		return err
+	}
 	return tableAudit[order.Row]{
 		Table: schema.Orders, phase: "orders", check: checkOrders,
 		state:   func(o *order.Row) fmt.Stringer { return orderState{o} },
@@ -28,14 +32,17 @@ func (a *audit) readOrders(ctx context.Context) error {
 // Findings about an order, by its ID and tenant.
 const (
 	unreadableHistory = "the history of order %s of tenant %s cannot be read: %v"
+	wrongHistory      = "in order %s of tenant %s, %v"
 	storedTwice       = "order %s of tenant %s is stored twice, once in reservation %s"
 )
 
 // checkOrderRow checks an order's row that has its own key.
 func (a *audit) checkOrderRow(r kv.Reader, o *order.Row, f *findings) error {
 	if history.IsInline(o) {
-		if _, err := schema.ReadInlineHistory(o); err != nil {
+		if h, err := schema.ReadInlineHistory(o); err != nil {
 			f.add(checkReadable, unreadableHistory, o.ID, o.Tenant, schema.Unwrapped(err))
+		} else if err := h.CheckUndoneCollections(); err != nil {
+			f.add(checkOrders, wrongHistory, o.ID, o.Tenant, err)
 		}
 	}
 
@@ -107,8 +114,9 @@ func (a *audit) checkInlineOrder(res *ledger.Reservation) {
 	a.lastCarrier = k
 
 	o, err := schema.DecodeInlineOrder(res)
+	var h *revision.History
 	if err == nil {
-		_, err = schema.ReadInlineHistory(o)
+		h, err = schema.ReadInlineHistory(o)
 	}
 
 	switch {
@@ -116,6 +124,10 @@ func (a *audit) checkInlineOrder(res *ledger.Reservation) {
 		a.report(checkReadable, unreadableHistory, k.Order, k.Tenant, schema.Unwrapped(err))
 	case !schema.FitsInline(o):
 		a.report(checkOrders, "order %s of tenant %s is stored in reservation %s, where no scanner finds it", k.Order, k.Tenant, k)
+	default:
+		if err := h.CheckUndoneCollections(); err != nil {
+			a.report(checkOrders, wrongHistory, k.Order, k.Tenant, err)
+		}
 	}
 }
 
@@ -124,8 +136,10 @@ func (a *audit) readHistories(ctx context.Context) error {
 	return a.s.db.Scan(ctx, a.s.keys.Table(schema.TableHistory).All(), func(rows []kv.KeyValue) error {
 		a.count(uint64(len(rows)), checkReadable)
 		for i := range rows {
-			if _, err := a.s.keys.DecodeHistory(rows[i : i+1]); err != nil {
+			if h, err := a.s.keys.DecodeHistory(rows[i : i+1]); err != nil {
 				a.report(checkReadable, "order history key %x cannot be read: %v", rows[i].Key, schema.Unwrapped(err))
+			} else if err := h.CheckUndoneCollections(); err != nil {
+				a.report(checkOrders, "in order history key %x, %v", rows[i].Key, err)
 			}
 		}
 		return nil

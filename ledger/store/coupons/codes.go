@@ -147,6 +147,7 @@ func (s *Store) Revoke(ctx context.Context, tenant, id, reason string) (v *View,
 		v.Code, wrote = *next, true
 		schema.Codes.Put(s.keys, tx, c, next)
 		s.publish(tx, next.Note(now, coupon.NoteRevoked))
+		s.Log(tx, next.Act(now, coupon.ActRevoked, db.Actor(ctx)))
 		return nil
 	})
 	if err == nil && !replayed {

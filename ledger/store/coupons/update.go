@@ -88,7 +88,12 @@ func (s *Store) Update(ctx context.Context, tenant, id string, ch coupon.Change,
 				return 0, nil, err
 			}
 		}
-		return old.Changes + 1, func() { s.putUpdate(tx, old, next, settings) }, nil
+
+		write := func() {
+			s.putUpdate(tx, old, next, settings)
+			s.Log(tx, next.Act(now, next.KindOfUpdate(old), by.Person))
+		}
+		return old.Changes + 1, write, nil
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 )
 
@@ -36,12 +37,12 @@ func (s *Store) planDebt(o Unbalanced, stored []fact.Row) (changes []factChange)
 }
 
 // settleDebt tells an order that a person has resolved the fact f, if that reports its debt.
-func (s *Store) settleDebt(tx kv.Tx, now time.Time, f *fact.Fact) error {
+func (s *Store) settleDebt(tx kv.Tx, now time.Time, f *fact.Fact, person string) error {
 	if f.Kind != fact.OrderOwes {
 		return nil
 	}
 
-	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+	o := history.ReadToChange(s.db, tx, f.Tenant, f.Order)
 	if err := o.Wait(); err != nil || o.Overfull {
 		return err
 	}
@@ -49,8 +50,13 @@ func (s *Store) settleDebt(tx kv.Tx, now time.Time, f *fact.Fact) error {
 		return ledger.OrderIsPending(f.Order)
 	}
 
+	act := order.Act{Kind: order.SettledElsewhere, By: person, Amount: o.History.Owing.Reported}
+	if paid := o.History.Funding(); paid.HasTotal() {
+		act.Currency = paid.Paid.Price.Currency
+	}
+
 	// The order has yet to announce that it owes nothing.
-	o.History.Owing.PaidElsewhere += o.History.Owing.Reported
-	o.Store(tx, now, true)
+	o.History.Owing.PaidElsewhere += act.Amount
+	o.Store(tx, now, true, act)
 	return nil
 }

@@ -252,10 +252,10 @@ func (s *Store) ResolveFact(ctx context.Context, id fact.ID, reason string) (row
 		if waits, err = s.waive(tx, now, &cur.Fact, db.Actor(ctx), reason); waits != nil || err != nil {
 			return err
 		}
-		if err := s.settleDebt(tx, now, &cur.Fact); err != nil {
+		if err := s.settleDebt(tx, now, &cur.Fact, db.Actor(ctx)); err != nil {
 			return err
 		}
-		if err := s.unblockReversal(tx, now, &cur.Fact); err != nil {
+		if err := s.unblockReversal(tx, now, &cur.Fact, db.Actor(ctx)); err != nil {
 			return err
 		}
 		wrote = true

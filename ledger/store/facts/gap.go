@@ -112,14 +112,14 @@ func (s *Store) planReports(v *fact.View, stored int, decidesNew bool) (changes 
 
 // unblockReversal tells an order that a person has resolved the fact f, if that reports a reversal whose benefits may
 // not return. The order would otherwise stay in review without a case.
-func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact) error {
+func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact, person string) error {
 	if f.Kind != fact.RefundSucceeded || f.Source != fact.SourcePayment {
 		return nil
 	}
 
 	id := approval.IDOf(&ledger.Command{Op: ledger.OpRefundOrder, Key: ledger.OrderKey{Order: f.Order}, ID: f.Ref})
 	requestRead := tx.Get(s.keys.Approval(f.Tenant, id))
-	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+	o := history.ReadToChange(s.db, tx, f.Tenant, f.Order)
 	if err := o.Wait(); err != nil {
 		return err
 	}
@@ -148,5 +148,5 @@ func (s *Store) unblockReversal(tx kv.Tx, now time.Time, f *fact.Fact) error {
 			Instead: "approve or reject request " + id + " first",
 		}
 	}
-	return o.KeepBenefits(tx, now, r)
+	return o.KeepBenefits(tx, now, r, person)
 }

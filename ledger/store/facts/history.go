@@ -30,7 +30,7 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 			continue
 		}
 		if l.orders[f.Order] == nil {
-			l.orders[f.Order] = history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+			l.orders[f.Order] = history.ReadToChange(s.db, tx, f.Tenant, f.Order)
 		}
 		if f.Ref != "" {
 			l.registered[f.Ref] = tx.Get(s.keys.PaymentName(f.Tenant, f.Ref))

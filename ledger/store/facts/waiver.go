@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/fact"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
@@ -26,7 +27,7 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 		return nil, nil
 	}
 
-	o := history.ReadOrder(s.keys, tx, f.Tenant, f.Order)
+	o := history.ReadToChange(s.db, tx, f.Tenant, f.Order)
 	if err := o.Wait(); err != nil {
 		return nil, err
 	}
@@ -43,9 +44,9 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 	}
 
 	standing := o.History.Standing(benefits)
-	action, amount, decide := "accept the shortfall", -standing.OpenGap.Amount, revision.AcceptGap
+	kind, action, amount, decide := order.Accepted, "accept the shortfall", -standing.OpenGap.Amount, revision.AcceptGap
 	if f.Kind == fact.OrderToCollect {
-		action, amount, decide = "write off the rest", standing.Account.ToCollect, revision.WriteOff
+		kind, action, amount, decide = order.WrittenOff, "write off the rest", standing.Account.ToCollect, revision.WriteOff
 	}
 
 	if amount > 0 {
@@ -60,7 +61,7 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 	}
 
 	decide(standing)
-	o.Store(tx, now, false)
+	o.Store(tx, now, false, order.Act{Kind: kind, By: person, Amount: amount, Currency: standing.Account.Price.Currency})
 	return nil, nil
 }
 

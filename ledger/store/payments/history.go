@@ -17,7 +17,7 @@ import (
 func (d *paymentTxn) readOrder(tx kv.Tx, view *payment.View, order string) (err error) {
 	s := d.store
 	db.Prefetch(tx, s.keys.Meta(schema.MetaIncarnation)) // for announce
-	d.history = history.ReadOrder(s.keys, tx, d.key.Tenant, order)
+	d.history = history.ReadToChange(s.db, tx, d.key.Tenant, order)
 	awaitGuard := d.readGuard(tx)
 
 	if view.All, err = s.OrderPayments(tx, d.key.Tenant, order); err != nil {

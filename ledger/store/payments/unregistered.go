@@ -122,7 +122,7 @@ type accountOrder struct {
 // readAccounts reads orders in one round trip.
 func (s *Store) readAccounts(r kv.Reader, tenant string, ids []string) (orders []*accountOrder, _ error) {
 	for _, id := range ids {
-		orders = append(orders, &accountOrder{Order: history.ReadOrder(s.keys, r, tenant, id), tenant: tenant, id: id})
+		orders = append(orders, &accountOrder{Order: history.ReadToChange(s.db, r, tenant, id), tenant: tenant, id: id})
 	}
 
 	policy, err := approvals.AwaitPolicy(r.Get(s.keys.ApprovalPolicy(tenant)), tenant)

@@ -45,6 +45,7 @@ Z  parked events
 a  - IDs of cases
 b  - names of budgets and limits
 c  counters
+d  - amounts of orders, and names of staff
 e* shared limits
 f  archive
 g* sagas

@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// Sale is the current account of a paid order.
+// Sale is the account of a paid order at the cutoff or, from [Reports.Corrections], its change within the period.
 type Sale struct {
 	Order string
 	Paid  time.Time
@@ -60,12 +60,20 @@ func (s *Reports) SalesWithoutBenefit(ctx context.Context, q Query, visit func(*
 			return err
 		}
 
+		// The log is read after the orders, so it has any change that they show.
+		logged, err := db.ReadEach(ctx, s.db, page.Orders, budgetsPerTx, func(r kv.Reader, o views.PaidOrder) (*order.Sale, error) {
+			return s.awaitLogged(history.ReadLogAfter(&s.db.Keys, r, q.Tenant, o.ID, q.Cutoff))
+		})
+		if err != nil {
+			return err
+		}
+
 		for i := range page.Orders {
 			o := &page.Orders[i]
 			if hasTotal := o.Currency != ""; !hasTotal {
 				continue
 			}
-			if err := visit(&Sale{o.ID, o.Paid, &o.Sale}); err != nil {
+			if err := visit(&Sale{o.ID, o.Paid, cmp.Or(logged[i], &o.Sale)}); err != nil {
 				return err
 			}
 		}
@@ -90,18 +98,32 @@ func paidAt(a *ledger.Attempt) (_ time.Time, spent bool) {
 type storedOrder struct {
 	*order.Order
 	kept *order.Sale
+	// logged is its account at the cutoff, or nil if that has not changed since.
+	logged *order.Sale
 }
 
-func (s *Reports) readWholeOrder(r kv.Reader, of Order) (o storedOrder, err error) {
-	o.Order, err = s.views.ReadOrder(r, of.Key.Tenant, of.Key.Order)
+// atCutoff returns the order's account at the cutoff, or nil. Its benefits must be restored.
+func (o *storedOrder) atCutoff() *order.Sale {
+	if known := cmp.Or(o.logged, o.kept); known != nil {
+		return known
+	}
+	return o.Sale()
+}
+
+func (s *Reports) readWholeOrder(r kv.Reader, q *Query, id string) (o storedOrder, err error) {
+	later := history.ReadLogAfter(&s.db.Keys, r, q.Tenant, id, q.Cutoff)
+	o.Order, err = s.views.ReadOrder(r, q.Tenant, id)
 	if overfull := errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}); overfull {
 		return storedOrder{Order: &order.Order{}}, nil // single benefits, without a total
+	}
+	if err == nil {
+		o.logged, err = s.awaitLogged(later)
 	}
 	if err != nil || o.History.Started() {
 		return o, err
 	}
 
-	stubs, _, err := history.ReadReservations(&s.db.Keys, r, of.Key.Tenant, of.Key.Order).Wait()
+	stubs, _, err := history.ReadReservations(&s.db.Keys, r, q.Tenant, id).Wait()
 	for i := 0; err == nil && o.kept == nil && i < len(stubs); i++ {
 		o.kept, err = schema.SaleInStub(stubs[i].Value)
 	}
@@ -110,7 +132,9 @@ func (s *Reports) readWholeOrder(r kv.Reader, of Order) (o storedOrder, err erro
 
 // visitSales visits the orders of those attempts that their order has spent first.
 func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit func(*Sale) error) error {
-	orders, err := db.ReadEach(ctx, s.db, paid, budgetsPerTx, s.readWholeOrder)
+	orders, err := db.ReadEach(ctx, s.db, paid, budgetsPerTx, func(r kv.Reader, of Order) (storedOrder, error) {
+		return s.readWholeOrder(r, q, of.Key.Order)
+	})
 	if err != nil {
 		return err
 	}
@@ -126,7 +150,7 @@ func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit 
 			return err
 		}
 
-		account := cmp.Or(o.kept, o.Sale())
+		account := o.atCutoff()
 		if account == nil || !isFirstPaid(q, o.Order, &paid[i]) {
 			continue
 		}
@@ -139,13 +163,13 @@ func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit 
 	return nil
 }
 
-// restoreBenefits replaces the stubs of an order. known is a benefit that has been read already.
+// restoreBenefits replaces the stubs of an order. known, unless nil, is a benefit that has been read already.
 func restoreBenefits(ctx context.Context, files *views.Reading, o *order.Order, known *ledger.Reservation) error {
 	for i, stub := range o.Benefits {
 		if stub.Archive == 0 {
 			continue
 		}
-		if stub.Key == known.Key {
+		if known != nil && stub.Key == known.Key {
 			o.Benefits[i] = known
 			continue
 		}

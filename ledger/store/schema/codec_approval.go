@@ -201,6 +201,7 @@ const (
 	approvalOverage                 // Terms.Overage (format 10)
 	approvalForgive                 // Terms.Forgive (format 10)
 	approvalTotal                   // Terms.Total (format 10)
+	approvalMistake                 // RefundRequest.NeverReceived (format 10)
 )
 
 // EncodeApproval encodes an approval request.
@@ -291,6 +292,7 @@ func EncodeApproval(r *approval.Request) []byte {
 		e.namedCards(approvalCards, &cart.Refund.Cards)
 	}
 	e.proposedBilling(&r.Command)
+	e.mark(approvalMistake, cart != nil && cart.Refund != nil && cart.Refund.NeverReceived)
 	return e
 }
 
@@ -366,6 +368,9 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.namedCards(approvalCards, &cart.Refund.Cards)
 	}
 	d.proposedBilling(&r.Command)
+	if cart := r.Command.Order; cart != nil && cart.Refund != nil {
+		cart.Refund.NeverReceived = d.mark(approvalMistake)
+	}
 	if r.State == 0 || len(r.Story) == 0 {
 		d.fail(ErrValue)
 	}

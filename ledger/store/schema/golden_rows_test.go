@@ -69,6 +69,8 @@ var rowTypes = map[string]rowType{
 	"EncodeArchiveFile":    row(EncodeArchiveFile, func(v []byte) (*ArchiveFile, error) { return DecodeArchiveFile(1, v) }),
 	"EncodeOrderRow":       row(EncodeOrderRow, func(v []byte) (*order.Row, error) { return DecodeOrderRow("t", "o", v) }, withCart),
 	"EncodeArchived":       row(EncodeArchived, archiveOf),
+	"EncodeOrderLog":       row(EncodeOrderLog, func(v []byte) (*order.LogEntry, error) { return decodeOrderLog(order.LogEntry{}, v) }),
+	"EncodeCodeLog":        row(EncodeCodeLog, func(v []byte) (*coupon.Act, error) { return decodeCodeLog(coupon.Act{}, v) }),
 	"EncodeSale":           row(EncodeSale, func(v []byte) (*order.Sale, error) { return SaleInStub(append(EncodeArchived(1), v...)) }),
 	"EncodeBacklog": row(EncodeBacklog, func(v []byte) (*payment.Backlog, error) {
 		return ref(goldenKeys.DecodeBacklogRow(at(goldenKeys.PaymentBacklog("t", "p"), v)))

@@ -152,6 +152,9 @@ const bindingsPurchases tag = 1
 // bindingsResent marks a cause that was resent after a restore (format 8).
 const bindingsResent tag = 10
 
+// bindingsLogged is the tag of the number of entries in the order's log (format 10).
+const bindingsLogged tag = bindingsCollecting + 1
+
 // EncodeBindings encodes the payments of an order.
 func EncodeBindings(b *revision.Bindings) []byte {
 	e := enc(make([]byte, 0, 8+48*len(b.Payments)))
@@ -187,6 +190,7 @@ func EncodeBindings(b *revision.Bindings) []byte {
 	e.debt(&b.Owing)
 	e.mark(bindingsResent, b.Cause.Resent)
 	e.collecting(&b.Collecting)
+	e.tagged(bindingsLogged, b.Logged > 0, func() { e.uvarint(uint64(b.Logged)) })
 	return e
 }
 
@@ -215,6 +219,7 @@ func DecodeBindings(v []byte) (revision.Bindings, error) {
 	d.debt(&b.Owing)
 	b.Cause.Resent = d.mark(bindingsResent)
 	d.collecting(&b.Collecting)
+	d.tagged(bindingsLogged, func() { b.Logged = d.u32() })
 	return b, d.end()
 }
 

@@ -26,6 +26,9 @@ const refundGoodwillLine tag = 12
 // Tags of the time of a refund's last call, and of the call that an undo has taken back (format 8).
 const refundTime, refundMade tag = 13, 14
 
+// refundNeverReceived marks the undo of a collection (format 10).
+const refundNeverReceived tag = refundTakenCards + 1
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -66,6 +69,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.refundGiftCards(r)
 	e.namedCards(refundNamedCards, &r.Request.Cards)
 	e.takenCards(r.Return)
+	e.mark(refundNeverReceived, r.Request.NeverReceived)
 	return e
 }
 
@@ -96,6 +100,7 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.refundGiftCards(&r)
 	d.namedCards(refundNamedCards, &r.Request.Cards)
 	d.takenCards(r.Return)
+	r.Request.NeverReceived = d.mark(refundNeverReceived)
 	return r, d.end()
 }
 

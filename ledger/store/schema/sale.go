@@ -10,17 +10,13 @@ import (
 // stubSale tags the account of an order in the stub of one of its benefits (format 7).
 const stubSale tag = 1
 
-func saleAmounts(s *order.Sale) [8]*int64 {
-	return [...]*int64{&s.Gross, &s.Total, &s.Owed, &s.Difference, &s.Discounts, &s.Wallets, &s.Payments, &s.StoreCredit}
-}
-
 // EncodeSale encodes an order's account, which may be nil, to follow the result of [EncodeArchived].
 func EncodeSale(s *order.Sale) []byte {
 	var e enc
 	e.tagged(stubSale, s != nil, func() {
 		e.uvarint(uint64(s.Verdict))
 		e.str(s.Currency)
-		for _, amount := range saleAmounts(s) {
+		for _, amount := range s.Amounts() {
 			e.svarint(*amount)
 		}
 	})
@@ -30,7 +26,7 @@ func EncodeSale(s *order.Sale) []byte {
 func (d *dec) sale() (s *order.Sale) {
 	d.tagged(stubSale, func() {
 		s = &order.Sale{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Currency: d.str()}
-		for _, amount := range saleAmounts(s) {
+		for _, amount := range s.Amounts() {
 			*amount = d.svarint()
 		}
 	})

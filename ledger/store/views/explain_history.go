@@ -16,7 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// HistoryEvent is an order's first payment, or one of its refunds, payouts, reversals and undos.
+// HistoryEvent is something that was done to an order as a whole, such as a payment, a refund or a write-off.
 type HistoryEvent struct {
 	// Time is zero for a refund from before store format 8.
 	Time          time.Time
@@ -25,12 +25,20 @@ type HistoryEvent struct {
 	Actor, Reason string
 
 	correlation string
+	// isLogged is set for an event of the order's log, which has no reason.
+	isLogged bool
 }
 
 // addHistory adds what an order's own rows say, and reports whether it has any.
 func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) (exists bool, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
+		log := r.Range(schema.OrderLog.Prefix(s.keys, tenant, ex.Order).All(), kv.RangeOptions{Limit: maxLogEntries, Reverse: true})
 		o, err := s.ReadOrder(r, tenant, ex.Order)
+		if err != nil {
+			return err
+		}
+
+		entries, err := schema.OrderLog.DecodeAll(s.keys, log)
 		if err != nil {
 			return err
 		}
@@ -43,7 +51,7 @@ func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) 
 			return err
 		}
 
-		ex.Attributes, ex.History = o.CurrentAttributes(), append(historyOf(o), credits...)
+		ex.Attributes, ex.History = o.CurrentAttributes(), historyOf(o, logEvents(entries), credits)
 
 		// A refund without a time came after the payment, and before the refunds that have one.
 		slices.SortStableFunc(ex.History, func(a, b HistoryEvent) int { return cmp.Or(a.Time, o.Paid).Compare(cmp.Or(b.Time, o.Paid)) })
@@ -55,15 +63,20 @@ func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) 
 	return exists, err
 }
 
-func historyOf(o *order.Order) (events []HistoryEvent) {
+// historyOf returns an order's events. Among those of one instant, money comes in before it goes back.
+func historyOf(o *order.Order, logged, credits []HistoryEvent) (events []HistoryEvent) {
 	if !o.Paid.IsZero() {
 		events = append(events, HistoryEvent{Time: o.Paid, Text: describePurchase(o.History)})
 	}
+	events = append(events, logged...)
 
 	for i := range o.History.Refunds {
 		r := &o.History.Refunds[i]
 		add := func(act revision.Act, undo bool, verb string) {
 			text := describeRefund(o.History, r) + " was " + verb + "."
+			if r.Request.NeverReceived {
+				text = describeUndoneCollection(o.History, r, undo)
+			}
 			events = append(events, HistoryEvent{Time: act.At, Text: text, Refund: r.ID, Undo: undo, Actor: act.By, correlation: act.Correlation})
 		}
 
@@ -76,7 +89,7 @@ func historyOf(o *order.Order) (events []HistoryEvent) {
 		}
 		add(r.LastAct(), true, "undone")
 	}
-	return events
+	return append(events, credits...)
 }
 
 // describePurchase describes an order's first purchase. With a date, that is a commit of 0.
@@ -143,7 +156,7 @@ func describeRefund(h *revision.History, r *revision.Refund) string {
 	case request.Goodwill > 0:
 		return "Goodwill of " + formatMoney(request.Goodwill, currency)
 	case r.Return != nil:
-		return "A return of " + describeUnits(r.Return.All()) + " for " + formatMoney(r.Return.Price(), currency)
+		return "A return of " + describeUnits(r.Return.All()) + " for " + formatMoney(r.Return.Paid(), currency)
 	case len(request.Lines) > 0:
 		return "A return of " + describeUnits(request.Lines)
 	case request.Everything:
@@ -153,6 +166,18 @@ func describeRefund(h *revision.History, r *revision.Refund) string {
 	default:
 		return "A refund" + money
 	}
+}
+
+func describeUndoneCollection(h *revision.History, r *revision.Refund, countsAgain bool) string {
+	subject := "The collection " + r.Request.Payment
+	if p := h.Payment(r.Request.Payment); p != nil {
+		subject += " of " + formatMoney(p.Amount.Minor, h.Funding().CurrencyOf(p))
+	}
+
+	if countsAgain {
+		return subject + " counts again."
+	}
+	return subject + " was undone."
 }
 
 func describeUnits(lines []ledger.RefundLine) string {
@@ -165,6 +190,10 @@ func describeUnits(lines []ledger.RefundLine) string {
 
 // addReason reads the reason of an event.
 func (s *Views) addReason(r kv.Reader, o *order.Order, e *HistoryEvent) error {
+	if e.isLogged {
+		return nil
+	}
+
 	id := schema.RefundReasonID(o.ID, e.Refund, e.Undo, e.correlation)
 	reason, err := schema.Reasons.Get(s.keys, r, schema.Reasons.Prefix(s.keys, o.Tenant, id))
 	if reason != nil {

@@ -114,6 +114,41 @@ func (d *debtor) check() {
 	})
 }
 
+// closedPeriod is the export of a debtor's sales up to a cutoff.
+type closedPeriod struct {
+	cutoff time.Time
+	sales  []record
+}
+
+// closePeriod exports the sales so far. It waits before and after the cutoff, since the nodes' clocks differ.
+func (d *debtor) closePeriod() closedPeriod {
+	d.sleep(2 * time.Second)
+	cutoff := d.now().Truncate(time.Second)
+	d.sleep(2 * time.Second)
+
+	return closedPeriod{cutoff, d.sales("", cutoff)}
+}
+
+func (d *debtor) sales(from string, cutoff time.Time) []record {
+	scope := &cofferv1.ReportScope{Budget: d.campaign, PeriodStart: from, PeriodEnd: cutoff.Format(time.RFC3339)}
+	return read(d.operator, exportRecords, &cofferv1.ExportRequest{Dataset: cofferv1.ExportDataset_EXPORT_DATASET_SALES, Scope: scope})
+}
+
+// checkWriteOff requires that a write-off has left a closed period as it was, and counts in the next.
+func (d *debtor) checkWriteOff(closed closedPeriod, amount int64) {
+	d.until("the write-off", func() bool { return d.told().toCollect == 0 })
+	next := d.closePeriod().cutoff
+
+	if got := d.sales("", closed.cutoff); !slices.EqualFunc(got, closed.sales, maps.Equal) {
+		d.abort("the sales of a closed period are %v, and were %v", got, closed.sales)
+	}
+
+	later := d.sales(closed.cutoff.Add(time.Millisecond).Format(time.RFC3339Nano), next)
+	if len(later) != 1 || later[0].amount("total") != -amount {
+		d.abort("the sales of the next period are %v, want one row with the total %d", later, -amount)
+	}
+}
+
 func (a *agent) ordersToCollect() map[string]int64 {
 	listed := map[string]int64{}
 	for _, o := range read(a, (*api).ListOrdersToCollect, &cofferv1.ListOrdersToCollectRequest{}).GetOrders() {

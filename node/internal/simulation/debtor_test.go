@@ -47,6 +47,7 @@ type parcel struct {
 type collection struct {
 	id, dispute string
 	amount      int64
+	paidOut     bool
 }
 
 // startDebtors leaves out the regression seeds, which keeps their timing.
@@ -84,6 +85,10 @@ func writeOffRest(s *solo) {
 	d := newDebtor(s)
 	d.collectWithin(nearDate)
 	d.collectPart()
+	d.check()
+
+	d.collectPart()
+	d.undoCollection(d.collections[0])
 	d.check()
 
 	d.writeOff()
@@ -142,6 +147,9 @@ func (d *debtor) choices() []func() {
 	for _, c := range d.collections {
 		if c.amount > 0 {
 			all = append(all, func() { d.turnDispute(c) })
+		}
+		if c.dispute == "" && !c.paidOut {
+			all = append(all, func() { d.undoCollection(c) })
 		}
 	}
 	return all
@@ -217,7 +225,19 @@ func (d *debtor) payOut() {
 			OrderId: d.id, RefundId: d.nextID("r"), PaymentId: c.id, PaymentAmountMinor: &amount,
 		})
 		c.amount -= amount
+		c.paidOut = true
 	}
+}
+
+// undoCollection says that a collection was recorded by mistake.
+func (d *debtor) undoCollection(c *collection) {
+	d.note("undone collections")
+	sendKept(d, (*api).ReversePayment, &cofferv1.ReversePaymentRequest{
+		OrderId: d.id, ReversalId: d.nextID("u"), PaymentId: c.id, NeverReceived: true,
+	})
+
+	d.collections = slices.DeleteFunc(d.collections, func(other *collection) bool { return other == c })
+	d.awaited += c.amount
 }
 
 // turnDispute charges a collection back, or lets the shop win its dispute.
@@ -263,9 +283,12 @@ func (d *debtor) finish() {
 func (d *debtor) writeOff() {
 	d.until("the case of the date", func() bool { return len(d.ownCases()) > 0 })
 
+	closed := d.closePeriod()
+
 	d.note("collections written off")
 	source, event, _ := strings.Cut(d.ownCases()[0].GetSubject(), "/")
 	approved(d.operator, resolveFact, &cofferv1.ResolveFactRequest{Source: source, EventId: event, Reason: "agreed"})
+	d.checkWriteOff(closed, d.toCollect())
 
 	d.goods[0].price -= d.toCollect()
 	d.awaited = 0

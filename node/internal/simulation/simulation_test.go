@@ -74,6 +74,7 @@ var exercised = []string{
 	"wrong amounts", "duplicate payments", "whole reversals", "partial reversals", "undone reversals", "accepted differences",
 	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs",
 	"collections", "refused parcels", "disputed collections", "edits with a date", "overdue collections", "collections written off",
+	"undone collections",
 	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",
 	"late successes after a grant expired", "second sagas", "redeemed codes", "refused codes", "codes of failed payments", "throttled guessers", "restarts", "leader changes", "fast clocks", "archived orders", "files with several wallets", "cases", "repairs",
 }

@@ -1191,6 +1191,11 @@ components:
           items:
             $ref: '#/components/schemas/StoreCredit'
           type: array
+        waived_minor:
+          description: The shortfalls of priced lines that a person has accepted or written off. An accepted excess is negative.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     GetWalletRequest:
       properties:
@@ -1827,6 +1832,9 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        collection:
+          description: 'True if ReversePayment can undo it with never_received: it has followed the commit that bought the order''s priced lines, nothing of it has gone back, and neither its provider nor a statement has confirmed it.'
+          type: boolean
         currency:
           type: string
         payment_id:
@@ -1854,6 +1862,9 @@ components:
       additionalProperties: true
       description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
       properties:
+        never_received:
+          description: True if this reversal has undone a mistaken collection.
+          type: boolean
         note:
           description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, and which shares cannot be spent. Empty otherwise.
           type: string
@@ -1923,6 +1934,11 @@ components:
           type: array
         owed_minor:
           description: 'What the return has added to Order.owed_minor: its price, less the fee, the benefits'' shares and any shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        paid_minor:
+          description: What the customer had given for the units, in money and from wallets. Only GetOrder sets it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -2049,7 +2065,7 @@ components:
       description: PricedLine is a priced line of a cart.
       properties:
         gift_card:
-          description: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+          description: Marks a gift card that is being bought. Its return takes the card back, and a case opens if a reversal leaves it unpaid.
           type: boolean
         line_id:
           maxLength: 128
@@ -2081,6 +2097,15 @@ components:
       properties:
         line:
           $ref: '#/components/schemas/PricedLine'
+        listed_price_minor:
+          description: The price of these units and its tax before goodwill and write-offs, for receipts.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        listed_tax_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         money_minor:
           description: The rest of the price.
           example: "1250"
@@ -2188,6 +2213,11 @@ components:
 
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
+        expected_owed_minor:
+          description: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         fee_minor:
           description: |-
             The part of the returned lines' price that you keep, such as a restocking fee.
@@ -2484,6 +2514,12 @@ components:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
+        never_received:
+          description: |-
+            Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is to collect again, and no benefit moves. Omit amount_minor and wallets, and record the right collection under a new payment id.
+
+            The call is rejected unless the payment has OrderPayment.collection set.
+          type: boolean
         order_id:
           description: Your own id for the order.
           maxLength: 128

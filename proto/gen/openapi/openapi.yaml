@@ -1727,6 +1727,20 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    CodeHistoryEvent:
+      description: CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+      properties:
+        actor:
+          description: Who did it, if that is known.
+          type: string
+        text:
+          description: What was done, as a sentence.
+          type: string
+        time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
     CodeRecord:
       description: CodeRecord is a code with its state in another system. Its text identifies it.
       properties:
@@ -3970,11 +3984,19 @@ components:
           description: If set, the response has this customer's usage.
           maxLength: 128
           type: string
+        history:
+          description: If true, the response has the code's history.
+          type: boolean
       type: object
     GetCodeResponse:
       properties:
         coupon:
           $ref: '#/components/schemas/Coupon'
+        history:
+          description: The latest 100 changes of this code alone, oldest first, if the request asks for them.
+          items:
+            $ref: '#/components/schemas/CodeHistoryEvent'
+          type: array
         usage:
           allOf:
             - $ref: '#/components/schemas/LimitUsage'
@@ -4201,6 +4223,11 @@ components:
           items:
             $ref: '#/components/schemas/StoreCredit'
           type: array
+        waived_minor:
+          description: The shortfalls of priced lines that a person has accepted or written off. An accepted excess is negative.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
       type: object
     GetParkedRequest:
       properties:
@@ -6856,7 +6883,7 @@ components:
         reason:
           type: string
         refund_id:
-          description: The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
+          description: The refund, payout or reversal, and whether this is its undo. Empty for other events.
           type: string
         text:
           description: What was done, as a sentence.
@@ -6918,6 +6945,9 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+        collection:
+          description: 'True if ReversePayment can undo it with never_received: it has followed the commit that bought the order''s priced lines, nothing of it has gone back, and neither its provider nor a statement has confirmed it.'
+          type: boolean
         currency:
           type: string
         payment_id:
@@ -6958,6 +6988,9 @@ components:
     OrderRefund:
       description: OrderRefund is a refund made with RefundOrder, or a reversal made with ReversePayment.
       properties:
+        never_received:
+          description: True if this reversal has undone a mistaken collection.
+          type: boolean
         note:
           description: Why the refund or its undo has moved less than was asked, which benefits it has left out for lack of a quote, and which shares cannot be spent. Empty otherwise.
           type: string
@@ -7025,6 +7058,11 @@ components:
           type: array
         owed_minor:
           description: 'What the return has added to Order.owed_minor: its price, less the fee, the benefits'' shares and any shortfall of the order. It never changes. Pay out this amount, but no more than the order still owes.'
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        paid_minor:
+          description: What the customer had given for the units, in money and from wallets. Only GetOrder sets it.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -7589,7 +7627,7 @@ components:
       description: PricedLine is a priced line of a cart.
       properties:
         gift_card:
-          description: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+          description: Marks a gift card that is being bought. Its return takes the card back, and a case opens if a reversal leaves it unpaid.
           type: boolean
         line_id:
           maxLength: 128
@@ -7620,6 +7658,15 @@ components:
       properties:
         line:
           $ref: '#/components/schemas/PricedLine'
+        listed_price_minor:
+          description: The price of these units and its tax before goodwill and write-offs, for receipts.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
+        listed_tax_minor:
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         money_minor:
           description: The rest of the price.
           example: "1250"
@@ -8116,6 +8163,11 @@ components:
 
             While the whole order is refunded, its benefits stay refunded, even if you undo an earlier refund or report one late.
           type: boolean
+        expected_owed_minor:
+          description: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people cannot both enter the same payout. A repeat is not checked.
+          example: "1250"
+          pattern: ^-?[0-9]+$
+          type: string
         fee_minor:
           description: |-
             The part of the returned lines' price that you keep, such as a restocking fee.
@@ -9312,6 +9364,12 @@ components:
           description: An id for tracing. It does not affect the result.
           maxLength: 128
           type: string
+        never_received:
+          description: |-
+            Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is to collect again, and no benefit moves. Omit amount_minor and wallets, and record the right collection under a new payment id.
+
+            The call is rejected unless the payment has OrderPayment.collection set.
+          type: boolean
         order_id:
           description: Your own id for the order.
           maxLength: 128
@@ -9335,7 +9393,7 @@ components:
             Only the order and reversal ids are read. The undo is final for this id, and spends the benefits again only if the paid revision lacks them.
           type: boolean
         wallets:
-          description: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+          description: Whether gift cards and store credit return with the other benefits. Required unless undo or never_received is set.
           enum:
             - REVERSAL_WALLETS_UNSPECIFIED
             - REVERSAL_WALLETS_RETURN

@@ -35,7 +35,7 @@ func returnMessage(r *ledger.OrderReturn) *cofferv1.OrderReturn {
 	}
 	return &cofferv1.OrderReturn{
 		Lines: refundLineMessages(r.Lines), PriceMinor: r.Price, FeeMinor: r.Fee, OwedMinor: r.Owed, GoodwillLineId: r.GoodwillLine,
-		GiftCardsTakenMinor: r.CardsTaken,
+		GiftCardsTakenMinor: r.CardsTaken, PaidMinor: r.Paid,
 	}
 }
 
@@ -46,16 +46,19 @@ func readReturn(m *cofferv1.OrderReturn) *ledger.OrderReturn {
 	}
 	return &ledger.OrderReturn{
 		Lines: refundLinesOf(m.GetLines()), Price: m.GetPriceMinor(), Fee: m.GetFeeMinor(), Owed: m.GetOwedMinor(),
-		GoodwillLine: m.GetGoodwillLineId(), CardsTaken: m.GetGiftCardsTakenMinor(),
+		GoodwillLine: m.GetGoodwillLineId(), CardsTaken: m.GetGiftCardsTakenMinor(), Paid: m.GetPaidMinor(),
 	}
 }
 
 // summarizeLines adds an order's priced lines, fees and store credit to its summary.
 func summarizeLines(m *cofferv1.GetOrderResponse, s *order.Summary) {
-	m.FeesMinor = s.Fees
+	m.FeesMinor, m.WaivedMinor = s.Fees, s.Waived
 
 	for _, l := range s.Lines {
-		m.Lines = append(m.Lines, &cofferv1.PricedLineShares{Line: pricedLineMessage(l.PricedLine), SharesMinor: l.Shares, MoneyMinor: l.Money})
+		m.Lines = append(m.Lines, &cofferv1.PricedLineShares{
+			Line: pricedLineMessage(l.PricedLine), SharesMinor: l.Shares, MoneyMinor: l.Money,
+			ListedPriceMinor: l.ListedPrice, ListedTaxMinor: l.ListedTax,
+		})
 	}
 	for _, c := range s.Credits {
 		m.StoreCredits = append(m.StoreCredits, &cofferv1.StoreCredit{Wallet: c.Wallet, Grant: c.Grant, AmountMinor: c.Amount})

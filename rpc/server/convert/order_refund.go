@@ -23,6 +23,7 @@ func RefundOrderOf(tenant string, m *cofferv1.RefundOrderRequest) ledger.Command
 		}
 		if m != nil {
 			c.Order.Refund.PaymentAmount = m.PaymentAmountMinor
+			c.Order.ExpectedOwed = m.ExpectedOwedMinor
 		}
 	}
 	return c
@@ -39,6 +40,9 @@ func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.
 	}
 
 	wallets := reversalWallets.From(m.GetWallets())
+	if m.GetNeverReceived() { // no benefit moves
+		wallets = fact.WalletsKeep
+	}
 	if wallets == 0 {
 		const allowed = "REVERSAL_WALLETS_RETURN or REVERSAL_WALLETS_KEEP"
 		return c, ledger.Invalid("wallets", "unset", allowed, "must say whether gift cards and store credit return")
@@ -47,6 +51,7 @@ func reversePaymentOf(tenant string, m *cofferv1.ReversePaymentRequest) (ledger.
 	c.Op = ledger.OpRefundOrder
 	c.Order.Refund = &ledger.RefundRequest{
 		Reversal: true, Everything: true, KeepWallets: wallets == fact.WalletsKeep, Payment: m.GetPaymentId(), PaymentAmount: m.AmountMinor,
+		NeverReceived: m.GetNeverReceived(),
 	}
 	return c, nil
 }
@@ -60,7 +65,7 @@ func refundCommandMessage(c *ledger.Command) *cofferv1.Command {
 	r := c.Order.Refund
 	m := &cofferv1.ReversePaymentRequest{
 		OrderId: c.Key.Order, ReversalId: c.ID, PaymentId: r.Payment, AmountMinor: r.PaymentAmount, CorrelationId: c.Correlation,
-		Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN,
+		Wallets: cofferv1.ReversalWallets_REVERSAL_WALLETS_RETURN, NeverReceived: r.NeverReceived,
 	}
 	if r.KeepWallets {
 		m.Wallets = cofferv1.ReversalWallets_REVERSAL_WALLETS_KEEP
@@ -77,7 +82,7 @@ func refundOrderMessage(c *ledger.Command) *cofferv1.RefundOrderRequest {
 		r := c.Order.Refund
 		m.Lines, m.AmountsMinor = refundLineMessages(r.Lines), r.Amounts
 		m.Everything, m.KeepWallets, m.PaymentId = r.Everything, r.KeepWallets, r.Payment
-		m.PaymentAmountMinor = r.PaymentAmount
+		m.PaymentAmountMinor, m.ExpectedOwedMinor = r.PaymentAmount, c.Order.ExpectedOwed
 		m.FeeMinor, m.GoodwillMinor = r.Fee, r.Goodwill
 		m.GoodwillLineId = r.GoodwillLine
 		m.GiftCardWallets, m.GiftCardNotIssued, m.GiftCardOverride = r.Cards.Wallets, r.Cards.NotIssued, r.Cards.Override
@@ -93,7 +98,7 @@ func orderRefundMessage(r *ledger.OrderRefund) *cofferv1.OrderRefund {
 	m := &cofferv1.OrderRefund{
 		RefundId: r.ID, State: orderRefundStates.To(r.State), UnmatchedLineIds: r.Unmatched, Note: Text(r.Note),
 		SparePaymentId: r.SparePayment, PaymentId: r.Payment, PaymentAmountMinor: r.PaymentAmount, Reversal: r.Reversal,
-		OtherPaymentIds: r.OtherPayments, Returned: returnMessage(r.Return),
+		OtherPaymentIds: r.OtherPayments, Returned: returnMessage(r.Return), NeverReceived: r.NeverReceived,
 	}
 	for _, s := range r.Shares {
 		m.Shares = append(m.Shares, &cofferv1.RefundShare{
@@ -112,7 +117,7 @@ func readOrderRefund(tenant string, m *cofferv1.OrderRefund) *ledger.OrderRefund
 		ID: m.GetRefundId(), State: orderRefundStates.From(m.GetState()),
 		Unmatched: m.GetUnmatchedLineIds(), Note: m.GetNote(), SparePayment: m.GetSparePaymentId(),
 		Payment: m.GetPaymentId(), PaymentAmount: m.PaymentAmountMinor, Reversal: m.GetReversal(), OtherPayments: m.GetOtherPaymentIds(),
-		Return: readReturn(m.GetReturned()),
+		Return: readReturn(m.GetReturned()), NeverReceived: m.GetNeverReceived(),
 	}
 	for _, s := range m.GetShares() {
 		r.Shares = append(r.Shares, ledger.BenefitAmount{
@@ -133,7 +138,7 @@ func OrderSummaryOf(id string, s *order.Summary) *cofferv1.GetOrderResponse {
 	for _, p := range s.Successes {
 		m.Payments = append(m.Payments, &cofferv1.OrderPayment{
 			PaymentId: p.ID, Revision: p.Revision, AmountMinor: p.Amount, StandingMinor: p.Standing, Currency: p.Currency, Returned: p.Returned,
-			UncapturedMinor: p.Uncaptured,
+			UncapturedMinor: p.Uncaptured, Collection: p.IsCollection,
 		})
 	}
 	for _, r := range s.Refunds {

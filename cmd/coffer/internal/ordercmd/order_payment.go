@@ -20,6 +20,7 @@ type orderReversePayment struct {
 	Amount              string `help:"How much has gone back (default: all of it)." placeholder:"12.34"`
 	Currency            string `help:"Currency of the amount (default: that of the payment)." placeholder:"BRL"`
 	Undo                bool   `help:"Take the reversal back, as when a dispute is won."`
+	NeverReceived       bool   `help:"Undo a collection that was recorded by mistake. It is to collect again."`
 	Reason              string `help:"Why it is done. Only the order's history shows it." placeholder:"TEXT"`
 	cli.CorrelationFlag `embed:""`
 	cli.DryRunFlag      `embed:""`
@@ -35,7 +36,8 @@ cover the order. A part returns no benefit.
 Examples:
   coffer order reverse-payment o-1001 --reversal cancel-1 --payment p-1 --wallets return
   coffer order reverse-payment o-1002 --reversal dispute-1 --payment p-2 --wallets keep --amount 5.00
-  coffer order reverse-payment o-1002 --reversal dispute-1 --undo`
+  coffer order reverse-payment o-1002 --reversal dispute-1 --undo
+  coffer order reverse-payment o-1003 --reversal mistake-1 --payment cash-1 --never-received`
 }
 
 // Check requires the payment and the fate of the wallets, which has no safe default.
@@ -45,7 +47,7 @@ func (o *orderReversePayment) Check(given map[string]bool) error {
 		return nil
 	case o.Payment == "":
 		return errors.New("a reversal requires --payment")
-	case o.Wallets == "":
+	case o.Wallets == "" && !o.NeverReceived:
 		return errors.New("say whether gift cards and store credit return; pass --wallets return or --wallets keep")
 	default:
 		return checkAmountFlag(given, "amount", o.Amount)
@@ -63,6 +65,7 @@ func (o *orderReversePayment) Run(c *cli.Context) error {
 		return runOnOrder(ctx, c, s, o.DryRun, s.ReversePayment, &cofferv1.ReversePaymentRequest{
 			OrderId: o.Order, ReversalId: o.Reversal, PaymentId: o.Payment, AmountMinor: amount, Undo: o.Undo, CorrelationId: o.Correlation,
 			Wallets: cofferv1.ReversalWallets(cofferv1.ReversalWallets_value["REVERSAL_WALLETS_"+cli.EnumName(o.Wallets)]), Reason: o.Reason,
+			NeverReceived: o.NeverReceived,
 		})
 	})
 }

@@ -69,7 +69,8 @@ and only its owner can read it. --timeout does not apply.
                that shared a transaction share a row, which has all their keys; seq is its
                last entry. With --by-wallet, the rows of revenue for each wallet instead.
   sales        One row per order with a total that first spent a benefit in the period,
-               unordered. Its amounts are today's, so they include later returns.
+               unordered, with its amounts at the cutoff. An earlier order that has changed in
+               the period, as by a return or a write-off, has a row with the differences.
   activity     One row per administrative call made with a token, with its IDs but not its
                settings. This log is never archived or audited.
 
@@ -106,9 +107,12 @@ correlation_id $return. The dataset spending shows each charge as it was first p
 balances, last_entry_time also counts automatic entries, such as an expiry. In a journal, a
 wallet that becomes a gift card passes its balance through the two merged accounts.
 
+In balances, statements, spending and revenue-details, name is what the console calls the
+wallet, and customer is the holder of a personal gift card.
+
 In sales, the column sales is the price before discounts, total is what is left of it after
-returns, and difference is what the customer has overpaid. In every row, total + owed +
-difference = discounts + wallets + payments - store_credit.
+returns and write-offs, and difference is what the customer has overpaid. In every row, total +
+owed + difference = discounts + wallets + payments - store_credit.
 
 Join entries to orders on order_id, benefit_key and attempt. An order can be older than its
 entries, so export the orders without --from. If you export to standard output, check the

@@ -122,6 +122,10 @@ type Order struct {
 	rows    Rows
 	row     *order.Row          // nil if the order has none
 	carrier *ledger.Reservation // nil unless the row is inline
+
+	// found is the order as it was read or last stored. It is nil unless keepsLog is set and the order is paid.
+	keepsLog bool
+	found    *order.Observation
 }
 
 // ReadOrder starts reading an order's row and history.
@@ -149,6 +153,9 @@ func (o *Order) Wait() error {
 	}
 
 	o.History, err = s.Wait(o.row)
+	if err == nil {
+		o.observe()
+	}
 	return err
 }
 
@@ -225,18 +232,19 @@ func (o *Order) IsBlockedReversal(r *revision.Refund) (bool, error) {
 }
 
 // KeepBenefits counts the blocked reversal r without its benefits.
-func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund) error {
+func (o *Order) KeepBenefits(tx kv.Tx, now time.Time, r *revision.Refund, person string) error {
 	if o.Unsettled() { // the reversal may be about to fit
 		return ledger.OrderIsPending(o.rows.id)
 	}
 
 	revision.KeepBenefits(o.History.Funding(), r)
-	o.Store(tx, now, true)
+	o.Store(tx, now, true, order.Act{Kind: order.KeptBenefits, By: person, Payment: r.Request.Payment})
 	return nil
 }
 
-// Store writes the changes of the history, and makes the order due if they leave work.
-func (o *Order) Store(tx kv.Tx, now time.Time, work bool) {
+// Store writes the changes of the history, and makes the order due if they leave work. acts are for its log.
+func (o *Order) Store(tx kv.Tx, now time.Time, work bool, acts ...order.Act) {
+	o.log(tx, now, acts)
 	o.rows.IndexPayments(tx, now, o.History)
 
 	next := o.Row()

@@ -28,8 +28,23 @@ type Order struct {
 	history      history.Rows
 	// unannounced is set if no earlier transaction can have written a milestone of the order or its payments.
 	unannounced bool
+	// found is the order as it was read, if it was paid then. committers is as for [order.Order.Log].
+	found      *order.Observation
+	committers map[string]string
 	// firstBenefits saves an allocation for Order.Benefits.
 	firstBenefits [2]*ledger.Reservation
+}
+
+// Attribute records who has sent c, for the order's log.
+func (o *Order) Attribute(c *ledger.Command) {
+	if o.found == nil || c.Op != ledger.OpCommitOrder {
+		return
+	}
+
+	if o.committers == nil {
+		o.committers = map[string]string{}
+	}
+	o.committers[c.ID] = cmp.Or(o.committers[c.ID], c.By.Person)
 }
 
 // Order returns the order of a whole-order command.
@@ -88,11 +103,15 @@ func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
 	}
 }
 
-// prefetchCommittedCarts issues the reads of the orders of which a caller commits one benefit, if a cart has held that.
-// The reservations must be loaded.
-func (s *Rows) prefetchCommittedCarts(cmds []*ledger.Command) {
+// prefetchCartsOfBenefits issues the reads of the orders of which a caller commits or corrects one benefit, if a cart has
+// held that. A correction enters the order's log. The reservations must be loaded.
+func (s *Rows) prefetchCartsOfBenefits(cmds []*ledger.Command) {
 	for _, c := range cmds {
-		if c.Op == ledger.OpCommit && c.Omitted != "" && s.rows[c.Key].Value.InCart {
+		commits := c.Op == ledger.OpCommit && c.Omitted != ""
+		corrects := c.Op == ledger.OpReverse || c.Op == ledger.OpReinstate || c.Op == ledger.OpReclaim
+		isLogged := corrects && s.keepsLog && c.Step == nil
+
+		if (commits || isLogged) && s.rows[c.Key].Value.InCart {
 			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
 		}
 	}
@@ -131,6 +150,11 @@ func (s *Rows) loadOrders(cmds []*ledger.Command) error {
 			if err := load(o); err != nil && !errors.As(err, &o.Unusable) {
 				return err
 			}
+		}
+	}
+	for _, o := range s.sortedOrders {
+		if s.keepsLog && o.Unusable == nil {
+			o.found = o.Observe()
 		}
 	}
 	for _, c := range cmds {
@@ -248,6 +272,10 @@ func (s *Rows) flushOrders() {
 		refunded := len(o.History.Refunds) > 0
 		isNew := before == nil && (refunded || o.Revision > 0 || o.Pending != nil || o.Commits != nil || o.History.Started())
 		changed := isNew || before != nil && o.changed(before)
+
+		if entry := o.Log(o.found, o.committers); entry != nil {
+			schema.OrderLog.Put(s.keys, s.tx, nil, entry)
+		}
 
 		o.history.IndexPayments(s.tx, s.now, o.History)
 		o.history.IndexRefunds(s.tx, o.History)

@@ -19,6 +19,8 @@ type Rows struct {
 	tx   kv.Tx
 	keys *schema.Keys
 	now  time.Time
+	// keepsLog is set if the store's format has the log of orders.
+	keepsLog bool
 
 	rows map[ledger.OrderKey]*Row
 	// sorted holds the values of rows in key order, in which the embedded engine reads and writes them faster.
@@ -36,9 +38,9 @@ type Rows struct {
 	hints []hint // see FlushHints
 }
 
-// New returns the Rows of tx.
-func New(tx kv.Tx, keys *schema.Keys, now time.Time) Rows {
-	return Rows{tx: tx, keys: keys, now: now}
+// New returns the Rows of tx. format is that of the store.
+func New(tx kv.Tx, keys *schema.Keys, now time.Time, format uint64) Rows {
+	return Rows{tx: tx, keys: keys, now: now, keepsLog: format >= schema.Format10}
 }
 
 // Row is a cached reservation. It has no attempts if none is stored.
@@ -124,7 +126,7 @@ func (s *Rows) Load(cmds []*ledger.Command) error {
 		return err
 	}
 	s.prefetchCreditedOrders(cmds)
-	s.prefetchCommittedCarts(cmds)
+	s.prefetchCartsOfBenefits(cmds)
 	if err := s.loadOrders(cmds); err != nil {
 		return err
 	}

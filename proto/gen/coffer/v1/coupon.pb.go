@@ -1426,7 +1426,9 @@ type GetCodeRequest struct {
 	CodeId string `protobuf:"bytes,1,opt,name=code_id,json=codeId,proto3" json:"code_id,omitempty"`
 	Code   string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// If set, the response has this customer's usage.
-	Customer      string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	Customer string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	// If true, the response has the code's history.
+	History       bool `protobuf:"varint,4,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1482,11 +1484,20 @@ func (x *GetCodeRequest) GetCustomer() string {
 	return ""
 }
 
+func (x *GetCodeRequest) GetHistory() bool {
+	if x != nil {
+		return x.History
+	}
+	return false
+}
+
 type GetCodeResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Coupon *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
 	// What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.
-	Usage         *LimitUsage `protobuf:"bytes,2,opt,name=usage,proto3" json:"usage,omitempty"`
+	Usage *LimitUsage `protobuf:"bytes,2,opt,name=usage,proto3" json:"usage,omitempty"`
+	// The latest 100 changes of this code alone, oldest first, if the request asks for them.
+	History       []*CodeHistoryEvent `protobuf:"bytes,3,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1535,6 +1546,76 @@ func (x *GetCodeResponse) GetUsage() *LimitUsage {
 	return nil
 }
 
+func (x *GetCodeResponse) GetHistory() []*CodeHistoryEvent {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
+// CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+type CodeHistoryEvent struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
+	// What was done, as a sentence.
+	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// Who did it, if that is known.
+	Actor         string `protobuf:"bytes,3,opt,name=actor,proto3" json:"actor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CodeHistoryEvent) Reset() {
+	*x = CodeHistoryEvent{}
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CodeHistoryEvent) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CodeHistoryEvent) ProtoMessage() {}
+
+func (x *CodeHistoryEvent) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CodeHistoryEvent.ProtoReflect.Descriptor instead.
+func (*CodeHistoryEvent) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *CodeHistoryEvent) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *CodeHistoryEvent) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *CodeHistoryEvent) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
 type ListCodesRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Budget string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
@@ -1553,7 +1634,7 @@ type ListCodesRequest struct {
 
 func (x *ListCodesRequest) Reset() {
 	*x = ListCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1646,7 @@ func (x *ListCodesRequest) String() string {
 func (*ListCodesRequest) ProtoMessage() {}
 
 func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[12]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1659,7 @@ func (x *ListCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{12}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListCodesRequest) GetBudget() string {
@@ -1634,7 +1715,7 @@ type ListCodesResponse struct {
 
 func (x *ListCodesResponse) Reset() {
 	*x = ListCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1646,7 +1727,7 @@ func (x *ListCodesResponse) String() string {
 func (*ListCodesResponse) ProtoMessage() {}
 
 func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[13]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1659,7 +1740,7 @@ func (x *ListCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{13}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListCodesResponse) GetCoupons() []*Coupon {
@@ -1690,7 +1771,7 @@ type ListCustomerCodesRequest struct {
 
 func (x *ListCustomerCodesRequest) Reset() {
 	*x = ListCustomerCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1783,7 @@ func (x *ListCustomerCodesRequest) String() string {
 func (*ListCustomerCodesRequest) ProtoMessage() {}
 
 func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[14]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1796,7 @@ func (x *ListCustomerCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesRequest.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{14}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListCustomerCodesRequest) GetCustomer() string {
@@ -1757,7 +1838,7 @@ type ListCustomerCodesResponse struct {
 
 func (x *ListCustomerCodesResponse) Reset() {
 	*x = ListCustomerCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1850,7 @@ func (x *ListCustomerCodesResponse) String() string {
 func (*ListCustomerCodesResponse) ProtoMessage() {}
 
 func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[15]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1863,7 @@ func (x *ListCustomerCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCustomerCodesResponse.ProtoReflect.Descriptor instead.
 func (*ListCustomerCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{15}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListCustomerCodesResponse) GetCoupons() []*Coupon {
@@ -1812,7 +1893,7 @@ type ClaimCodeRequest struct {
 
 func (x *ClaimCodeRequest) Reset() {
 	*x = ClaimCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1905,7 @@ func (x *ClaimCodeRequest) String() string {
 func (*ClaimCodeRequest) ProtoMessage() {}
 
 func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[16]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1918,7 @@ func (x *ClaimCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{16}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ClaimCodeRequest) GetBudget() string {
@@ -1878,7 +1959,7 @@ type ClaimCodeResponse struct {
 
 func (x *ClaimCodeResponse) Reset() {
 	*x = ClaimCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +1971,7 @@ func (x *ClaimCodeResponse) String() string {
 func (*ClaimCodeResponse) ProtoMessage() {}
 
 func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[17]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +1984,7 @@ func (x *ClaimCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodeResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{17}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ClaimCodeResponse) GetCoupon() *Coupon {
@@ -1929,7 +2010,7 @@ type ClaimCodesRequest struct {
 
 func (x *ClaimCodesRequest) Reset() {
 	*x = ClaimCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1941,7 +2022,7 @@ func (x *ClaimCodesRequest) String() string {
 func (*ClaimCodesRequest) ProtoMessage() {}
 
 func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[18]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1954,7 +2035,7 @@ func (x *ClaimCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesRequest.ProtoReflect.Descriptor instead.
 func (*ClaimCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{18}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ClaimCodesRequest) GetClaims() []*ClaimCodeRequest {
@@ -1977,7 +2058,7 @@ type ClaimResult struct {
 
 func (x *ClaimResult) Reset() {
 	*x = ClaimResult{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1989,7 +2070,7 @@ func (x *ClaimResult) String() string {
 func (*ClaimResult) ProtoMessage() {}
 
 func (x *ClaimResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[19]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2002,7 +2083,7 @@ func (x *ClaimResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimResult.ProtoReflect.Descriptor instead.
 func (*ClaimResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{19}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ClaimResult) GetResult() isClaimResult_Result {
@@ -2056,7 +2137,7 @@ type ClaimCodesResponse struct {
 
 func (x *ClaimCodesResponse) Reset() {
 	*x = ClaimCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2149,7 @@ func (x *ClaimCodesResponse) String() string {
 func (*ClaimCodesResponse) ProtoMessage() {}
 
 func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[20]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2162,7 @@ func (x *ClaimCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCodesResponse.ProtoReflect.Descriptor instead.
 func (*ClaimCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ClaimCodesResponse) GetResults() []*ClaimResult {
@@ -2100,7 +2181,7 @@ type GetCodeStockRequest struct {
 
 func (x *GetCodeStockRequest) Reset() {
 	*x = GetCodeStockRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2112,7 +2193,7 @@ func (x *GetCodeStockRequest) String() string {
 func (*GetCodeStockRequest) ProtoMessage() {}
 
 func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[21]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2125,7 +2206,7 @@ func (x *GetCodeStockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeStockRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *GetCodeStockRequest) GetBudget() string {
@@ -2151,7 +2232,7 @@ type GetCodeStockResponse struct {
 
 func (x *GetCodeStockResponse) Reset() {
 	*x = GetCodeStockResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2163,7 +2244,7 @@ func (x *GetCodeStockResponse) String() string {
 func (*GetCodeStockResponse) ProtoMessage() {}
 
 func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[22]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2176,7 +2257,7 @@ func (x *GetCodeStockResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeStockResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeStockResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetCodeStockResponse) GetInStock() int64 {
@@ -2226,7 +2307,7 @@ type RevokeCodeRequest struct {
 
 func (x *RevokeCodeRequest) Reset() {
 	*x = RevokeCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2319,7 @@ func (x *RevokeCodeRequest) String() string {
 func (*RevokeCodeRequest) ProtoMessage() {}
 
 func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[23]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2332,7 @@ func (x *RevokeCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeRequest.ProtoReflect.Descriptor instead.
 func (*RevokeCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{23}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RevokeCodeRequest) GetCodeId() string {
@@ -2287,7 +2368,7 @@ type RevokeCodeResponse struct {
 
 func (x *RevokeCodeResponse) Reset() {
 	*x = RevokeCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2299,7 +2380,7 @@ func (x *RevokeCodeResponse) String() string {
 func (*RevokeCodeResponse) ProtoMessage() {}
 
 func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[24]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2312,7 +2393,7 @@ func (x *RevokeCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeCodeResponse.ProtoReflect.Descriptor instead.
 func (*RevokeCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{24}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RevokeCodeResponse) GetCoupon() *Coupon {
@@ -2352,7 +2433,7 @@ type GenerateCodesRequest struct {
 
 func (x *GenerateCodesRequest) Reset() {
 	*x = GenerateCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2364,7 +2445,7 @@ func (x *GenerateCodesRequest) String() string {
 func (*GenerateCodesRequest) ProtoMessage() {}
 
 func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[25]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2377,7 +2458,7 @@ func (x *GenerateCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesRequest.ProtoReflect.Descriptor instead.
 func (*GenerateCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{25}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GenerateCodesRequest) GetBudget() string {
@@ -2425,7 +2506,7 @@ type GenerateCodesResponse struct {
 
 func (x *GenerateCodesResponse) Reset() {
 	*x = GenerateCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2437,7 +2518,7 @@ func (x *GenerateCodesResponse) String() string {
 func (*GenerateCodesResponse) ProtoMessage() {}
 
 func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[26]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2450,7 +2531,7 @@ func (x *GenerateCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GenerateCodesResponse.ProtoReflect.Descriptor instead.
 func (*GenerateCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{26}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GenerateCodesResponse) GetBatch() *CodeBatch {
@@ -2489,7 +2570,7 @@ type ImportCodesRequest struct {
 
 func (x *ImportCodesRequest) Reset() {
 	*x = ImportCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2582,7 @@ func (x *ImportCodesRequest) String() string {
 func (*ImportCodesRequest) ProtoMessage() {}
 
 func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[27]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2595,7 @@ func (x *ImportCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesRequest.ProtoReflect.Descriptor instead.
 func (*ImportCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{27}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ImportCodesRequest) GetBudget() string {
@@ -2583,7 +2664,7 @@ type ImportCodesResponse struct {
 
 func (x *ImportCodesResponse) Reset() {
 	*x = ImportCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2595,7 +2676,7 @@ func (x *ImportCodesResponse) String() string {
 func (*ImportCodesResponse) ProtoMessage() {}
 
 func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[28]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,7 +2689,7 @@ func (x *ImportCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportCodesResponse.ProtoReflect.Descriptor instead.
 func (*ImportCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{28}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ImportCodesResponse) GetBatch() *CodeBatch {
@@ -2647,7 +2728,7 @@ type IssueCodesRequest struct {
 
 func (x *IssueCodesRequest) Reset() {
 	*x = IssueCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2740,7 @@ func (x *IssueCodesRequest) String() string {
 func (*IssueCodesRequest) ProtoMessage() {}
 
 func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[29]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2753,7 @@ func (x *IssueCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesRequest.ProtoReflect.Descriptor instead.
 func (*IssueCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{29}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *IssueCodesRequest) GetBudget() string {
@@ -2741,7 +2822,7 @@ type IssueCodesResponse struct {
 
 func (x *IssueCodesResponse) Reset() {
 	*x = IssueCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2753,7 +2834,7 @@ func (x *IssueCodesResponse) String() string {
 func (*IssueCodesResponse) ProtoMessage() {}
 
 func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[30]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2766,7 +2847,7 @@ func (x *IssueCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueCodesResponse.ProtoReflect.Descriptor instead.
 func (*IssueCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{30}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *IssueCodesResponse) GetBatch() *CodeBatch {
@@ -2792,7 +2873,7 @@ type GetCodeBatchRequest struct {
 
 func (x *GetCodeBatchRequest) Reset() {
 	*x = GetCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2804,7 +2885,7 @@ func (x *GetCodeBatchRequest) String() string {
 func (*GetCodeBatchRequest) ProtoMessage() {}
 
 func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[31]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2817,7 +2898,7 @@ func (x *GetCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{31}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetCodeBatchRequest) GetBatchId() string {
@@ -2836,7 +2917,7 @@ type GetCodeBatchResponse struct {
 
 func (x *GetCodeBatchResponse) Reset() {
 	*x = GetCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2848,7 +2929,7 @@ func (x *GetCodeBatchResponse) String() string {
 func (*GetCodeBatchResponse) ProtoMessage() {}
 
 func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[32]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2861,7 +2942,7 @@ func (x *GetCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{32}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetCodeBatchResponse) GetBatch() *CodeBatch {
@@ -2884,7 +2965,7 @@ type ListCodeBatchesRequest struct {
 
 func (x *ListCodeBatchesRequest) Reset() {
 	*x = ListCodeBatchesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2896,7 +2977,7 @@ func (x *ListCodeBatchesRequest) String() string {
 func (*ListCodeBatchesRequest) ProtoMessage() {}
 
 func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[33]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +2990,7 @@ func (x *ListCodeBatchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesRequest.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{33}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ListCodeBatchesRequest) GetBudget() string {
@@ -2944,7 +3025,7 @@ type ListCodeBatchesResponse struct {
 
 func (x *ListCodeBatchesResponse) Reset() {
 	*x = ListCodeBatchesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3037,7 @@ func (x *ListCodeBatchesResponse) String() string {
 func (*ListCodeBatchesResponse) ProtoMessage() {}
 
 func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[34]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3050,7 @@ func (x *ListCodeBatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListCodeBatchesResponse.ProtoReflect.Descriptor instead.
 func (*ListCodeBatchesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{34}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListCodeBatchesResponse) GetBatches() []*CodeBatch {
@@ -2996,7 +3077,7 @@ type CancelCodeBatchRequest struct {
 
 func (x *CancelCodeBatchRequest) Reset() {
 	*x = CancelCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3008,7 +3089,7 @@ func (x *CancelCodeBatchRequest) String() string {
 func (*CancelCodeBatchRequest) ProtoMessage() {}
 
 func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[35]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3021,7 +3102,7 @@ func (x *CancelCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{35}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelCodeBatchRequest) GetBatchId() string {
@@ -3048,7 +3129,7 @@ type CancelCodeBatchResponse struct {
 
 func (x *CancelCodeBatchResponse) Reset() {
 	*x = CancelCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3060,7 +3141,7 @@ func (x *CancelCodeBatchResponse) String() string {
 func (*CancelCodeBatchResponse) ProtoMessage() {}
 
 func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[36]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3073,7 +3154,7 @@ func (x *CancelCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*CancelCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{36}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CancelCodeBatchResponse) GetBatch() *CodeBatch {
@@ -3115,7 +3196,7 @@ type UpdateCodeRequest struct {
 
 func (x *UpdateCodeRequest) Reset() {
 	*x = UpdateCodeRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3127,7 +3208,7 @@ func (x *UpdateCodeRequest) String() string {
 func (*UpdateCodeRequest) ProtoMessage() {}
 
 func (x *UpdateCodeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[37]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3221,7 @@ func (x *UpdateCodeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeRequest.ProtoReflect.Descriptor instead.
 func (*UpdateCodeRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{37}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UpdateCodeRequest) GetCodeId() string {
@@ -3224,7 +3305,7 @@ type UpdateCodeResponse struct {
 
 func (x *UpdateCodeResponse) Reset() {
 	*x = UpdateCodeResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3236,7 +3317,7 @@ func (x *UpdateCodeResponse) String() string {
 func (*UpdateCodeResponse) ProtoMessage() {}
 
 func (x *UpdateCodeResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[38]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3330,7 @@ func (x *UpdateCodeResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeResponse.ProtoReflect.Descriptor instead.
 func (*UpdateCodeResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{38}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UpdateCodeResponse) GetCoupon() *Coupon {
@@ -3278,7 +3359,7 @@ type UpdateCodeBatchRequest struct {
 
 func (x *UpdateCodeBatchRequest) Reset() {
 	*x = UpdateCodeBatchRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3290,7 +3371,7 @@ func (x *UpdateCodeBatchRequest) String() string {
 func (*UpdateCodeBatchRequest) ProtoMessage() {}
 
 func (x *UpdateCodeBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[39]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3303,7 +3384,7 @@ func (x *UpdateCodeBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeBatchRequest.ProtoReflect.Descriptor instead.
 func (*UpdateCodeBatchRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{39}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UpdateCodeBatchRequest) GetBatchId() string {
@@ -3336,7 +3417,7 @@ type UpdateCodeBatchResponse struct {
 
 func (x *UpdateCodeBatchResponse) Reset() {
 	*x = UpdateCodeBatchResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3429,7 @@ func (x *UpdateCodeBatchResponse) String() string {
 func (*UpdateCodeBatchResponse) ProtoMessage() {}
 
 func (x *UpdateCodeBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[40]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +3442,7 @@ func (x *UpdateCodeBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateCodeBatchResponse.ProtoReflect.Descriptor instead.
 func (*UpdateCodeBatchResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{40}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UpdateCodeBatchResponse) GetBatch() *CodeBatch {
@@ -3388,7 +3469,7 @@ type FindGiftCardsRequest struct {
 
 func (x *FindGiftCardsRequest) Reset() {
 	*x = FindGiftCardsRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3400,7 +3481,7 @@ func (x *FindGiftCardsRequest) String() string {
 func (*FindGiftCardsRequest) ProtoMessage() {}
 
 func (x *FindGiftCardsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[41]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3413,7 +3494,7 @@ func (x *FindGiftCardsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindGiftCardsRequest.ProtoReflect.Descriptor instead.
 func (*FindGiftCardsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{41}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FindGiftCardsRequest) GetSuffix() string {
@@ -3464,7 +3545,7 @@ type FindGiftCardsResponse struct {
 
 func (x *FindGiftCardsResponse) Reset() {
 	*x = FindGiftCardsResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3476,7 +3557,7 @@ func (x *FindGiftCardsResponse) String() string {
 func (*FindGiftCardsResponse) ProtoMessage() {}
 
 func (x *FindGiftCardsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[42]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3489,7 +3570,7 @@ func (x *FindGiftCardsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindGiftCardsResponse.ProtoReflect.Descriptor instead.
 func (*FindGiftCardsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{42}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FindGiftCardsResponse) GetCoupons() []*Coupon {
@@ -3522,7 +3603,7 @@ type GetCodeRedemptionsRequest struct {
 
 func (x *GetCodeRedemptionsRequest) Reset() {
 	*x = GetCodeRedemptionsRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3534,7 +3615,7 @@ func (x *GetCodeRedemptionsRequest) String() string {
 func (*GetCodeRedemptionsRequest) ProtoMessage() {}
 
 func (x *GetCodeRedemptionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[43]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3547,7 +3628,7 @@ func (x *GetCodeRedemptionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRedemptionsRequest.ProtoReflect.Descriptor instead.
 func (*GetCodeRedemptionsRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetCodeRedemptionsRequest) GetBudget() string {
@@ -3571,7 +3652,7 @@ type GetCodeRedemptionsResponse struct {
 
 func (x *GetCodeRedemptionsResponse) Reset() {
 	*x = GetCodeRedemptionsResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3583,7 +3664,7 @@ func (x *GetCodeRedemptionsResponse) String() string {
 func (*GetCodeRedemptionsResponse) ProtoMessage() {}
 
 func (x *GetCodeRedemptionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[44]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3596,7 +3677,7 @@ func (x *GetCodeRedemptionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCodeRedemptionsResponse.ProtoReflect.Descriptor instead.
 func (*GetCodeRedemptionsResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetCodeRedemptionsResponse) GetRedemptions() int64 {
@@ -3629,7 +3710,7 @@ type CheckCodesRequest struct {
 
 func (x *CheckCodesRequest) Reset() {
 	*x = CheckCodesRequest{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3641,7 +3722,7 @@ func (x *CheckCodesRequest) String() string {
 func (*CheckCodesRequest) ProtoMessage() {}
 
 func (x *CheckCodesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[45]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3654,7 +3735,7 @@ func (x *CheckCodesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCodesRequest.ProtoReflect.Descriptor instead.
 func (*CheckCodesRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *CheckCodesRequest) GetChecks() []*CheckCodeRequest {
@@ -3677,7 +3758,7 @@ type CodeCheckResult struct {
 
 func (x *CodeCheckResult) Reset() {
 	*x = CodeCheckResult{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3689,7 +3770,7 @@ func (x *CodeCheckResult) String() string {
 func (*CodeCheckResult) ProtoMessage() {}
 
 func (x *CodeCheckResult) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[46]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3702,7 +3783,7 @@ func (x *CodeCheckResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeCheckResult.ProtoReflect.Descriptor instead.
 func (*CodeCheckResult) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *CodeCheckResult) GetResult() isCodeCheckResult_Result {
@@ -3757,7 +3838,7 @@ type CheckCodesResponse struct {
 
 func (x *CheckCodesResponse) Reset() {
 	*x = CheckCodesResponse{}
-	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3769,7 +3850,7 @@ func (x *CheckCodesResponse) String() string {
 func (*CheckCodesResponse) ProtoMessage() {}
 
 func (x *CheckCodesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_coupon_proto_msgTypes[47]
+	mi := &file_coffer_v1_coupon_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3782,7 +3863,7 @@ func (x *CheckCodesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCodesResponse.ProtoReflect.Descriptor instead.
 func (*CheckCodesResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_coupon_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *CheckCodesResponse) GetResults() []*CodeCheckResult {
@@ -3922,14 +4003,20 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x0fExpiringCredits\x12!\n" +
 	"\famount_minor\x18\x01 \x01(\x03R\vamountMinor\x12;\n" +
 	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"expireTime\"w\n" +
+	"expireTime\"\x91\x01\n" +
 	"\x0eGetCodeRequest\x12!\n" +
 	"\acode_id\x18\x01 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06codeId\x12\x1c\n" +
 	"\x04code\x18\x02 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x04code\x12$\n" +
-	"\bcustomer\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\"i\n" +
+	"\bcustomer\x18\x03 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\bcustomer\x12\x18\n" +
+	"\ahistory\x18\x04 \x01(\bR\ahistory\"\xa0\x01\n" +
 	"\x0fGetCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12+\n" +
-	"\x05usage\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05usage\"\xfd\x01\n" +
+	"\x05usage\x18\x02 \x01(\v2\x15.coffer.v1.LimitUsageR\x05usage\x125\n" +
+	"\ahistory\x18\x03 \x03(\v2\x1b.coffer.v1.CodeHistoryEventR\ahistory\"l\n" +
+	"\x10CodeHistoryEvent\x12.\n" +
+	"\x04time\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
+	"\x05actor\x18\x03 \x01(\tR\x05actor\"\xfd\x01\n" +
 	"\x10ListCodesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12#\n" +
@@ -4176,7 +4263,7 @@ func file_coffer_v1_coupon_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_coupon_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_coffer_v1_coupon_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_coffer_v1_coupon_proto_goTypes = []any{
 	(CodeKind)(0),                      // 0: coffer.v1.CodeKind
 	(CodeState)(0),                     // 1: coffer.v1.CodeState
@@ -4194,170 +4281,173 @@ var file_coffer_v1_coupon_proto_goTypes = []any{
 	(*ExpiringCredits)(nil),            // 13: coffer.v1.ExpiringCredits
 	(*GetCodeRequest)(nil),             // 14: coffer.v1.GetCodeRequest
 	(*GetCodeResponse)(nil),            // 15: coffer.v1.GetCodeResponse
-	(*ListCodesRequest)(nil),           // 16: coffer.v1.ListCodesRequest
-	(*ListCodesResponse)(nil),          // 17: coffer.v1.ListCodesResponse
-	(*ListCustomerCodesRequest)(nil),   // 18: coffer.v1.ListCustomerCodesRequest
-	(*ListCustomerCodesResponse)(nil),  // 19: coffer.v1.ListCustomerCodesResponse
-	(*ClaimCodeRequest)(nil),           // 20: coffer.v1.ClaimCodeRequest
-	(*ClaimCodeResponse)(nil),          // 21: coffer.v1.ClaimCodeResponse
-	(*ClaimCodesRequest)(nil),          // 22: coffer.v1.ClaimCodesRequest
-	(*ClaimResult)(nil),                // 23: coffer.v1.ClaimResult
-	(*ClaimCodesResponse)(nil),         // 24: coffer.v1.ClaimCodesResponse
-	(*GetCodeStockRequest)(nil),        // 25: coffer.v1.GetCodeStockRequest
-	(*GetCodeStockResponse)(nil),       // 26: coffer.v1.GetCodeStockResponse
-	(*RevokeCodeRequest)(nil),          // 27: coffer.v1.RevokeCodeRequest
-	(*RevokeCodeResponse)(nil),         // 28: coffer.v1.RevokeCodeResponse
-	(*GenerateCodesRequest)(nil),       // 29: coffer.v1.GenerateCodesRequest
-	(*GenerateCodesResponse)(nil),      // 30: coffer.v1.GenerateCodesResponse
-	(*ImportCodesRequest)(nil),         // 31: coffer.v1.ImportCodesRequest
-	(*ImportCodesResponse)(nil),        // 32: coffer.v1.ImportCodesResponse
-	(*IssueCodesRequest)(nil),          // 33: coffer.v1.IssueCodesRequest
-	(*IssueCodesResponse)(nil),         // 34: coffer.v1.IssueCodesResponse
-	(*GetCodeBatchRequest)(nil),        // 35: coffer.v1.GetCodeBatchRequest
-	(*GetCodeBatchResponse)(nil),       // 36: coffer.v1.GetCodeBatchResponse
-	(*ListCodeBatchesRequest)(nil),     // 37: coffer.v1.ListCodeBatchesRequest
-	(*ListCodeBatchesResponse)(nil),    // 38: coffer.v1.ListCodeBatchesResponse
-	(*CancelCodeBatchRequest)(nil),     // 39: coffer.v1.CancelCodeBatchRequest
-	(*CancelCodeBatchResponse)(nil),    // 40: coffer.v1.CancelCodeBatchResponse
-	(*UpdateCodeRequest)(nil),          // 41: coffer.v1.UpdateCodeRequest
-	(*UpdateCodeResponse)(nil),         // 42: coffer.v1.UpdateCodeResponse
-	(*UpdateCodeBatchRequest)(nil),     // 43: coffer.v1.UpdateCodeBatchRequest
-	(*UpdateCodeBatchResponse)(nil),    // 44: coffer.v1.UpdateCodeBatchResponse
-	(*FindGiftCardsRequest)(nil),       // 45: coffer.v1.FindGiftCardsRequest
-	(*FindGiftCardsResponse)(nil),      // 46: coffer.v1.FindGiftCardsResponse
-	(*GetCodeRedemptionsRequest)(nil),  // 47: coffer.v1.GetCodeRedemptionsRequest
-	(*GetCodeRedemptionsResponse)(nil), // 48: coffer.v1.GetCodeRedemptionsResponse
-	(*CheckCodesRequest)(nil),          // 49: coffer.v1.CheckCodesRequest
-	(*CodeCheckResult)(nil),            // 50: coffer.v1.CodeCheckResult
-	(*CheckCodesResponse)(nil),         // 51: coffer.v1.CheckCodesResponse
-	nil,                                // 52: coffer.v1.CheckCodeRequest.AttributesEntry
-	(*timestamppb.Timestamp)(nil),      // 53: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),        // 54: google.protobuf.Duration
-	(*LimitException)(nil),             // 55: coffer.v1.LimitException
-	(*Discount)(nil),                   // 56: coffer.v1.Discount
-	(Availability)(0),                  // 57: coffer.v1.Availability
-	(*RegionConfirmations)(nil),        // 58: coffer.v1.RegionConfirmations
-	(CodeType)(0),                      // 59: coffer.v1.CodeType
-	(*ErrorDetail)(nil),                // 60: coffer.v1.ErrorDetail
-	(*LimitUsage)(nil),                 // 61: coffer.v1.LimitUsage
-	(*CommandError)(nil),               // 62: coffer.v1.CommandError
-	(*Wallet)(nil),                     // 63: coffer.v1.Wallet
+	(*CodeHistoryEvent)(nil),           // 16: coffer.v1.CodeHistoryEvent
+	(*ListCodesRequest)(nil),           // 17: coffer.v1.ListCodesRequest
+	(*ListCodesResponse)(nil),          // 18: coffer.v1.ListCodesResponse
+	(*ListCustomerCodesRequest)(nil),   // 19: coffer.v1.ListCustomerCodesRequest
+	(*ListCustomerCodesResponse)(nil),  // 20: coffer.v1.ListCustomerCodesResponse
+	(*ClaimCodeRequest)(nil),           // 21: coffer.v1.ClaimCodeRequest
+	(*ClaimCodeResponse)(nil),          // 22: coffer.v1.ClaimCodeResponse
+	(*ClaimCodesRequest)(nil),          // 23: coffer.v1.ClaimCodesRequest
+	(*ClaimResult)(nil),                // 24: coffer.v1.ClaimResult
+	(*ClaimCodesResponse)(nil),         // 25: coffer.v1.ClaimCodesResponse
+	(*GetCodeStockRequest)(nil),        // 26: coffer.v1.GetCodeStockRequest
+	(*GetCodeStockResponse)(nil),       // 27: coffer.v1.GetCodeStockResponse
+	(*RevokeCodeRequest)(nil),          // 28: coffer.v1.RevokeCodeRequest
+	(*RevokeCodeResponse)(nil),         // 29: coffer.v1.RevokeCodeResponse
+	(*GenerateCodesRequest)(nil),       // 30: coffer.v1.GenerateCodesRequest
+	(*GenerateCodesResponse)(nil),      // 31: coffer.v1.GenerateCodesResponse
+	(*ImportCodesRequest)(nil),         // 32: coffer.v1.ImportCodesRequest
+	(*ImportCodesResponse)(nil),        // 33: coffer.v1.ImportCodesResponse
+	(*IssueCodesRequest)(nil),          // 34: coffer.v1.IssueCodesRequest
+	(*IssueCodesResponse)(nil),         // 35: coffer.v1.IssueCodesResponse
+	(*GetCodeBatchRequest)(nil),        // 36: coffer.v1.GetCodeBatchRequest
+	(*GetCodeBatchResponse)(nil),       // 37: coffer.v1.GetCodeBatchResponse
+	(*ListCodeBatchesRequest)(nil),     // 38: coffer.v1.ListCodeBatchesRequest
+	(*ListCodeBatchesResponse)(nil),    // 39: coffer.v1.ListCodeBatchesResponse
+	(*CancelCodeBatchRequest)(nil),     // 40: coffer.v1.CancelCodeBatchRequest
+	(*CancelCodeBatchResponse)(nil),    // 41: coffer.v1.CancelCodeBatchResponse
+	(*UpdateCodeRequest)(nil),          // 42: coffer.v1.UpdateCodeRequest
+	(*UpdateCodeResponse)(nil),         // 43: coffer.v1.UpdateCodeResponse
+	(*UpdateCodeBatchRequest)(nil),     // 44: coffer.v1.UpdateCodeBatchRequest
+	(*UpdateCodeBatchResponse)(nil),    // 45: coffer.v1.UpdateCodeBatchResponse
+	(*FindGiftCardsRequest)(nil),       // 46: coffer.v1.FindGiftCardsRequest
+	(*FindGiftCardsResponse)(nil),      // 47: coffer.v1.FindGiftCardsResponse
+	(*GetCodeRedemptionsRequest)(nil),  // 48: coffer.v1.GetCodeRedemptionsRequest
+	(*GetCodeRedemptionsResponse)(nil), // 49: coffer.v1.GetCodeRedemptionsResponse
+	(*CheckCodesRequest)(nil),          // 50: coffer.v1.CheckCodesRequest
+	(*CodeCheckResult)(nil),            // 51: coffer.v1.CodeCheckResult
+	(*CheckCodesResponse)(nil),         // 52: coffer.v1.CheckCodesResponse
+	nil,                                // 53: coffer.v1.CheckCodeRequest.AttributesEntry
+	(*timestamppb.Timestamp)(nil),      // 54: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),        // 55: google.protobuf.Duration
+	(*LimitException)(nil),             // 56: coffer.v1.LimitException
+	(*Discount)(nil),                   // 57: coffer.v1.Discount
+	(Availability)(0),                  // 58: coffer.v1.Availability
+	(*RegionConfirmations)(nil),        // 59: coffer.v1.RegionConfirmations
+	(CodeType)(0),                      // 60: coffer.v1.CodeType
+	(*ErrorDetail)(nil),                // 61: coffer.v1.ErrorDetail
+	(*LimitUsage)(nil),                 // 62: coffer.v1.LimitUsage
+	(*CommandError)(nil),               // 63: coffer.v1.CommandError
+	(*Wallet)(nil),                     // 64: coffer.v1.Wallet
 }
 var file_coffer_v1_coupon_proto_depIdxs = []int32{
-	53, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
-	53, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
-	54, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
-	54, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
+	54, // 0: coffer.v1.CodeTerms.start_time:type_name -> google.protobuf.Timestamp
+	54, // 1: coffer.v1.CodeTerms.end_time:type_name -> google.protobuf.Timestamp
+	55, // 2: coffer.v1.CodeTerms.valid_for:type_name -> google.protobuf.Duration
+	55, // 3: coffer.v1.CodeTerms.notice:type_name -> google.protobuf.Duration
 	0,  // 4: coffer.v1.Coupon.kind:type_name -> coffer.v1.CodeKind
 	1,  // 5: coffer.v1.Coupon.state:type_name -> coffer.v1.CodeState
 	4,  // 6: coffer.v1.Coupon.terms:type_name -> coffer.v1.CodeTerms
-	53, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
+	54, // 7: coffer.v1.Coupon.assign_time:type_name -> google.protobuf.Timestamp
 	5,  // 8: coffer.v1.Coupon.eligibility:type_name -> coffer.v1.Eligibility
-	53, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
-	53, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
-	55, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
-	56, // 12: coffer.v1.Coupon.discount:type_name -> coffer.v1.Discount
-	57, // 13: coffer.v1.Coupon.availability:type_name -> coffer.v1.Availability
+	54, // 9: coffer.v1.Coupon.expire_time:type_name -> google.protobuf.Timestamp
+	54, // 10: coffer.v1.Coupon.create_time:type_name -> google.protobuf.Timestamp
+	56, // 11: coffer.v1.Coupon.exceptions:type_name -> coffer.v1.LimitException
+	57, // 12: coffer.v1.Coupon.discount:type_name -> coffer.v1.Discount
+	58, // 13: coffer.v1.Coupon.availability:type_name -> coffer.v1.Availability
 	2,  // 14: coffer.v1.CodeBatch.kind:type_name -> coffer.v1.CodeBatchKind
 	3,  // 15: coffer.v1.CodeBatch.state:type_name -> coffer.v1.CodeBatchState
 	4,  // 16: coffer.v1.CodeBatch.terms:type_name -> coffer.v1.CodeTerms
-	53, // 17: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
-	53, // 18: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
+	54, // 17: coffer.v1.CodeBatch.create_time:type_name -> google.protobuf.Timestamp
+	54, // 18: coffer.v1.CodeBatch.end_time:type_name -> google.protobuf.Timestamp
 	0,  // 19: coffer.v1.CreateCodeRequest.kind:type_name -> coffer.v1.CodeKind
 	4,  // 20: coffer.v1.CreateCodeRequest.terms:type_name -> coffer.v1.CodeTerms
 	6,  // 21: coffer.v1.CreateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	58, // 22: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	52, // 23: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
-	59, // 24: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
-	60, // 25: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	59, // 22: coffer.v1.CreateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	53, // 23: coffer.v1.CheckCodeRequest.attributes:type_name -> coffer.v1.CheckCodeRequest.AttributesEntry
+	60, // 24: coffer.v1.CheckCodeRequest.code_type:type_name -> coffer.v1.CodeType
+	61, // 25: coffer.v1.CheckCodeResponse.rejection:type_name -> coffer.v1.ErrorDetail
 	0,  // 26: coffer.v1.CheckCodeResponse.kind:type_name -> coffer.v1.CodeKind
-	53, // 27: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
+	54, // 27: coffer.v1.CheckCodeResponse.expire_time:type_name -> google.protobuf.Timestamp
 	13, // 28: coffer.v1.CheckCodeResponse.expiring:type_name -> coffer.v1.ExpiringCredits
-	56, // 29: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
-	53, // 30: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
+	57, // 29: coffer.v1.CheckCodeResponse.discount:type_name -> coffer.v1.Discount
+	54, // 30: coffer.v1.ExpiringCredits.expire_time:type_name -> google.protobuf.Timestamp
 	6,  // 31: coffer.v1.GetCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	61, // 32: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
-	1,  // 33: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 34: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	1,  // 35: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
-	6,  // 36: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
-	5,  // 37: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
-	6,  // 38: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	20, // 39: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
-	21, // 40: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
-	62, // 41: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
-	23, // 42: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
-	6,  // 43: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	58, // 44: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	4,  // 45: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	7,  // 46: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 47: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 48: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 49: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	4,  // 50: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
-	8,  // 51: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
-	7,  // 52: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 53: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	7,  // 54: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
-	7,  // 55: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	53, // 56: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
-	53, // 57: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
-	55, // 58: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
-	6,  // 59: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
-	58, // 60: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
-	7,  // 61: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
-	6,  // 62: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
-	63, // 63: coffer.v1.FindGiftCardsResponse.wallets:type_name -> coffer.v1.Wallet
-	6,  // 64: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
-	11, // 65: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
-	12, // 66: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
-	62, // 67: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
-	50, // 68: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
-	9,  // 69: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
-	11, // 70: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
-	49, // 71: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
-	14, // 72: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
-	16, // 73: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
-	18, // 74: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
-	20, // 75: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
-	22, // 76: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
-	25, // 77: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
-	27, // 78: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
-	41, // 79: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
-	45, // 80: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
-	47, // 81: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
-	29, // 82: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
-	31, // 83: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
-	33, // 84: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
-	35, // 85: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
-	37, // 86: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
-	43, // 87: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
-	39, // 88: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
-	10, // 89: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
-	12, // 90: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
-	51, // 91: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
-	15, // 92: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
-	17, // 93: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
-	19, // 94: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
-	21, // 95: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
-	24, // 96: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
-	26, // 97: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
-	28, // 98: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
-	42, // 99: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
-	46, // 100: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
-	48, // 101: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
-	30, // 102: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
-	32, // 103: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
-	34, // 104: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
-	36, // 105: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
-	38, // 106: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
-	44, // 107: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
-	40, // 108: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
-	89, // [89:109] is the sub-list for method output_type
-	69, // [69:89] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	62, // 32: coffer.v1.GetCodeResponse.usage:type_name -> coffer.v1.LimitUsage
+	16, // 33: coffer.v1.GetCodeResponse.history:type_name -> coffer.v1.CodeHistoryEvent
+	54, // 34: coffer.v1.CodeHistoryEvent.time:type_name -> google.protobuf.Timestamp
+	1,  // 35: coffer.v1.ListCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 36: coffer.v1.ListCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	1,  // 37: coffer.v1.ListCustomerCodesRequest.state:type_name -> coffer.v1.CodeState
+	6,  // 38: coffer.v1.ListCustomerCodesResponse.coupons:type_name -> coffer.v1.Coupon
+	5,  // 39: coffer.v1.ClaimCodeRequest.eligibility:type_name -> coffer.v1.Eligibility
+	6,  // 40: coffer.v1.ClaimCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	21, // 41: coffer.v1.ClaimCodesRequest.claims:type_name -> coffer.v1.ClaimCodeRequest
+	22, // 42: coffer.v1.ClaimResult.claim:type_name -> coffer.v1.ClaimCodeResponse
+	63, // 43: coffer.v1.ClaimResult.error:type_name -> coffer.v1.CommandError
+	24, // 44: coffer.v1.ClaimCodesResponse.results:type_name -> coffer.v1.ClaimResult
+	6,  // 45: coffer.v1.RevokeCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 46: coffer.v1.RevokeCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	4,  // 47: coffer.v1.GenerateCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	7,  // 48: coffer.v1.GenerateCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 49: coffer.v1.ImportCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 50: coffer.v1.ImportCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 51: coffer.v1.ImportCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	4,  // 52: coffer.v1.IssueCodesRequest.terms:type_name -> coffer.v1.CodeTerms
+	8,  // 53: coffer.v1.IssueCodesRequest.rows:type_name -> coffer.v1.CodeRow
+	7,  // 54: coffer.v1.IssueCodesResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 55: coffer.v1.GetCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	7,  // 56: coffer.v1.ListCodeBatchesResponse.batches:type_name -> coffer.v1.CodeBatch
+	7,  // 57: coffer.v1.CancelCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	54, // 58: coffer.v1.UpdateCodeRequest.start_time:type_name -> google.protobuf.Timestamp
+	54, // 59: coffer.v1.UpdateCodeRequest.end_time:type_name -> google.protobuf.Timestamp
+	56, // 60: coffer.v1.UpdateCodeRequest.exceptions:type_name -> coffer.v1.LimitException
+	6,  // 61: coffer.v1.UpdateCodeResponse.coupon:type_name -> coffer.v1.Coupon
+	59, // 62: coffer.v1.UpdateCodeResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	7,  // 63: coffer.v1.UpdateCodeBatchResponse.batch:type_name -> coffer.v1.CodeBatch
+	6,  // 64: coffer.v1.FindGiftCardsResponse.coupons:type_name -> coffer.v1.Coupon
+	64, // 65: coffer.v1.FindGiftCardsResponse.wallets:type_name -> coffer.v1.Wallet
+	6,  // 66: coffer.v1.GetCodeRedemptionsResponse.top:type_name -> coffer.v1.Coupon
+	11, // 67: coffer.v1.CheckCodesRequest.checks:type_name -> coffer.v1.CheckCodeRequest
+	12, // 68: coffer.v1.CodeCheckResult.check:type_name -> coffer.v1.CheckCodeResponse
+	63, // 69: coffer.v1.CodeCheckResult.error:type_name -> coffer.v1.CommandError
+	51, // 70: coffer.v1.CheckCodesResponse.results:type_name -> coffer.v1.CodeCheckResult
+	9,  // 71: coffer.v1.CouponService.CreateCode:input_type -> coffer.v1.CreateCodeRequest
+	11, // 72: coffer.v1.CouponService.CheckCode:input_type -> coffer.v1.CheckCodeRequest
+	50, // 73: coffer.v1.CouponService.CheckCodes:input_type -> coffer.v1.CheckCodesRequest
+	14, // 74: coffer.v1.CouponService.GetCode:input_type -> coffer.v1.GetCodeRequest
+	17, // 75: coffer.v1.CouponService.ListCodes:input_type -> coffer.v1.ListCodesRequest
+	19, // 76: coffer.v1.CouponService.ListCustomerCodes:input_type -> coffer.v1.ListCustomerCodesRequest
+	21, // 77: coffer.v1.CouponService.ClaimCode:input_type -> coffer.v1.ClaimCodeRequest
+	23, // 78: coffer.v1.CouponService.ClaimCodes:input_type -> coffer.v1.ClaimCodesRequest
+	26, // 79: coffer.v1.CouponService.GetCodeStock:input_type -> coffer.v1.GetCodeStockRequest
+	28, // 80: coffer.v1.CouponService.RevokeCode:input_type -> coffer.v1.RevokeCodeRequest
+	42, // 81: coffer.v1.CouponService.UpdateCode:input_type -> coffer.v1.UpdateCodeRequest
+	46, // 82: coffer.v1.CouponService.FindGiftCards:input_type -> coffer.v1.FindGiftCardsRequest
+	48, // 83: coffer.v1.CouponService.GetCodeRedemptions:input_type -> coffer.v1.GetCodeRedemptionsRequest
+	30, // 84: coffer.v1.CouponService.GenerateCodes:input_type -> coffer.v1.GenerateCodesRequest
+	32, // 85: coffer.v1.CouponService.ImportCodes:input_type -> coffer.v1.ImportCodesRequest
+	34, // 86: coffer.v1.CouponService.IssueCodes:input_type -> coffer.v1.IssueCodesRequest
+	36, // 87: coffer.v1.CouponService.GetCodeBatch:input_type -> coffer.v1.GetCodeBatchRequest
+	38, // 88: coffer.v1.CouponService.ListCodeBatches:input_type -> coffer.v1.ListCodeBatchesRequest
+	44, // 89: coffer.v1.CouponService.UpdateCodeBatch:input_type -> coffer.v1.UpdateCodeBatchRequest
+	40, // 90: coffer.v1.CouponService.CancelCodeBatch:input_type -> coffer.v1.CancelCodeBatchRequest
+	10, // 91: coffer.v1.CouponService.CreateCode:output_type -> coffer.v1.CreateCodeResponse
+	12, // 92: coffer.v1.CouponService.CheckCode:output_type -> coffer.v1.CheckCodeResponse
+	52, // 93: coffer.v1.CouponService.CheckCodes:output_type -> coffer.v1.CheckCodesResponse
+	15, // 94: coffer.v1.CouponService.GetCode:output_type -> coffer.v1.GetCodeResponse
+	18, // 95: coffer.v1.CouponService.ListCodes:output_type -> coffer.v1.ListCodesResponse
+	20, // 96: coffer.v1.CouponService.ListCustomerCodes:output_type -> coffer.v1.ListCustomerCodesResponse
+	22, // 97: coffer.v1.CouponService.ClaimCode:output_type -> coffer.v1.ClaimCodeResponse
+	25, // 98: coffer.v1.CouponService.ClaimCodes:output_type -> coffer.v1.ClaimCodesResponse
+	27, // 99: coffer.v1.CouponService.GetCodeStock:output_type -> coffer.v1.GetCodeStockResponse
+	29, // 100: coffer.v1.CouponService.RevokeCode:output_type -> coffer.v1.RevokeCodeResponse
+	43, // 101: coffer.v1.CouponService.UpdateCode:output_type -> coffer.v1.UpdateCodeResponse
+	47, // 102: coffer.v1.CouponService.FindGiftCards:output_type -> coffer.v1.FindGiftCardsResponse
+	49, // 103: coffer.v1.CouponService.GetCodeRedemptions:output_type -> coffer.v1.GetCodeRedemptionsResponse
+	31, // 104: coffer.v1.CouponService.GenerateCodes:output_type -> coffer.v1.GenerateCodesResponse
+	33, // 105: coffer.v1.CouponService.ImportCodes:output_type -> coffer.v1.ImportCodesResponse
+	35, // 106: coffer.v1.CouponService.IssueCodes:output_type -> coffer.v1.IssueCodesResponse
+	37, // 107: coffer.v1.CouponService.GetCodeBatch:output_type -> coffer.v1.GetCodeBatchResponse
+	39, // 108: coffer.v1.CouponService.ListCodeBatches:output_type -> coffer.v1.ListCodeBatchesResponse
+	45, // 109: coffer.v1.CouponService.UpdateCodeBatch:output_type -> coffer.v1.UpdateCodeBatchResponse
+	41, // 110: coffer.v1.CouponService.CancelCodeBatch:output_type -> coffer.v1.CancelCodeBatchResponse
+	91, // [91:111] is the sub-list for method output_type
+	71, // [71:91] is the sub-list for method input_type
+	71, // [71:71] is the sub-list for extension type_name
+	71, // [71:71] is the sub-list for extension extendee
+	0,  // [0:71] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_coupon_proto_init() }
@@ -4372,13 +4462,13 @@ func file_coffer_v1_coupon_proto_init() {
 	file_coffer_v1_types_proto_init()
 	file_coffer_v1_coupon_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_coupon_proto_msgTypes[8].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[19].OneofWrappers = []any{
+	file_coffer_v1_coupon_proto_msgTypes[20].OneofWrappers = []any{
 		(*ClaimResult_Claim)(nil),
 		(*ClaimResult_Error)(nil),
 	}
-	file_coffer_v1_coupon_proto_msgTypes[37].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[39].OneofWrappers = []any{}
-	file_coffer_v1_coupon_proto_msgTypes[46].OneofWrappers = []any{
+	file_coffer_v1_coupon_proto_msgTypes[38].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[40].OneofWrappers = []any{}
+	file_coffer_v1_coupon_proto_msgTypes[47].OneofWrappers = []any{
 		(*CodeCheckResult_Check)(nil),
 		(*CodeCheckResult_Error)(nil),
 	}
@@ -4388,7 +4478,7 @@ func file_coffer_v1_coupon_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_coupon_proto_rawDesc), len(file_coffer_v1_coupon_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -678,7 +678,7 @@ type OrderHistoryEvent struct {
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	// What was done, as a sentence.
 	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	// The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
+	// The refund, payout or reversal, and whether this is its undo. Empty for other events.
 	RefundId string `protobuf:"bytes,3,opt,name=refund_id,json=refundId,proto3" json:"refund_id,omitempty"`
 	Undo     bool   `protobuf:"varint,4,opt,name=undo,proto3" json:"undo,omitempty"`
 	// Who did it and why, if that is known.

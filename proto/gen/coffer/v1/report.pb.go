@@ -118,7 +118,8 @@ const (
 	ExportDataset_EXPORT_DATASET_REVENUE ExportDataset = 13
 	// The same figures as a journal in money, with one balanced entry per month or day, and currency.
 	ExportDataset_EXPORT_DATASET_POSTINGS ExportDataset = 14
-	// The current account of each order with a total that first spent a benefit in the period.
+	// The account at the cutoff of each order with a total that first spent a benefit in the period. An earlier order that
+	// has changed in the period has a row with the differences.
 	ExportDataset_EXPORT_DATASET_SALES ExportDataset = 15
 	// The rows behind the revenue: one for each transaction that sold, imported, issued or took back a wallet's credits.
 	ExportDataset_EXPORT_DATASET_REVENUE_DETAILS ExportDataset = 16

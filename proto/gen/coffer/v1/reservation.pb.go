@@ -681,7 +681,7 @@ type PricedLine struct {
 	PriceMinor *int64 `protobuf:"varint,3,opt,name=price_minor,json=priceMinor,proto3,oneof" json:"price_minor,omitempty"`
 	// Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is refunded.
 	Shipping bool `protobuf:"varint,4,opt,name=shipping,proto3" json:"shipping,omitempty"`
-	// Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it unpaid.
+	// Marks a gift card that is being bought. Its return takes the card back, and a case opens if a reversal leaves it unpaid.
 	GiftCard bool `protobuf:"varint,5,opt,name=gift_card,json=giftCard,proto3" json:"gift_card,omitempty"`
 	// The part of the price that is tax, for receipts. HoldCart sets it.
 	TaxMinor      int64 `protobuf:"varint,6,opt,name=tax_minor,json=taxMinor,proto3" json:"tax_minor,omitempty"`
@@ -1361,8 +1361,11 @@ type RefundOrderRequest struct {
 	//
 	// It requires a reason, and the role of a person: support, proposer or operator.
 	GiftCardOverride bool `protobuf:"varint,17,opt,name=gift_card_override,json=giftCardOverride,proto3" json:"gift_card_override,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two people
+	// cannot both enter the same payout. A repeat is not checked.
+	ExpectedOwedMinor *int64 `protobuf:"varint,18,opt,name=expected_owed_minor,json=expectedOwedMinor,proto3,oneof" json:"expected_owed_minor,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *RefundOrderRequest) Reset() {
@@ -1514,6 +1517,13 @@ func (x *RefundOrderRequest) GetGiftCardOverride() bool {
 	return false
 }
 
+func (x *RefundOrderRequest) GetExpectedOwedMinor() int64 {
+	if x != nil && x.ExpectedOwedMinor != nil {
+		return *x.ExpectedOwedMinor
+	}
+	return 0
+}
+
 type RefundOrderResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The order, with this refund in its refund field. Its owed_minor is what you still owe the customer for all returns.
@@ -1572,7 +1582,7 @@ type ReversePaymentRequest struct {
 	// A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never count
 	// for more than the payment.
 	AmountMinor *int64 `protobuf:"varint,4,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
-	// Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+	// Whether gift cards and store credit return with the other benefits. Required unless undo or never_received is set.
 	Wallets ReversalWallets `protobuf:"varint,5,opt,name=wallets,proto3,enum=coffer.v1.ReversalWallets" json:"wallets,omitempty"`
 	// Takes the reversal back, as when you win a dispute.
 	//
@@ -1583,6 +1593,11 @@ type ReversePaymentRequest struct {
 	Reason string `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	// Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is to collect again, and no
+	// benefit moves. Omit amount_minor and wallets, and record the right collection under a new payment id.
+	//
+	// The call is rejected unless the payment has OrderPayment.collection set.
+	NeverReceived bool `protobuf:"varint,8,opt,name=never_received,json=neverReceived,proto3" json:"never_received,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1673,6 +1688,13 @@ func (x *ReversePaymentRequest) GetCorrelationId() string {
 	return ""
 }
 
+func (x *ReversePaymentRequest) GetNeverReceived() bool {
+	if x != nil {
+		return x.NeverReceived
+	}
+	return false
+}
+
 type ReversePaymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The order, with this reversal in its refund field.
@@ -1742,7 +1764,9 @@ type OrderRefund struct {
 	// them too.
 	OtherPaymentIds []string `protobuf:"bytes,10,rep,name=other_payment_ids,json=otherPaymentIds,proto3" json:"other_payment_ids,omitempty"`
 	// Set for a return or goodwill on an order with priced lines.
-	Returned      *OrderReturn `protobuf:"bytes,11,opt,name=returned,proto3" json:"returned,omitempty"`
+	Returned *OrderReturn `protobuf:"bytes,11,opt,name=returned,proto3" json:"returned,omitempty"`
+	// True if this reversal has undone a mistaken collection.
+	NeverReceived bool `protobuf:"varint,12,opt,name=never_received,json=neverReceived,proto3" json:"never_received,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1854,6 +1878,13 @@ func (x *OrderRefund) GetReturned() *OrderReturn {
 	return nil
 }
 
+func (x *OrderRefund) GetNeverReceived() bool {
+	if x != nil {
+		return x.NeverReceived
+	}
+	return false
+}
+
 // OrderReturn says what a return or goodwill is worth.
 type OrderReturn struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1869,8 +1900,10 @@ type OrderReturn struct {
 	GoodwillLineId string `protobuf:"bytes,5,opt,name=goodwill_line_id,json=goodwillLineId,proto3" json:"goodwill_line_id,omitempty"`
 	// The part of price_minor for which gift cards were taken back, or were void already.
 	GiftCardsTakenMinor int64 `protobuf:"varint,6,opt,name=gift_cards_taken_minor,json=giftCardsTakenMinor,proto3" json:"gift_cards_taken_minor,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// What the customer had given for the units, in money and from wallets. Only GetOrder sets it.
+	PaidMinor     int64 `protobuf:"varint,7,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OrderReturn) Reset() {
@@ -1941,6 +1974,13 @@ func (x *OrderReturn) GetGoodwillLineId() string {
 func (x *OrderReturn) GetGiftCardsTakenMinor() int64 {
 	if x != nil {
 		return x.GiftCardsTakenMinor
+	}
+	return 0
+}
+
+func (x *OrderReturn) GetPaidMinor() int64 {
+	if x != nil {
+		return x.PaidMinor
 	}
 	return 0
 }
@@ -2083,7 +2123,9 @@ type GetOrderResponse struct {
 	// What returns have kept as fees, which is part of the total.
 	FeesMinor int64 `protobuf:"varint,11,opt,name=fees_minor,json=feesMinor,proto3" json:"fees_minor,omitempty"`
 	// The grants that have paid what the order owed.
-	StoreCredits  []*StoreCredit `protobuf:"bytes,12,rep,name=store_credits,json=storeCredits,proto3" json:"store_credits,omitempty"`
+	StoreCredits []*StoreCredit `protobuf:"bytes,12,rep,name=store_credits,json=storeCredits,proto3" json:"store_credits,omitempty"`
+	// The shortfalls of priced lines that a person has accepted or written off. An accepted excess is negative.
+	WaivedMinor   int64 `protobuf:"varint,13,opt,name=waived_minor,json=waivedMinor,proto3" json:"waived_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2202,6 +2244,13 @@ func (x *GetOrderResponse) GetStoreCredits() []*StoreCredit {
 	return nil
 }
 
+func (x *GetOrderResponse) GetWaivedMinor() int64 {
+	if x != nil {
+		return x.WaivedMinor
+	}
+	return 0
+}
+
 // PricedLineShares says who has paid for a line, and so gets what if all its units come back.
 type PricedLineShares struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2209,9 +2258,12 @@ type PricedLineShares struct {
 	// The shares by benefit key, each in its benefit's currency.
 	SharesMinor map[string]int64 `protobuf:"bytes,2,rep,name=shares_minor,json=sharesMinor,proto3" json:"shares_minor,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The rest of the price.
-	MoneyMinor    int64 `protobuf:"varint,3,opt,name=money_minor,json=moneyMinor,proto3" json:"money_minor,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MoneyMinor int64 `protobuf:"varint,3,opt,name=money_minor,json=moneyMinor,proto3" json:"money_minor,omitempty"`
+	// The price of these units and its tax before goodwill and write-offs, for receipts.
+	ListedPriceMinor int64 `protobuf:"varint,4,opt,name=listed_price_minor,json=listedPriceMinor,proto3" json:"listed_price_minor,omitempty"`
+	ListedTaxMinor   int64 `protobuf:"varint,5,opt,name=listed_tax_minor,json=listedTaxMinor,proto3" json:"listed_tax_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PricedLineShares) Reset() {
@@ -2261,6 +2313,20 @@ func (x *PricedLineShares) GetSharesMinor() map[string]int64 {
 func (x *PricedLineShares) GetMoneyMinor() int64 {
 	if x != nil {
 		return x.MoneyMinor
+	}
+	return 0
+}
+
+func (x *PricedLineShares) GetListedPriceMinor() int64 {
+	if x != nil {
+		return x.ListedPriceMinor
+	}
+	return 0
+}
+
+func (x *PricedLineShares) GetListedTaxMinor() int64 {
+	if x != nil {
+		return x.ListedTaxMinor
 	}
 	return 0
 }
@@ -3050,8 +3116,11 @@ type OrderPayment struct {
 	// If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check that at
 	// your provider before you ask the customer for it.
 	UncapturedMinor int64 `protobuf:"varint,7,opt,name=uncaptured_minor,json=uncapturedMinor,proto3" json:"uncaptured_minor,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// True if ReversePayment can undo it with never_received: it has followed the commit that bought the order's priced
+	// lines, nothing of it has gone back, and neither its provider nor a statement has confirmed it.
+	Collection    bool `protobuf:"varint,8,opt,name=collection,proto3" json:"collection,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OrderPayment) Reset() {
@@ -3131,6 +3200,13 @@ func (x *OrderPayment) GetUncapturedMinor() int64 {
 		return x.UncapturedMinor
 	}
 	return 0
+}
+
+func (x *OrderPayment) GetCollection() bool {
+	if x != nil {
+		return x.Collection
+	}
+	return false
 }
 
 // Order is the state of an order after a command on the whole order.
@@ -6948,7 +7024,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12/\n" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\">\n" +
 	"\x14ReleaseOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x87\a\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xdd\a\n" +
 	"\x12RefundOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12'\n" +
@@ -6972,13 +7048,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x124\n" +
 	"\x11gift_card_wallets\x18\x0e \x03(\tB\b\xbaH\x05\x92\x01\x02\x102R\x0fgiftCardWallets\x12/\n" +
 	"\x14gift_card_not_issued\x18\x10 \x01(\bR\x11giftCardNotIssued\x12,\n" +
-	"\x12gift_card_override\x18\x11 \x01(\bR\x10giftCardOverride\x1a?\n" +
+	"\x12gift_card_override\x18\x11 \x01(\bR\x10giftCardOverride\x12<\n" +
+	"\x13expected_owed_minor\x18\x12 \x01(\x03B\a\xbaH\x04\"\x02(\x00H\x01R\x11expectedOwedMinor\x88\x01\x01\x1a?\n" +
 	"\x11AmountsMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01B\x17\n" +
-	"\x15_payment_amount_minor\"=\n" +
+	"\x15_payment_amount_minorB\x16\n" +
+	"\x14_expected_owed_minor\"=\n" +
 	"\x13RefundOrderResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xfd\x02\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xa4\x03\n" +
 	"\x15ReversePaymentRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x12+\n" +
@@ -6991,10 +7069,11 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\awallets\x18\x05 \x01(\x0e2\x1a.coffer.v1.ReversalWalletsB\b\xbaH\x05\x82\x01\x02\x10\x01R\awallets\x12\x12\n" +
 	"\x04undo\x18\x06 \x01(\bR\x04undo\x12 \n" +
 	"\x06reason\x18\a \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06reason\x12/\n" +
-	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationIdB\x0f\n" +
+	"\x0ecorrelation_id\x18\x0f \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\rcorrelationId\x12%\n" +
+	"\x0enever_received\x18\b \x01(\bR\rneverReceivedB\x0f\n" +
 	"\r_amount_minor\"@\n" +
 	"\x16ReversePaymentResponse\x12&\n" +
-	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\xe4\x03\n" +
+	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\"\x8b\x04\n" +
 	"\vOrderRefund\x12\x1b\n" +
 	"\trefund_id\x18\x01 \x01(\tR\brefundId\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.coffer.v1.OrderRefundStateR\x05state\x12.\n" +
@@ -7008,8 +7087,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\breversal\x18\t \x01(\bR\breversal\x12*\n" +
 	"\x11other_payment_ids\x18\n" +
 	" \x03(\tR\x0fotherPaymentIds\x122\n" +
-	"\breturned\x18\v \x01(\v2\x16.coffer.v1.OrderReturnR\breturnedB\x17\n" +
-	"\x15_payment_amount_minor\"\xf6\x01\n" +
+	"\breturned\x18\v \x01(\v2\x16.coffer.v1.OrderReturnR\breturned\x12%\n" +
+	"\x0enever_received\x18\f \x01(\bR\rneverReceivedB\x17\n" +
+	"\x15_payment_amount_minor\"\x95\x02\n" +
 	"\vOrderReturn\x12+\n" +
 	"\x05lines\x18\x01 \x03(\v2\x15.coffer.v1.RefundLineR\x05lines\x12\x1f\n" +
 	"\vprice_minor\x18\x02 \x01(\x03R\n" +
@@ -7018,7 +7098,9 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\n" +
 	"owed_minor\x18\x04 \x01(\x03R\towedMinor\x12(\n" +
 	"\x10goodwill_line_id\x18\x05 \x01(\tR\x0egoodwillLineId\x123\n" +
-	"\x16gift_cards_taken_minor\x18\x06 \x01(\x03R\x13giftCardsTakenMinor\"\x85\x01\n" +
+	"\x16gift_cards_taken_minor\x18\x06 \x01(\x03R\x13giftCardsTakenMinor\x12\x1d\n" +
+	"\n" +
+	"paid_minor\x18\a \x01(\x03R\tpaidMinor\"\x85\x01\n" +
 	"\vRefundShare\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x16\n" +
@@ -7027,7 +7109,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\famount_minor\x18\x04 \x01(\x03R\vamountMinor\"8\n" +
 	"\x0fGetOrderRequest\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
-	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\x83\x04\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\"\xa6\x04\n" +
 	"\x10GetOrderResponse\x12&\n" +
 	"\x05order\x18\x01 \x01(\v2\x10.coffer.v1.OrderR\x05order\x12.\n" +
 	"\x06status\x18\x02 \x01(\x0e2\x16.coffer.v1.OrderStatusR\x06status\x12#\n" +
@@ -7043,12 +7125,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	" \x03(\v2\x1b.coffer.v1.PricedLineSharesR\x05lines\x12\x1d\n" +
 	"\n" +
 	"fees_minor\x18\v \x01(\x03R\tfeesMinor\x12;\n" +
-	"\rstore_credits\x18\f \x03(\v2\x16.coffer.v1.StoreCreditR\fstoreCredits\"\xef\x01\n" +
+	"\rstore_credits\x18\f \x03(\v2\x16.coffer.v1.StoreCreditR\fstoreCredits\x12!\n" +
+	"\fwaived_minor\x18\r \x01(\x03R\vwaivedMinor\"\xc7\x02\n" +
 	"\x10PricedLineShares\x12)\n" +
 	"\x04line\x18\x01 \x01(\v2\x15.coffer.v1.PricedLineR\x04line\x12O\n" +
 	"\fshares_minor\x18\x02 \x03(\v2,.coffer.v1.PricedLineShares.SharesMinorEntryR\vsharesMinor\x12\x1f\n" +
 	"\vmoney_minor\x18\x03 \x01(\x03R\n" +
-	"moneyMinor\x1a>\n" +
+	"moneyMinor\x12,\n" +
+	"\x12listed_price_minor\x18\x04 \x01(\x03R\x10listedPriceMinor\x12(\n" +
+	"\x10listed_tax_minor\x18\x05 \x01(\x03R\x0elistedTaxMinor\x1a>\n" +
 	"\x10SharesMinorEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"^\n" +
@@ -7121,7 +7206,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"start_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x12\x18\n" +
 	"\aoverdue\x18\x05 \x01(\bR\aoverdue\x12\x1a\n" +
 	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12\x14\n" +
-	"\x05email\x18\a \x01(\tR\x05email\"\xa4\x02\n" +
+	"\x05email\x18\a \x01(\tR\x05email\"\xc4\x02\n" +
 	"\fOrderPayment\x12\x1d\n" +
 	"\n" +
 	"payment_id\x18\x01 \x01(\tR\tpaymentId\x12\x1a\n" +
@@ -7130,7 +7215,10 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x0estanding_minor\x18\x04 \x01(\x03H\x01R\rstandingMinor\x88\x01\x01\x12\x1a\n" +
 	"\bcurrency\x18\x05 \x01(\tR\bcurrency\x12\x1a\n" +
 	"\breturned\x18\x06 \x01(\bR\breturned\x12)\n" +
-	"\x10uncaptured_minor\x18\a \x01(\x03R\x0funcapturedMinorB\x0f\n" +
+	"\x10uncaptured_minor\x18\a \x01(\x03R\x0funcapturedMinor\x12\x1e\n" +
+	"\n" +
+	"collection\x18\b \x01(\bR\n" +
+	"collectionB\x0f\n" +
 	"\r_amount_minorB\x11\n" +
 	"\x0f_standing_minor\"\xeb\x05\n" +
 	"\x05Order\x12\x19\n" +

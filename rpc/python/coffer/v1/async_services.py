@@ -2239,6 +2239,7 @@ class ReservationService(AsyncService):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        expected_owed_minor: int | None = None,
     ) -> messages.RefundOrderResponse:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -2351,6 +2352,9 @@ class ReservationService(AsyncService):
         cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
+
+        expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
+        amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
         return await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -2370,6 +2374,7 @@ class ReservationService(AsyncService):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "expected_owed_minor": expected_owed_minor,
         })
 
     async def reverse_payment(
@@ -2383,6 +2388,7 @@ class ReservationService(AsyncService):
         undo: bool | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        never_received: bool | None = None,
     ) -> messages.ReversePaymentResponse:
         """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
         a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
@@ -2416,7 +2422,8 @@ class ReservationService(AsyncService):
         A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
         count for more than the payment.
 
-        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo or
+        never_received is set.
 
         undo: Takes the reversal back, as when you win a dispute.
 
@@ -2426,6 +2433,12 @@ class ReservationService(AsyncService):
         reason: As in RefundOrder.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        never_received: Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is
+        to collect again, and no benefit moves. Omit amount_minor and wallets, and record the right collection under
+        a new payment id.
+
+        The call is rejected unless the payment has OrderPayment.collection set.
         """
         return await self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
             "order_id": order_id,
@@ -2436,6 +2449,7 @@ class ReservationService(AsyncService):
             "undo": undo,
             "reason": reason,
             "correlation_id": correlation_id,
+            "never_received": never_received,
         })
 
     async def get_order(
@@ -3857,17 +3871,21 @@ class CouponService(AsyncService):
         code_id: str | None = None,
         code: str | None = None,
         customer: str | None = None,
+        history: bool | None = None,
     ) -> messages.GetCodeResponse:
         """GetCode returns a code by its ID or, for operators and proposers, by its text.
 
         code_id: Set either code_id or code.
 
         customer: If set, the response has this customer's usage.
+
+        history: If true, the response has the code's history.
         """
         return await self._unary("CouponService/GetCode", messages.GetCodeResponse, {
             "code_id": code_id,
             "code": code,
             "customer": customer,
+            "history": history,
         })
 
     async def list_codes(

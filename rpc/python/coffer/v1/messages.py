@@ -2055,8 +2055,8 @@ class PricedLine(TypedDict, total=False):
     #: Marks a charge for shipping. Discounts go to the goods first, and an order with only shipping left is
     #: refunded.
     shipping: bool
-    #: Marks a gift card that is being bought. A case opens if the line comes back, or if a reversal leaves it
-    #: unpaid.
+    #: Marks a gift card that is being bought. Its return takes the card back, and a case opens if a reversal leaves
+    #: it unpaid.
     gift_card: bool
     #: The part of the price that is tax, for receipts. HoldCart sets it.
     tax_minor: int
@@ -2223,6 +2223,8 @@ class OrderReturn(TypedDict):
     goodwill_line_id: str
     #: The part of price_minor for which gift cards were taken back, or were void already.
     gift_cards_taken_minor: int
+    #: What the customer had given for the units, in money and from wallets. Only GetOrder sets it.
+    paid_minor: int
 
 
 class OrderRefund(TypedDict):
@@ -2250,6 +2252,8 @@ class OrderRefund(TypedDict):
     other_payment_ids: List[str]
     #: Set for a return or goodwill on an order with priced lines.
     returned: NotRequired[OrderReturn]
+    #: True if this reversal has undone a mistaken collection.
+    never_received: bool
 
 
 #: OrderVerdict says whether to ship an order. It compares the total of the paid revision with the benefits that are
@@ -2385,6 +2389,9 @@ class OrderPayment(TypedDict):
     #: If the imported statements have only a part of the payment, the rest. It may not be captured yet, so check
     #: that at your provider before you ask the customer for it.
     uncaptured_minor: int
+    #: True if ReversePayment can undo it with never_received: it has followed the commit that bought the order's
+    #: priced lines, nothing of it has gone back, and neither its provider nor a statement has confirmed it.
+    collection: bool
 
 
 class PricedLineShares(TypedDict):
@@ -2395,6 +2402,9 @@ class PricedLineShares(TypedDict):
     shares_minor: Dict[str, int]
     #: The rest of the price.
     money_minor: int
+    #: The price of these units and its tax before goodwill and write-offs, for receipts.
+    listed_price_minor: int
+    listed_tax_minor: int
 
 
 class StoreCredit(TypedDict):
@@ -2435,6 +2445,8 @@ class GetOrderResponse(TypedDict):
     fees_minor: int
     #: The grants that have paid what the order owed.
     store_credits: List[StoreCredit]
+    #: The shortfalls of priced lines that a person has accepted or written off. An accepted excess is negative.
+    waived_minor: int
 
 
 class PaidOrder(TypedDict):
@@ -3054,6 +3066,9 @@ class RefundOrderRequest(TypedDict, total=False):
     #:
     #: It requires a reason, and the role of a person: support, proposer or operator.
     gift_card_override: bool
+    #: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this amount, so that two
+    #: people cannot both enter the same payout. A repeat is not checked.
+    expected_owed_minor: int
 
 
 class ReversePaymentRequest(TypedDict, total=False):
@@ -3069,7 +3084,8 @@ class ReversePaymentRequest(TypedDict, total=False):
     #: A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
     #: count for more than the payment.
     amount_minor: int
-    #: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+    #: Whether gift cards and store credit return with the other benefits. Required unless undo or never_received is
+    #: set.
     wallets: ReversalWallets
     #: Takes the reversal back, as when you win a dispute.
     #:
@@ -3080,6 +3096,11 @@ class ReversePaymentRequest(TypedDict, total=False):
     reason: str
     #: An id for tracing. It does not affect the result.
     correlation_id: str
+    #: Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is to collect again,
+    #: and no benefit moves. Omit amount_minor and wallets, and record the right collection under a new payment id.
+    #:
+    #: The call is rejected unless the payment has OrderPayment.collection set.
+    never_received: bool
 
 
 class ChargeRequest(TypedDict, total=False):
@@ -4614,10 +4635,22 @@ class CheckCodesResponse(TypedDict):
     results: List[CodeCheckResult]
 
 
+class CodeHistoryEvent(TypedDict):
+    """CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+    """
+    time: NotRequired[str]
+    #: What was done, as a sentence.
+    text: str
+    #: Who did it, if that is known.
+    actor: str
+
+
 class GetCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     #: What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.
     usage: NotRequired[LimitUsage]
+    #: The latest 100 changes of this code alone, oldest first, if the request asks for them.
+    history: List[CodeHistoryEvent]
 
 
 class ListCodesResponse(TypedDict):
@@ -4831,7 +4864,7 @@ class OrderHistoryEvent(TypedDict):
     time: NotRequired[str]
     #: What was done, as a sentence.
     text: str
-    #: The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
+    #: The refund, payout or reversal, and whether this is its undo. Empty for other events.
     refund_id: str
     undo: bool
     #: Who did it and why, if that is known.
@@ -5927,7 +5960,8 @@ ExportDataset = Literal[
     "EXPORT_DATASET_REVENUE",
     # The same figures as a journal in money, with one balanced entry per month or day, and currency.
     "EXPORT_DATASET_POSTINGS",
-    # The current account of each order with a total that first spent a benefit in the period.
+    # The account at the cutoff of each order with a total that first spent a benefit in the period. An earlier
+    # order that has changed in the period has a row with the differences.
     "EXPORT_DATASET_SALES",
     # The rows behind the revenue: one for each transaction that sold, imported, issued or took back a wallet's
     # credits.

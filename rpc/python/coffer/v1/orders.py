@@ -387,6 +387,7 @@ class Orders(Service):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        expected_owed_minor: int | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -499,6 +500,9 @@ class Orders(Service):
         cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
+
+        expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
+        amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
         response = self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -518,6 +522,7 @@ class Orders(Service):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "expected_owed_minor": expected_owed_minor,
         })
         return response["order"]
 
@@ -532,6 +537,7 @@ class Orders(Service):
         undo: bool | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        never_received: bool | None = None,
     ) -> messages.Order:
         """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
         a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
@@ -565,7 +571,8 @@ class Orders(Service):
         A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
         count for more than the payment.
 
-        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo or
+        never_received is set.
 
         undo: Takes the reversal back, as when you win a dispute.
 
@@ -575,6 +582,12 @@ class Orders(Service):
         reason: As in RefundOrder.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        never_received: Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is
+        to collect again, and no benefit moves. Omit amount_minor and wallets, and record the right collection under
+        a new payment id.
+
+        The call is rejected unless the payment has OrderPayment.collection set.
         """
         response = self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
             "order_id": order_id,
@@ -585,6 +598,7 @@ class Orders(Service):
             "undo": undo,
             "reason": reason,
             "correlation_id": correlation_id,
+            "never_received": never_received,
         })
         return response["order"]
 
@@ -955,6 +969,7 @@ class AsyncOrders(AsyncService):
         gift_card_wallets: List[str] | None = None,
         gift_card_not_issued: bool | None = None,
         gift_card_override: bool | None = None,
+        expected_owed_minor: int | None = None,
     ) -> messages.Order:
         """RefundOrder reports that goods have come back, or that you have refunded money. First report the return,
         with its lines: campaigns and gift cards get their shares back, and the response says what you owe the
@@ -1067,6 +1082,9 @@ class AsyncOrders(AsyncService):
         cards have left, and what has expired of them. It is still refused while a cart holds a part that it needs.
 
         It requires a reason, and the role of a person: support, proposer or operator.
+
+        expected_owed_minor: If set, a new refund is rejected with ILLEGAL_STATE unless the order owes exactly this
+        amount, so that two people cannot both enter the same payout. A repeat is not checked.
         """
         response = await self._unary("ReservationService/RefundOrder", messages.RefundOrderResponse, {
             "order_id": order_id,
@@ -1086,6 +1104,7 @@ class AsyncOrders(AsyncService):
             "gift_card_wallets": gift_card_wallets,
             "gift_card_not_issued": gift_card_not_issued,
             "gift_card_override": gift_card_override,
+            "expected_owed_minor": expected_owed_minor,
         })
         return response["order"]
 
@@ -1100,6 +1119,7 @@ class AsyncOrders(AsyncService):
         undo: bool | None = None,
         reason: str | None = None,
         correlation_id: str | None = None,
+        never_received: bool | None = None,
     ) -> messages.Order:
         """ReversePayment reports that a payment has gone back, although no goods have. Call it after a chargeback,
         a cancelled authorization, a failed capture, or the refund of a duplicate payment. Once the whole payment is
@@ -1133,7 +1153,8 @@ class AsyncOrders(AsyncService):
         A partial reversal returns no benefit until the parts add up to the whole payment. Together, reversals never
         count for more than the payment.
 
-        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo is set.
+        wallets: Whether gift cards and store credit return with the other benefits. Required unless undo or
+        never_received is set.
 
         undo: Takes the reversal back, as when you win a dispute.
 
@@ -1143,6 +1164,12 @@ class AsyncOrders(AsyncService):
         reason: As in RefundOrder.
 
         correlation_id: An id for tracing. It does not affect the result.
+
+        never_received: Undoes a collection that was recorded by mistake. Unlike after a chargeback, its amount is
+        to collect again, and no benefit moves. Omit amount_minor and wallets, and record the right collection under
+        a new payment id.
+
+        The call is rejected unless the payment has OrderPayment.collection set.
         """
         response = await self._unary("ReservationService/ReversePayment", messages.ReversePaymentResponse, {
             "order_id": order_id,
@@ -1153,6 +1180,7 @@ class AsyncOrders(AsyncService):
             "undo": undo,
             "reason": reason,
             "correlation_id": correlation_id,
+            "never_received": never_received,
         })
         return response["order"]
 

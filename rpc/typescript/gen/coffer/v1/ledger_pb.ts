@@ -323,7 +323,7 @@ export type OrderHistoryEvent = Message<"coffer.v1.OrderHistoryEvent"> & {
   text: string;
 
   /**
-   * The refund, payout or reversal, and whether this is its undo. Empty for the payment, and for store credit.
+   * The refund, payout or reversal, and whether this is its undo. Empty for other events.
    *
    * @generated from field: string refund_id = 3;
    */

@@ -1234,7 +1234,8 @@ export enum ExportDataset {
   POSTINGS = 14,
 
   /**
-   * The current account of each order with a total that first spent a benefit in the period.
+   * The account at the cutoff of each order with a total that first spent a benefit in the period. An earlier order that
+   * has changed in the period has a row with the differences.
    *
    * @generated from enum value: EXPORT_DATASET_SALES = 15;
    */

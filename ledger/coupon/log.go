@@ -1,0 +1,48 @@
+package coupon
+
+import "time"
+
+// Act is something that was done to a single code. It is stored from format 10 on.
+type Act struct {
+	Tenant, Code string
+	Time         time.Time
+	// Number orders the acts of one millisecond.
+	Number uint64
+	Kind   ActKind
+	// By is the person, if that is known.
+	By string
+}
+
+// ActKind is the kind of an [Act].
+type ActKind uint8
+
+// Kinds of acts. Their numbers are stored.
+const (
+	ActChanged ActKind = iota + 1
+	ActPaused
+	ActResumed
+	ActRevoked
+	ActReplaced    // the card has got another code
+	ActReplacement // this is that code
+)
+
+// Act returns the record of an act that has left the code as c.
+func (c *Code) Act(now time.Time, kind ActKind, by string) *Act {
+	a := &Act{Tenant: c.Budget.Tenant, Code: c.ID, Time: now, Number: c.Changes, Kind: kind, By: by}
+	if c.State == Revoked { // which Changes does not count
+		a.Number++
+	}
+	return a
+}
+
+// KindOfUpdate returns the kind of the update that has turned old into c.
+func (c *Code) KindOfUpdate(old *Code) ActKind {
+	switch {
+	case c.Paused == old.Paused:
+		return ActChanged
+	case c.Paused:
+		return ActPaused
+	default:
+		return ActResumed
+	}
+}
