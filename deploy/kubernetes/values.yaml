@@ -73,7 +73,7 @@ maintenance:
 allowDropAtRevision: 0
 
 # A PodMonitor for the Prometheus Operator. It replaces the pods' prometheus.io annotations, which cannot
-# supply the token that /metrics requires.
+# supply the token that /metrics requires. Without the operator, add authorization to the job that discovers the pods.
 podMonitor:
   # The secret whose key "token" holds a token with the role monitor. Empty creates no PodMonitor.
   tokenSecret: ""

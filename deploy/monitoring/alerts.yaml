@@ -31,6 +31,7 @@ groups:
           summary: Prometheus cannot scrape the node {{ $labels.instance }}.
           runbook_url: https://github.com/coffer-ledger/coffer/blob/main/docs/operate/alerts.md#coffernodedown
 
+      # This also finds a pod that Kubernetes cannot schedule, which Prometheus does not try to scrape.
       - alert: CofferVoterAbsent
         expr: min by (job) (coffer_cluster_absent_voters) > 0 unless min by (job) (coffer_store_unreachable) == 1
         for: 5m

@@ -32,6 +32,9 @@
 // budgets (db.Overlap). Two scanners visit their budgets in turn: Archive, which writes one file at a time, and Shares,
 // whose budgets may share a limit. A scanner stalls only if it finishes neither an item nor a pass.
 //
+// By default, Reconcile works off a backlog as fast as it can, which delays calls. reconcile.rate avoids that, but leaves all
+// of that work to the leader. TestReconcileBesideTraffic measures the delay.
+//
 // If a pass times out or its transaction is too large, the scanner halves its batch size (db.BatchSize). The size grows
 // back once passes succeed again.
 //
@@ -47,4 +50,6 @@
 // Old entries wait until they fill a file of about 100,000 entries, or for a day. With a retention under 16 days, they wait
 // for a sixteenth of the retention. This wait never triggers the archive's alert. No file is written until
 // archive.min_entries entries are waiting.
+//
+// Most of what stays in the store is the key of each benefit or charge, and the pointers to its archive file.
 package scan

@@ -35,8 +35,11 @@
 //     skips gatedExecutor, because the call is already inside the gate. If the order rejects a benefit, the handler prices
 //     and holds the cart again without it. A shared code whose terms the node remembers needs no check (cart_terms.go).
 //   - PriceCart (cart_price.go) takes the same steps, but enters the gate as a check, and only tries each hold.
+//     It seldom reads the order, so it can price an order that is already paid, which HoldCart always rejects.
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
+//   - A cart whose campaigns are on different nodes changes in steps. For those milliseconds, a read can show its old and
+//     new benefits together.
 //
 // # Dependencies
 //

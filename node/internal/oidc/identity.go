@@ -18,6 +18,8 @@ const servicePrefix = "service:"
 // escapeSlashes keeps a person apart from the actors of API keys, which have the form PERSON/KEY.
 var escapeSlashes = strings.NewReplacer("%", "%25", "/", "%2F")
 
+// errOverage is for a token without its groups claim. Entra ID omits that claim for a member of more than 200 groups, and
+// Coffer does not query Microsoft Graph.
 var errOverage = errors.New("the provider left the groups out of the token because there are too many (group overage); " +
 	"have it send only the groups that are assigned to Coffer, or use app roles")
 
