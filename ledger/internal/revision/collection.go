@@ -20,7 +20,7 @@ type Deferral struct {
 	// PaidBefore is what the customer had handed over when the revision was held. A later collection may name an earlier
 	// revision, so the bindings cannot tell.
 	PaidBefore int64
-	// WrittenOff is what is not to collect, although it was due then.
+	// WrittenOff is what is not to collect, although it was due then. The undo of a collection can make it negative.
 	WrittenOff int64
 }
 
@@ -54,10 +54,13 @@ func (l Lines) collection() account.Collection {
 }
 
 // awaited returns what the customer has yet to hand over for the revision, whether or not it has a date.
-func (l Lines) awaited() int64 {
+func (l Lines) awaited() int64 { return max(0, l.outstanding()) }
+
+// outstanding is like awaited, but negative if the customer has handed over more.
+func (l Lines) outstanding() int64 {
 	r := l.revision
 	paidSince := l.standing.handedOver(r, func(p account.Payment) bool { return p.Settled }) - r.PaidBefore
-	return max(0, r.Price.Due-paidSince-l.returnedMoney()-r.WrittenOff)
+	return r.Price.Due - paidSince - l.returnedMoney() - r.WrittenOff
 }
 
 // handedOver adds up the selected payments in the currency of r, apart from the collections that never took place.

@@ -61,19 +61,36 @@ func (s Standing) IsCollection(payment string) bool { return CheckUndoCollection
 // UndoCollection adds r, whose payment [CheckUndoCollection] has accepted, to the order's refunds.
 func UndoCollection(before Standing, r Refund) {
 	h := before.history
-	wasChargedBack := h.Refunds.has(func(old *Refund) bool { return old.reversesNow() && !old.Request.NeverReceived })
-
 	KeepBenefits(before.Funding, &r)
 	h.Refunds = append(h.Refunds, r)
 
-	// 90 were written off, and a collection of 90 has revoked that. Its undo makes the 90 awaited again. After a chargeback,
-	// the collection may have repaid that instead, and the order is underpaid as it was before.
 	after := before.recomputed()
-	added := after.Account.Shortfall() - before.Account.Shortfall()
-	notAwaited := added - (after.Account.ToCollect - before.Account.ToCollect)
-	if paid := after.InForce; !wasChargedBack && !paid.CollectBy.IsZero() {
-		paid.WrittenOff -= min(max(0, notAwaited), paid.WrittenOff)
+	paid := after.InForce
+	if paid.CollectBy.IsZero() {
+		return
 	}
+
+	// The mistake may have had consequences. A collection of 90 has revoked a write-off of 90, or made the shop pay out 36 of
+	// another payment for a return. All that its undo adds to the shortfall is to collect.
+	added := after.Account.Shortfall() - before.Account.Shortfall()
+	wanted := before.Account.ToCollect + added
+
+	// If it seemed to repay a chargeback of 90, the order is underpaid again.
+	wanted = min(wanted, after.Account.Shortfall()-after.chargedBack())
+
+	if wanted > after.Account.ToCollect {
+		paid.WrittenOff -= wanted - Lines{after, paid}.outstanding()
+	}
+}
+
+// chargedBack returns what reversals have taken of the payments that were received.
+func (s Standing) chargedBack() (sum int64) {
+	for _, p := range s.Money {
+		if !s.history.IsUndoneCollection(p.ID) {
+			sum += p.Balance().Reversed
+		}
+	}
+	return sum
 }
 
 // CheckUndoneCollections is for the audit. It returns an error if the undo of a collection does more than reverse its payment.

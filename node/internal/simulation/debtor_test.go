@@ -237,7 +237,14 @@ func (d *debtor) undoCollection(c *collection) {
 	})
 
 	d.collections = slices.DeleteFunc(d.collections, func(other *collection) bool { return other == c })
-	d.awaited += c.amount
+
+	// All that the order lacks now is to collect, even what was paid out for a return. Only a chargeback is not.
+	d.awaited = -d.surplus()
+	for _, other := range d.collections {
+		if other.dispute != "" {
+			d.awaited -= other.amount
+		}
+	}
 }
 
 // turnDispute charges a collection back, or lets the shop win its dispute.
