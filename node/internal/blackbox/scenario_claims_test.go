@@ -89,6 +89,7 @@ func TestClaimKeysAndLimits(t *testing.T) {
 		w.store.NextCommits(embedded.FaultUnknownLanded)
 		first := answered(w.client.ClaimCode(w.Context(), req))(w)
 		stored := answered(w.get(first.GetCoupon().GetCode()))(w).GetCoupon()
+		stored.Availability = cofferv1.Availability_AVAILABILITY_UNSPECIFIED // a claim does not read the campaign's funds
 		if first.GetReplayed() || !proto.Equal(stored, first.GetCoupon()) || !proto.Equal(stored.GetEligibility(), req.GetEligibility()) || stored.GetTerms().GetPayload() != `{"percent":20}` {
 			w.Errorf("claimed %v, stored %v", first, stored)
 		}
