@@ -3,6 +3,7 @@ package console_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -35,4 +36,37 @@ func askTwice(t *testing.T, ctx context.Context) { //nolint:revive // t comes fi
 	u.click("c-1")
 	u.sees("Waiting for approval: Give credit, 25.00 BRL, requested by operator.")
 	u.looksRight("goodwill-pending")
+}
+
+// refreshState watches a campaign's page while the campaign sells out, and is then frozen behind an open menu.
+func refreshState(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+	o := newTimedOffice(t)
+	o.launch("SALE", 100_00, "", "")
+	u := &user{T: t, ctx: ctx, w: o.world, at: o.at}
+	do(t, ctx, chromedp.Navigate(u.at+"/login"))
+	u.login("operator")
+	do(t, ctx, chromedp.Navigate(u.at+"/budget?id=SALE"))
+
+	wantState := func(want string) {
+		t.Helper()
+		u.eval(`String(document.dispatchEvent(new Event('visibilitychange')))`)
+
+		const shown = `document.querySelector('#title .state').textContent`
+		for deadline := time.Now().Add(time.Minute); u.eval(shown) != want; {
+			if time.Now().After(deadline) {
+				t.Fatalf("the state is %s, want %s", u.eval(shown), want)
+			}
+		}
+	}
+
+	o.spend("SALE", "o-1", 100_00)
+	wantState("sold out")
+	u.sees("No funds are left")
+
+	u.eval(`String(document.querySelector('.menu').open = true)`)
+	o.do("operator", `BudgetService/FreezeBudget {"budget":"SALE","idempotency_key":"f"}`)
+	wantState("frozen")
+	if got := u.eval(`String(document.querySelector('.menu').open)`); got != "true" {
+		t.Error("the refresh has closed the menu")
+	}
 }

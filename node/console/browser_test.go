@@ -77,6 +77,7 @@ func TestBrowser(t *testing.T) {
 		{"cards", cardsAndCredits},
 		{"collections", collectAnInvoice},
 		{"twice", askTwice},
+		{"refresh", refreshState},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)

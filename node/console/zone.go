@@ -68,7 +68,7 @@ func zoneOf(r *http.Request) *time.Location {
 // Zone returns the name of the time zone that times are shown in.
 func (v *visit) Zone() string { return v.zone.String() }
 
-// End formats when a code or card ends, or returns "never" for nil. An end at midnight is the last valid day, so that a card
+// End formats when a gift card ends, or returns "never" for nil. An end at midnight is the last valid day, so that a card
 // which ends with 30 June does not read 1 Jul. Any other end has its time.
 func (v *visit) End(t *timestamppb.Timestamp) string {
 	if t == nil {
