@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/coffer-ledger/coffer/ledger/fact"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/due"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
@@ -25,6 +26,7 @@ type Facts interface {
 
 type factService struct {
 	facts   Facts
+	store   *store.Store
 	lists   *due.Store
 	metrics *metrics
 	regions locator
@@ -39,6 +41,10 @@ func factIDOf(ctx context.Context, m interface {
 }
 
 func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRequest) (*cofferv1.SubmitFactsResponse, error) {
+	if r := checkAmounts(ctx, s.store, m); r != nil {
+		return nil, r
+	}
+
 	facts := make([]fact.Fact, len(m.GetFacts()))
 	for i, f := range m.GetFacts() {
 		facts[i] = convert.NewFactOf(tenantOf(ctx), f)

@@ -49,7 +49,7 @@ func (s *Server) registerWorkServices(deps *Deps, m *metrics) {
 	due := deps.Store.Due
 
 	cofferv1connect.RegisterQueueServiceHandler(s.rpc, &queueService{queue: due, metrics: m, draining: deps.Leaving})
-	cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, lists: due, metrics: m, regions: locator{deps.Locator}})
+	cofferv1connect.RegisterFactServiceHandler(s.rpc, &factService{facts: deps.Facts, store: deps.Store, lists: due, metrics: m, regions: locator{deps.Locator}})
 	cofferv1connect.RegisterPaymentServiceHandler(s.rpc, &paymentService{payments: deps.Payments, store: due, ledger: deps.Store})
 	cofferv1connect.RegisterSagaServiceHandler(s.rpc, &sagaService{sagas: deps.Sagas, lists: due})
 }

@@ -74,7 +74,7 @@ func TestPaymentsNameTheirActor(t *testing.T) {
 	const succeeded = cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED
 	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", Result: succeeded}))
 	o.check(o.as("ana").SettlePayment(ctx, &cofferv1.SettlePaymentRequest{PaymentId: "po-2", Result: cofferv1.PaymentResult_PAYMENT_RESULT_FAILED, Reason: "declined"}))
-	lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: 4}}
+	lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: new(int64(4))}}
 	o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: "po-1", RefundId: "r-1", AmountMinor: new(int64(400)), Lines: lines}))
 	o.check(o.as("shop").ReportPayment(ctx, &cofferv1.ReportPaymentRequest{PaymentId: "po-1", RefundId: "r-1", Result: succeeded}))
 	o.wantRows(o.exported(o.client, cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES, "type", "actor"),
@@ -92,7 +92,7 @@ func TestChargebacksAndStatementsNameTheirActor(t *testing.T) {
 		o.pay("p"+order, order)
 	}
 	chargeBack := func(id string) {
-		lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: 4}}
+		lines := []*cofferv1.FactLine{{BenefitKey: commit("o-1").GetBenefitKey(), AmountMinor: new(int64(4))}}
 		o.check(o.as("ana").RefundPayment(ctx, &cofferv1.RefundPaymentRequest{PaymentId: id, RefundId: "c", AmountMinor: new(int64(400)), Chargeback: true, Lines: lines}))
 	}
 	booking := &cofferv1.StatementBooking{

@@ -19,7 +19,7 @@ func TestScenarioReportedRefundUnderAnothersRequest(t *testing.T) {
 		o.client = o.as("ana")
 		o.pay("p-1", "o-1")
 		o.report("p-1", "", succeeded)
-		back := &cofferv1.RefundPaymentRequest{PaymentId: "p-1", RefundId: "r-1", Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: 50000}}}
+		back := &cofferv1.RefundPaymentRequest{PaymentId: "p-1", RefundId: "r-1", Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(50000))}}}
 		if _, err := o.client.RefundPayment(context.Background(), back); err != nil {
 			t.Fatal(err)
 		}

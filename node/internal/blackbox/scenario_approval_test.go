@@ -362,7 +362,7 @@ func TestScenarioFactsAndSagasWaitForApproval(t *testing.T) {
 		o.paid("o-1", 50000)
 		said := &cofferv1.NewFact{
 			Source: "desk", EventId: "e-1", Kind: cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, OrderId: "o-1", ReferenceId: "r-1",
-			Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: 20000}},
+			Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(20000))}},
 		}
 		res, err := o.as("ana").SubmitFacts(ctx, said)
 		if err != nil || res[0].GetFact().GetState() != cofferv1.FactState_FACT_STATE_PENDING {

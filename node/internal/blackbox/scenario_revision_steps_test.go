@@ -224,7 +224,7 @@ func (s *storyStep) returnMoney() (string, error) {
 	req := &cofferv1.RefundPaymentRequest{PaymentId: s.args[0], RefundId: s.args[1]}
 	for _, word := range s.args[2:] {
 		b := s.parseBenefit(word)
-		req.Lines = append(req.Lines, &cofferv1.FactLine{BenefitKey: b.GetBenefitKey(), AmountMinor: b.GetAmountMinor()})
+		req.Lines = append(req.Lines, &cofferv1.FactLine{BenefitKey: b.GetBenefitKey(), AmountMinor: new(b.GetAmountMinor())})
 	}
 	res, err := s.client.RefundPayment(s.Context(), req)
 	return describePayment(res.GetPayment()), err

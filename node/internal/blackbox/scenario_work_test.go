@@ -21,7 +21,7 @@ func says(kind cofferv1.FactKind, order, ref string, lines ...*cofferv1.FactLine
 }
 
 func line(amount int64) *cofferv1.FactLine {
-	return &cofferv1.FactLine{BenefitKey: "coupon:A", AmountMinor: amount}
+	return &cofferv1.FactLine{BenefitKey: "coupon:A", AmountMinor: new(amount)}
 }
 
 const (

@@ -50,7 +50,7 @@ func (w *world) checkout(budget, script string) {
 			case name == "supersedes":
 				pay.Supersedes = value
 			case named:
-				lines = append(lines, &cofferv1.FactLine{BenefitKey: name, AmountMinor: w.number(value)})
+				lines = append(lines, &cofferv1.FactLine{BenefitKey: name, AmountMinor: new(w.number(value))})
 			default:
 				args = append(args, word)
 			}

@@ -138,7 +138,7 @@ func TestCaseOfAFactHasItsOrdersCurrency(t *testing.T) {
 	w.ok(w.client.Commit(t.Context(), commit("o1")))
 	if _, err := w.client.SubmitFacts(t.Context(), &cofferv1.NewFact{
 		Source: "shop", EventId: "e1", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: "o1", ReferenceId: "p2",
-		Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: 1500}},
+		Lines: []*cofferv1.FactLine{{BenefitKey: "coupon:A", AmountMinor: new(int64(1500))}},
 	}); err != nil {
 		t.Fatal(err)
 	}

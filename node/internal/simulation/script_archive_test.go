@@ -20,7 +20,7 @@ func TestRefundOfArchivedOrderDoesNotHideChargeback(t *testing.T) {
 		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.awaitArchivedCoupon()
-		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: 42}}
+		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: new(int64(42))}}
 		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(1000)), Lines: lines})
 		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "dispute", AmountMinor: new(int64(8000)), Chargeback: true})
 		a.sleep(scanInterval)

@@ -33,7 +33,7 @@ var editSteps = map[string]func(*agent){
 		must(a, (*api).CommitOrder, &cofferv1.CommitOrderRequest{OrderId: "o", PaymentId: "p"})
 	},
 	"fact-1000": func(a *agent) {
-		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: 1000})
+		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "f", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(1000))})
 	},
 }
 
@@ -99,7 +99,7 @@ func TestEditIsSpentOnlyByItsOwnPayment(t *testing.T) {
 func TestRepairReleasesAnEditThatBlocksARefund(t *testing.T) {
 	script(t, cofferv1.LateCommit_LATE_COMMIT_RECLAIM, func(a *agent) {
 		a.runEditSteps("hold fact edit")
-		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: 300})
+		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(300))})
 		a.expect(1000, 1)
 		a.remedyAll()
 		a.expect(700, 0)

@@ -30,7 +30,7 @@ func TestOrderRefundFromWaitingToArchived(t *testing.T) {
 		must(a, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: "p", OrderId: "o", AmountMinor: 9000, Currency: currency, Channel: channelName})
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", Result: succeeded})
 		a.until("the refund", func() bool { return a.balances(couponBudget).GetReversedMinor() == 300 })
-		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: 300}}
+		lines := []*cofferv1.FactLine{{BenefitKey: "coupon", AmountMinor: new(int64(300))}}
 		must(a, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: "p", RefundId: "r", AmountMinor: new(int64(2700)), Lines: lines})
 		must(a, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: "p", RefundId: "r", Result: succeeded})
 		a.expect(700, 0)

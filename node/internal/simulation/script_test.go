@@ -59,7 +59,7 @@ func TestRepairAfterRestartAppliesExceptions(t *testing.T) {
 		a.hold("coupon", 1000, shortHold)
 		a.quiesce(time.Minute)
 		a.hear(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p")
-		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: 300})
+		a.hear(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, "r", &cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(300))})
 		a.quiesce(2 * factDeadline)
 		restart(a)
 		a.remedyAll()

@@ -260,7 +260,7 @@ func (o *order) chooseReturn(all bool) (lines []*cofferv1.FactLine) {
 		if left == 0 {
 			continue
 		}
-		line := &cofferv1.FactLine{BenefitKey: it.key, Attempt: it.attempt, AmountMinor: left}
+		line := &cofferv1.FactLine{BenefitKey: it.key, Attempt: it.attempt, AmountMinor: new(left)}
 		if !all {
 			line.AmountMinor = o.between(1, left)
 			return []*cofferv1.FactLine{line}

@@ -60,7 +60,7 @@ func payByInstalmentFacts(s *solo) {
 		Policy: &cofferv1.BudgetPolicy{LateCommit: cofferv1.LateCommit_LATE_COMMIT_RECLAIM},
 	})
 	part := func(amount int64) *cofferv1.FactLine {
-		return &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: amount}
+		return &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(amount)}
 	}
 	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 1000))
 	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "deposit", part(300))

@@ -129,7 +129,7 @@ func failRefundAtChannel(s *solo) {
 	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 600))
 	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
-	lines := []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: 200}}
+	lines := []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: new(int64(200))}}
 	must(s.agent, (*api).RefundPayment, &cofferv1.RefundPaymentRequest{PaymentId: payment, RefundId: "r", AmountMinor: new(int64(3000)), Lines: lines})
 	// A duplicate of the success could arrive after the failure, and contradict it.
 	sendOnce(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, RefundId: "r", Result: succeeded})

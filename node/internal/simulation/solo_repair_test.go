@@ -43,7 +43,7 @@ func mendParts(s *solo) {
 	s.repairUntilAgreed(s.paidLine(200), excessive.paidLine(150))
 	s.expectFunds(budget, 650, 0)
 
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 200})
+	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "late", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(200))})
 	s.expectFunds(budget, 650, 0)
 
 	// The file was wrong about the excess.
@@ -93,7 +93,7 @@ func mendFailedRefunds(s *solo) {
 	refunds := []string{"dropped", "repeated"}
 	for _, id := range refunds {
 		refund(id, 1500)
-		s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, id, &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 100})
+		s.tellFact(cofferv1.FactKind_FACT_KIND_REFUND_SUCCEEDED, id, &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(100))})
 	}
 	s.awaitFunds(budget, 600, 0)
 
@@ -157,7 +157,7 @@ func payLateInParts(s *solo) {
 		return s.balances(budget).GetAvailableMinor() == 800
 	})
 
-	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p0", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: 150})
+	s.tellFact(cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, "p0", &cofferv1.FactLine{BenefitKey: s.benefit, AmountMinor: new(int64(150))})
 	s.expectFunds(budget, 800, 0)
 }
 

@@ -3407,7 +3407,7 @@ paths:
 
         If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
-        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
       operationId: commitOrder

@@ -3515,7 +3515,7 @@ components:
     FactLine:
       properties:
         amount_minor:
-          description: Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
+          description: Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without it, the entire hold was paid, and a stored fact shows 0.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -10019,7 +10019,7 @@ components:
         usage:
           allOf:
             - $ref: '#/components/schemas/ModelUsage'
-          description: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over its settlements, and count for the model of the first.
+          description: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over its settlements, each of which counts for its own model.
         wallet:
           description: Optional. Saves the server a lookup. Must match the job's wallet.
           maxLength: 257
@@ -13501,7 +13501,7 @@ paths:
   /coffer.v1.CreditService/SetPlan:
     post:
       description: |-
-        SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change applies from the next period, unless it is immediate.
+        SetPlan creates a recurring grant, or changes the terms that it states. A new plan grants the current period in full. A change applies from the next period, unless it is immediate.
 
         Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just after a renewal already has the new credits, and periods missed in an outage are caught up.
       operationId: CreditSetPlan
@@ -15401,7 +15401,7 @@ paths:
 
         If the order has a total, the request must have revision and amount_minor, and payment_id unless the amount is 0. After HoldCart, an amount above 0 also requires paid. Without paid, the call spends the whole revision or is rejected.
 
-        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that has since expired, or a code that was revoked.
+        If the holds have expired or were released, the call takes their money again if the funds allow. After HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
       operationId: ReservationCommitOrder

@@ -90,7 +90,7 @@ func factLinesOf(all []*cofferv1.FactLine) (out []fact.Line) {
 
 func factLineMessages(all []fact.Line) (out []*cofferv1.FactLine) {
 	for _, l := range all {
-		out = append(out, &cofferv1.FactLine{BenefitKey: l.Benefit, Attempt: l.Attempt, AmountMinor: l.Amount})
+		out = append(out, &cofferv1.FactLine{BenefitKey: l.Benefit, Attempt: l.Attempt, AmountMinor: new(l.Amount)})
 	}
 	return out
 }

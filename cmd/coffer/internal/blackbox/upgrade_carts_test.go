@@ -60,8 +60,8 @@ func (d *drill) newCart(script int) *drillCart {
 		return &drillCart{id, []drillCall{first, release}, nil}
 	default:
 		refund := drillRefund(id,
-			&cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: 100},
-			&cofferv1.FactLine{BenefitKey: "credit", AmountMinor: 50})
+			&cofferv1.FactLine{BenefitKey: "coupon", AmountMinor: new(int64(100))},
+			&cofferv1.FactLine{BenefitKey: "credit", AmountMinor: new(int64(50))})
 		refunded := drillReport(id, "r", cofferv1.PaymentResult_PAYMENT_RESULT_SUCCEEDED)
 		return &drillCart{id, []drillCall{first, start, succeed, refund, refunded}, nil}
 	}

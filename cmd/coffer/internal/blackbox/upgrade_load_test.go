@@ -58,7 +58,7 @@ func drillOrder(id string, i int) (calls []drillCall, state string) {
 	case 0:
 		return []drillCall{reserve, start, drillReport(id, "", cofferv1.PaymentResult_PAYMENT_RESULT_UNKNOWN), drillReport(id, "", succeeded)}, "COMMITTED"
 	case 1:
-		refund := drillRefund(id, &cofferv1.FactLine{BenefitKey: "b", AmountMinor: 100})
+		refund := drillRefund(id, &cofferv1.FactLine{BenefitKey: "b", AmountMinor: new(int64(100))})
 		return []drillCall{reserve, start, drillReport(id, "", succeeded), refund, drillReport(id, "r", succeeded)}, "REVERSED"
 	case 2:
 		return []drillCall{reserve, drillFact(id, cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED)}, "COMMITTED"

@@ -46,7 +46,7 @@ func parseLines(c *cli.Context, values []string, currency string) ([]*cofferv1.F
 			if err != nil {
 				return nil, err
 			}
-			l.BenefitKey, l.AmountMinor = s[:i], minor
+			l.BenefitKey, l.AmountMinor = s[:i], &minor
 		}
 		lines = append(lines, l)
 	}

@@ -82,7 +82,7 @@ func (p *product) refund(e event) {
 	for k, amount := range e.benefits {
 		if amount > 0 {
 			shares[keys[k]] = int64(amount)
-			lines = append(lines, &cofferv1.FactLine{BenefitKey: keys[k], AmountMinor: int64(amount)})
+			lines = append(lines, &cofferv1.FactLine{BenefitKey: keys[k], AmountMinor: new(int64(amount))})
 			lineFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
 			benefitFlags += fmt.Sprintf(" --benefit %s=%d", keys[k], amount)
 		}

@@ -5280,7 +5280,7 @@ type SettleRequest struct {
 	// are a replay, and different values are a conflict.
 	OperationId string `protobuf:"bytes,6,opt,name=operation_id,json=operationId,proto3" json:"operation_id,omitempty"`
 	// The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
-	// its settlements, and count for the model of the first.
+	// its settlements, each of which counts for its own model.
 	Usage *ModelUsage `protobuf:"bytes,7,opt,name=usage,proto3" json:"usage,omitempty"`
 	// An id for tracing. It does not affect the result.
 	CorrelationId string `protobuf:"bytes,15,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`

@@ -201,8 +201,9 @@ type FactLine struct {
 	// The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once applies to
 	// the attempt that was paid, unless it names a committed attempt above 1.
 	Attempt uint32 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	// Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
-	AmountMinor   int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without it, the
+	// entire hold was paid, and a stored fact shows 0.
+	AmountMinor   *int64 `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3,oneof" json:"amount_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -252,8 +253,8 @@ func (x *FactLine) GetAttempt() uint32 {
 }
 
 func (x *FactLine) GetAmountMinor() int64 {
-	if x != nil {
-		return x.AmountMinor
+	if x != nil && x.AmountMinor != nil {
+		return *x.AmountMinor
 	}
 	return 0
 }
@@ -1223,12 +1224,13 @@ var File_coffer_v1_fact_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_fact_proto_rawDesc = "" +
 	"\n" +
-	"\x14coffer/v1/fact.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"h\n" +
+	"\x14coffer/v1/fact.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"~\n" +
 	"\bFactLine\x12\x1f\n" +
 	"\vbenefit_key\x18\x01 \x01(\tR\n" +
 	"benefitKey\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\rR\aattempt\x12!\n" +
-	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\"\xd5\x03\n" +
+	"\aattempt\x18\x02 \x01(\rR\aattempt\x12&\n" +
+	"\famount_minor\x18\x03 \x01(\x03H\x00R\vamountMinor\x88\x01\x01B\x0f\n" +
+	"\r_amount_minor\"\xd5\x03\n" +
 	"\aNewFact\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x19\n" +
 	"\bevent_id\x18\x02 \x01(\tR\aeventId\x12'\n" +
@@ -1422,6 +1424,7 @@ func file_coffer_v1_fact_proto_init() {
 		return
 	}
 	file_coffer_v1_types_proto_init()
+	file_coffer_v1_fact_proto_msgTypes[0].OneofWrappers = []any{}
 	file_coffer_v1_fact_proto_msgTypes[1].OneofWrappers = []any{}
 	file_coffer_v1_fact_proto_msgTypes[6].OneofWrappers = []any{
 		(*SubmitFactsResult_Fact)(nil),

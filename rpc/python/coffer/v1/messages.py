@@ -3188,7 +3188,7 @@ class SettleRequest(TypedDict, total=False):
     #: values are a replay, and different values are a conflict.
     operation_id: str
     #: The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens
-    #: add up over its settlements, and count for the model of the first.
+    #: add up over its settlements, each of which counts for its own model.
     usage: ModelUsage
     #: An id for tracing. It does not affect the result.
     correlation_id: str
@@ -3854,7 +3854,8 @@ class FactLine(TypedDict, total=False):
     #: The attempt of this benefit. Defaults to the fact's attempt. A refund that names the benefit only once
     #: applies to the attempt that was paid, unless it names a committed attempt above 1.
     attempt: int
-    #: Required for a refund. For a payment, the part of the benefit that was paid; 0 means the entire hold.
+    #: Required for a refund. For a payment, the part of the benefit that was paid, which must be positive. Without
+    #: it, the entire hold was paid, and a stored fact shows 0.
     amount_minor: int
 
 

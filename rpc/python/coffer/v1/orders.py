@@ -259,8 +259,8 @@ class Orders(Service):
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
-        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
-        has since expired, or a code that was revoked.
+        RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since
+        expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
 
@@ -841,8 +841,8 @@ class AsyncOrders(AsyncService):
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
-        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
-        has since expired, or a code that was revoked.
+        RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since
+        expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
 

@@ -1023,8 +1023,8 @@ class CreditService(Service):
         all_kinds: bool | None = None,
         never_ends: bool | None = None,
     ) -> messages.SetPlanResponse:
-        """SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A
-        change applies from the next period, unless it is immediate.
+        """SetPlan creates a recurring grant, or changes the terms that it states. A new plan grants the current
+        period in full. A change applies from the next period, unless it is immediate.
 
         Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A
         charge just after a renewal already has the new credits, and periods missed in an outage are caught up.
@@ -1683,7 +1683,7 @@ class CreditService(Service):
         key: the same values are a replay, and different values are a conflict.
 
         usage: The model and its tokens, for statements and exports. The usage of the first request stands. A job's
-        tokens add up over its settlements, and count for the model of the first.
+        tokens add up over its settlements, each of which counts for its own model.
 
         correlation_id: An id for tracing. It does not affect the result.
         """
@@ -2301,8 +2301,8 @@ class ReservationService(Service):
 
         If the holds have expired or were released, the call takes their money again if the funds allow. After
         HoldCart, only a budget with the late_commit policy CASE prevents that. After HoldOrder, the policy must be
-        RECLAIM, which is the default for wallets. While a hold lasts, the order can spend a gift card or code that
-        has since expired, or a code that was revoked.
+        RECLAIM, which is the default. While a hold lasts, the order can spend a gift card or code that has since
+        expired, or a coupon that was revoked.
 
         A repeat spends nothing more, and returns the order's current verdict.
 

@@ -288,8 +288,8 @@ type CreditServiceClient interface {
 	// Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep
 	// the old expiry. The grant "$card" stands for all of the wallet's grants.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
-	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
-	// applies from the next period, unless it is immediate.
+	// SetPlan creates a recurring grant, or changes the terms that it states. A new plan grants the current period in
+	// full. A change applies from the next period, unless it is immediate.
 	//
 	// Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
 	// after a renewal already has the new credits, and periods missed in an outage are caught up.
@@ -420,8 +420,8 @@ type CreditServiceHandler interface {
 	// Spent credits return with the new expiry if they are refunded. Credits that were transferred to another wallet keep
 	// the old expiry. The grant "$card" stands for all of the wallet's grants.
 	UpdateGrant(context.Context, *v1.UpdateGrantRequest) (*v1.UpdateGrantResponse, error)
-	// SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
-	// applies from the next period, unless it is immediate.
+	// SetPlan creates a recurring grant, or changes the terms that it states. A new plan grants the current period in
+	// full. A change applies from the next period, unless it is immediate.
 	//
 	// Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
 	// after a renewal already has the new credits, and periods missed in an outage are caught up.

@@ -2989,7 +2989,7 @@ export type SettleRequest = Message<"coffer.v1.SettleRequest"> & {
 
   /**
    * The model and its tokens, for statements and exports. The usage of the first request stands. A job's tokens add up over
-   * its settlements, and count for the model of the first.
+   * its settlements, each of which counts for its own model.
    *
    * @generated from field: coffer.v1.ModelUsage usage = 7;
    */
@@ -3549,8 +3549,8 @@ export const CreditService: GenService<{
     output: typeof UpdateGrantResponseSchema;
   },
   /**
-   * SetPlan creates a recurring grant, or replaces its terms. A new plan grants the current period in full. A change
-   * applies from the next period, unless it is immediate.
+   * SetPlan creates a recurring grant, or changes the terms that it states. A new plan grants the current period in
+   * full. A change applies from the next period, unless it is immediate.
    *
    * Credits that have rolled over are spent first, and the oldest credits expire beyond the rollover cap. A charge just
    * after a renewal already has the new credits, and periods missed in an outage are caught up.
