@@ -121,6 +121,7 @@ var usedBy = map[string][]ledger.Op{
 	"Order.ExpectedOwed":           ops("REFUND_ORDER"),
 	"Order.Refund":                 ops("REFUND_ORDER"),
 	"Order.Refund.Reversal":        nil, // a request of its own; see TestCopiesOfAReversal
+	"Order.Refund.NeverReceived":   nil, // as above
 	"Order.Net":                    ops("HOLD_ORDER"),
 	"Order.UpToTotal":              ops("HOLD_ORDER"),
 	"Order.Lines":                  ops("HOLD_ORDER"),
@@ -306,6 +307,7 @@ func TestCopiesOfAReversal(t *testing.T) {
 	for _, want := range []*ledger.RefundRequest{
 		{Reversal: true, Everything: true, Payment: "p"},
 		{Reversal: true, Everything: true, Payment: "p", KeepWallets: true, PaymentAmount: new(int64(5))},
+		{Reversal: true, Everything: true, Payment: "p", KeepWallets: true, NeverReceived: true},
 	} {
 		key := ledger.OrderKey{Tenant: tenant, Order: "o"}
 		for name, copyOf := range map[string]func(*ledger.Command) (*ledger.Command, error){"forwarded": forwarded, "proposed": proposed} {

@@ -85,14 +85,14 @@ ledger/saga: ledger ledger/casefile ledger/queue
 ledger/store: internal/stack ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/internal/account ledger/internal/lots ledger/internal/ownid ledger/internal/revision ledger/kv ledger/money ledger/order ledger/region ledger/store/approvals ledger/store/archiver ledger/store/audit ledger/store/calls ledger/store/cases ledger/store/cluster ledger/store/coupons ledger/store/db ledger/store/due ledger/store/facts ledger/store/internal/books ledger/store/internal/cell ledger/store/internal/history ledger/store/internal/hooks ledger/store/internal/redeem ledger/store/internal/review ledger/store/internal/rows ledger/store/internal/sums ledger/store/internal/tally ledger/store/internal/usage ledger/store/internal/vault ledger/store/limits ledger/store/lists ledger/store/migrate ledger/store/outbox ledger/store/privacy ledger/store/queues ledger/store/reconciler ledger/store/regions ledger/store/reports ledger/store/schema ledger/store/views
 ledger/store/approvals: ledger ledger/approval ledger/casefile ledger/kv ledger/queue ledger/store/cases ledger/store/db ledger/store/schema
 ledger/store/archiver: ledger ledger/archive ledger/casefile ledger/difference ledger/fact ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/queue ledger/saga ledger/store/audit ledger/store/db ledger/store/due ledger/store/internal/catalog ledger/store/internal/hints ledger/store/internal/history ledger/store/internal/spool ledger/store/lists ledger/store/outbox ledger/store/schema ledger/store/views
-ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/internal/lots ledger/kv ledger/order ledger/payment ledger/queue ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/due ledger/store/internal/bundles ledger/store/internal/catalog ledger/store/internal/history ledger/store/internal/sums ledger/store/outbox ledger/store/schema ledger/store/views
+ledger/store/audit: ledger ledger/approval ledger/archive ledger/casefile ledger/coupon ledger/event ledger/fact ledger/internal/lots ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/queue ledger/saga ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/due ledger/store/internal/bundles ledger/store/internal/catalog ledger/store/internal/history ledger/store/internal/sums ledger/store/outbox ledger/store/schema ledger/store/views
 ledger/store/calls: ledger ledger/kv ledger/money ledger/store/db ledger/store/schema
 ledger/store/cases: ledger ledger/casefile ledger/kv ledger/store/db ledger/store/schema
 ledger/store/cluster: ledger ledger/kv ledger/store/db ledger/store/internal/charges ledger/store/schema
 ledger/store/coupons: ledger ledger/approval ledger/coupon ledger/kv ledger/queue ledger/region ledger/report ledger/store/approvals ledger/store/db ledger/store/internal/sums ledger/store/limits ledger/store/schema
 ledger/store/db: ledger ledger/kv ledger/store/schema
 ledger/store/due: ledger ledger/kv ledger/queue ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/facts ledger/store/payments ledger/store/queues ledger/store/sagas ledger/store/schema
-ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/account ledger/internal/revision ledger/kv ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/review ledger/store/schema
+ledger/store/facts: ledger ledger/approval ledger/casefile ledger/fact ledger/internal/account ledger/internal/revision ledger/kv ledger/order ledger/payment ledger/store/approvals ledger/store/cases ledger/store/db ledger/store/internal/history ledger/store/internal/review ledger/store/schema
 ledger/store/internal/books: ledger ledger/event ledger/internal/lots ledger/kv ledger/store/db ledger/store/internal/bundles ledger/store/internal/cell ledger/store/schema
 ledger/store/internal/bundles: ledger ledger/event ledger/kv ledger/store/schema
 ledger/store/internal/catalog: ledger ledger/kv ledger/store/db ledger/store/schema
@@ -100,7 +100,7 @@ ledger/store/internal/cell: ledger/kv
 ledger/store/internal/charges: ledger ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/exceptions: ledger ledger/kv ledger/store/schema
 ledger/store/internal/hints: ledger ledger/archive ledger/event ledger/kv ledger/report ledger/store/db ledger/store/outbox ledger/store/schema
-ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/schema
+ledger/store/internal/history: ledger ledger/internal/revision ledger/kv ledger/order ledger/store/db ledger/store/schema
 ledger/store/internal/hooks: ledger ledger/approval
 ledger/store/internal/reasons: ledger/kv ledger/store/db ledger/store/schema
 ledger/store/internal/redeem: ledger ledger/coupon ledger/kv ledger/store/internal/cell ledger/store/internal/usage ledger/store/schema
