@@ -262,7 +262,7 @@ func (o *order) chooseReturn(all bool) (lines []*cofferv1.FactLine) {
 		}
 		line := &cofferv1.FactLine{BenefitKey: it.key, Attempt: it.attempt, AmountMinor: new(left)}
 		if !all {
-			line.AmountMinor = o.between(1, left)
+			line.AmountMinor = new(o.between(1, left))
 			return []*cofferv1.FactLine{line}
 		}
 		lines = append(lines, line)
