@@ -32,8 +32,8 @@ func newFinanceDesk(t *testing.T) financeDesk {
 	t.Cleanup(func() { d.api.Close() })
 
 	for _, sale := range []*cofferv1.SellGiftCardRequest{
-		{Wallet: "large", IdempotencyKey: "sale-1", AmountMinor: 10000, Currency: "BRL", PriceMinor: new(int64(8000))},
-		{Wallet: "small", IdempotencyKey: "sale-2", AmountMinor: 5000, Currency: "BRL"},
+		{Wallet: "large", IdempotencyKey: "sale-1", AmountMinor: 10000, Currency: "BRL", PriceMinor: new(int64(8000)), Code: "GIFT-3C5V-8W2Z-AAAA"},
+		{Wallet: "small", IdempotencyKey: "sale-2", AmountMinor: 5000, Currency: "BRL", Code: "GIFT-3C5V-8W2Z-BBBB"},
 	} {
 		_, err := d.api.SellGiftCard(t.Context(), sale)
 		d.check(err)
@@ -81,7 +81,7 @@ func TestBalancesAndSalesOfAClosedMonth(t *testing.T) {
 	const month = 32 * 24 * time.Hour
 	const balances, sales = cofferv1.ExportDataset_EXPORT_DATASET_BALANCES, cofferv1.ExportDataset_EXPORT_DATASET_SALES
 	const details = cofferv1.ExportDataset_EXPORT_DATASET_REVENUE_DETAILS
-	const small = "small,GIFT_CARD,BRL,2,5000,0,0,0,BRL,2,5000\n"
+	const small = "small,GIFT_CARD,BRL,2,5000,0,0,0,BRL,2,5000,Gift card …BBBB,\n"
 
 	d := newFinanceDesk(t)
 	d.age(month)
@@ -93,9 +93,9 @@ func TestBalancesAndSalesOfAClosedMonth(t *testing.T) {
 			d.ArchiveBudget(archived, time.Hour)
 		}
 
-		d.expectRows("2026-03", balances, "large,GIFT_CARD,BRL,2,10000,0,0,0,BRL,2,8000\n"+small)
-		d.expectRows("2026-04", balances, "large,GIFT_CARD,BRL,2,7000,0,0,0,BRL,2,5600\n"+small)
-		d.expectRows("2026-03", details, "large,GIFT_CARD,sale-1,2,BRL,2,8000,0,0,0\nsmall,GIFT_CARD,sale-2,2,BRL,2,5000,0,0,0\n")
+		d.expectRows("2026-03", balances, "large,GIFT_CARD,BRL,2,10000,0,0,0,BRL,2,8000,Gift card …AAAA,\n"+small)
+		d.expectRows("2026-04", balances, "large,GIFT_CARD,BRL,2,7000,0,0,0,BRL,2,5600,Gift card …AAAA,\n"+small)
+		d.expectRows("2026-03", details, "large,GIFT_CARD,sale-1,2,BRL,2,8000,0,0,0,Gift card …AAAA,\nsmall,GIFT_CARD,sale-2,2,BRL,2,5000,0,0,0,Gift card …BBBB,\n")
 		d.expectRows("2026-04", details, "")
 		d.expectRows("2026-03", sales, "")
 		d.expectRows("2026-04", sales, "o,SHIP,BRL,2,9000,0,9000,900,3000,5100,0,0,0\n")
@@ -114,7 +114,7 @@ func TestRevenueByWalletInEachFormat(t *testing.T) {
 	rows, err := d.rowsOf("2026-03", req)
 	d.check(err)
 	first, _, _ := strings.Cut(rows, "\n")
-	d.expect("the first row", first, "large,2026-03,GIFT_CARD,BRL,0.00,80.00,0.00,0.00,0.00,0.00,0.00,24.00,0.00,56.00,6.00,0.00")
+	d.expect("the first row", first, "large,2026-03,GIFT_CARD,BRL,0.00,80.00,0.00,0.00,0.00,0.00,0.00,24.00,0.00,56.00,6.00,0.00,Gift card …AAAA,")
 
 	var file bytes.Buffer
 	req.Format = cofferv1.ExportFormat_EXPORT_FORMAT_PARQUET
