@@ -509,7 +509,8 @@
                     "price_minor": "4000",
                     "fee_minor": "0",
                     "owed_minor": "1600",
-                    "gift_cards_taken_minor": "0"
+                    "gift_cards_taken_minor": "0",
+                    "paid_minor": "0"
                   }
                 },
                 "total_minor": "6000",
@@ -669,7 +670,8 @@
                     "price_minor": "4000",
                     "fee_minor": "0",
                     "owed_minor": "1600",
-                    "gift_cards_taken_minor": "0"
+                    "gift_cards_taken_minor": "0",
+                    "paid_minor": "3600"
                   }
                 },
                 {
@@ -701,10 +703,13 @@
                     "card:card-1": "3000",
                     "coupon:SUMMER": "600"
                   },
-                  "money_minor": "2400"
+                  "money_minor": "2400",
+                  "listed_price_minor": "6000",
+                  "listed_tax_minor": "0"
                 }
               ],
-              "fees_minor": "0"
+              "fees_minor": "0",
+              "waived_minor": "0"
             }
         - text: The order does not exist.
           request: '{"order_id": "o-9"}'
