@@ -22,16 +22,20 @@ func (v *View) End() time.Time {
 // maxWalletCodes bounds the codes of one gift card that are compared, including those that were replaced.
 const maxWalletCodes = 128
 
-// CurrentCard returns the newest code of a wallet that is not revoked, or else its newest. It returns nil if the wallet
-// is no gift card.
-func (s *Store) CurrentCard(r kv.Reader, wallet ledger.BudgetID) (*View, error) {
-	entries, _, err := r.Range(s.keys.CodesOf(wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxWalletCodes}).Wait()
+// CodesOfCard returns the codes that a gift card has or had. It returns none for any other wallet.
+func CodesOfCard(keys *schema.Keys, r kv.Reader, wallet ledger.BudgetID) ([]coupon.Code, error) {
+	entries, _, err := r.Range(keys.CodesOf(wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxWalletCodes}).Wait()
 	if err != nil || len(entries) == 0 {
 		return nil, err
 	}
+	return schema.Codes.ResolveAll(keys, r, entries)
+}
 
-	codes, err := schema.Codes.ResolveAll(s.keys, r, entries)
-	if err != nil {
+// CurrentCard returns the newest code of a wallet that is not revoked, or else its newest. It returns nil if the wallet
+// is no gift card.
+func (s *Store) CurrentCard(r kv.Reader, wallet ledger.BudgetID) (*View, error) {
+	codes, err := CodesOfCard(s.keys, r, wallet)
+	if err != nil || len(codes) == 0 {
 		return nil, err
 	}
 

@@ -6,27 +6,17 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-const (
-	// maxCardCodes is the most codes of one gift card that are read, including those that were replaced.
-	maxCardCodes = 128
-	cardsPerTx   = 256
-)
+const cardsPerTx = 256
 
 // Cards returns, for each wallet, the code that it had at the cutoff, or nil if it was no gift card. A later replacement
 // thus leaves the files of a closed month as they were.
 func (s *Reports) Cards(ctx context.Context, q Query, wallets []ledger.BudgetID) ([]*coupon.Code, error) {
-	keys := &s.db.Keys
 	return db.ReadEach(ctx, s.db, wallets, cardsPerTx, func(r kv.Reader, wallet ledger.BudgetID) (*coupon.Code, error) {
-		entries, _, err := r.Range(keys.CodesOf(wallet, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes}).Wait()
-		if err != nil || len(entries) == 0 {
-			return nil, err
-		}
-
-		codes, err := schema.Codes.ResolveAll(keys, r, entries)
+		codes, err := coupons.CodesOfCard(&s.db.Keys, r, wallet)
 		var latest *coupon.Code
 		for i := range codes {
 			if c := &codes[i]; !c.Created.After(q.Cutoff) && (latest == nil || replaces(c, latest)) {
