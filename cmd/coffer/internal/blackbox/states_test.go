@@ -287,3 +287,11 @@ func TestExportsOfCodesWaitForTheirBatch(t *testing.T) {
 	s.runLine(t, "export codes --budget IDLE", "IDLE10")
 	s.runLine(t, "code export IDLE", "IDLE10")
 }
+
+func TestGrantShowsTheStateOfACard(t *testing.T) {
+	t.Parallel()
+	s := dev(t, io.Discard, "--temp")
+	s.runLine(t, "card sell --wallet stolen --code STOLEN-CARD-2468 --currency USD --key sale --amount 50.00")
+	s.runLine(t, "code revoke STOLEN-CARD-2468")
+	s.runLine(t, "wallet grant stolen --amount 5.00 --key more", "REVOKED")
+}

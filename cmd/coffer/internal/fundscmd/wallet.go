@@ -190,12 +190,21 @@ func (w *walletGrant) Run(c *cli.Context) error {
 				c.Printf("campaign %s paid with order %s\n", w.Campaign, order)
 			}
 			c.Printf("%s\n\n", grantHeading(req, res))
-			walletTable(c, res.Wallet)
+			walletTable(c, withAvailability(ctx, s, res.Wallet))
 			if !w.Starts.IsZero() {
 				planTable(c, res.Wallet)
 			}
 		})
 	})
+}
+
+// withAvailability adds the availability, which the response to a change lacks. The change is done, so a failure to read
+// it is no error.
+func withAvailability(ctx context.Context, s *cli.Server, w *cofferv1.Wallet) *cofferv1.Wallet {
+	if res, err := s.GetWallet(ctx, &cofferv1.GetWalletRequest{Wallet: w.GetWallet()}); err == nil {
+		w.Availability = res.GetWallet().GetAvailability()
+	}
+	return w
 }
 
 type walletList struct {
