@@ -7,6 +7,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"unicode"
 
 	"connectrpc.com/connect/v2"
 	"golang.org/x/sync/errgroup"
@@ -174,16 +175,25 @@ func (s Services) budget(ctx context.Context, id string) ([]Match, error) {
 
 // campaigns finds the campaigns whose ID is q, or whose name has q as whole words, in any case.
 func (s Services) campaigns(ctx context.Context, q string) (matches []Match, err error) {
-	words := func(text string) string { return " " + strings.Join(strings.Fields(strings.ToLower(text)), " ") + " " }
+	sought := wordsOf(q)
 
 	res, err := s.Budgets.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageSize: maxCampaigns})
 	for _, b := range res.GetBudgets() {
 		id, name := b.GetBudget(), b.GetDisplayName()
-		if strings.EqualFold(id, q) || strings.Contains(words(name), words(q)) {
+		if strings.EqualFold(id, q) || sought != "" && strings.Contains(wordsOf(name), sought) {
 			matches = append(matches, Match{"budget", id, id, name})
 		}
 	}
 	return matches, err
+}
+
+// wordsOf returns the words of text in lower case and without punctuation, each between spaces, or "" if it has none.
+func wordsOf(text string) string {
+	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsPunct(r) })
+	if len(words) == 0 {
+		return ""
+	}
+	return " " + strings.Join(words, " ") + " "
 }
 
 func (s Services) payment(ctx context.Context, id string) ([]Match, error) {
