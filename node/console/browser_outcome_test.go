@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,4 +70,31 @@ func refreshState(t *testing.T, ctx context.Context) { //nolint:revive // t come
 	if got := u.eval(`String(document.querySelector('.menu').open)`); got != "true" {
 		t.Error("the refresh has closed the menu")
 	}
+}
+
+// backAfterAPreview confirms a form that has a reason, and goes back.
+func backAfterAPreview(t *testing.T, ctx context.Context) { //nolint:revive // t comes first in tests
+	o := newTimedOffice(t)
+	o.launch("SALE", 100_00, "", "")
+	u := &user{T: t, ctx: ctx, w: o.world, at: o.at}
+	do(t, ctx, chromedp.Navigate(u.at+"/login"))
+	u.login("operator")
+
+	do(t, ctx, chromedp.Navigate(u.at+"/fund?id=SALE"))
+	u.fill("Amount in BRL", "25", "Reason", "for Ann")
+	u.click("Preview")
+	u.click("Add 25.00 BRL")
+	u.sees("The funds were added.")
+
+	u.eval(`String(setTimeout(() => history.back()))`)
+	const path = `document.readyState === 'complete' ? location.pathname + location.search : '/budget'`
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); {
+		if at, err := chromedp.Run(ctx, chromedp.Evaluate[string](path)); err == nil && !strings.HasPrefix(at, "/budget") {
+			break
+		}
+	}
+	if got := u.eval(path); got != "/fund?id=SALE" {
+		t.Errorf("Back leads to %s, want the form", got)
+	}
+	u.sees("Preview")
 }

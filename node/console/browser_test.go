@@ -78,6 +78,7 @@ func TestBrowser(t *testing.T) {
 		{"collections", collectAnInvoice},
 		{"twice", askTwice},
 		{"refresh", refreshState},
+		{"back", backAfterAPreview},
 	} {
 		t.Run(part.name, func(t *testing.T) {
 			tab, closeTab := chromedp.NewContext(browser)

@@ -99,3 +99,12 @@ if (here.searchParams.has('done')) {
   here.searchParams.delete('done')
   history.replaceState(null, '', here)
 }
+
+// A preview with a reason is the response to a POST, which the browser cannot go back to. Its entry in the history
+// becomes that of the empty form, whose parameters are already in the URL.
+if (here.pathname.endsWith('/show') && document.querySelector('form.ask')) {
+  const form = new URL(encodeURIComponent(here.searchParams.get('view')), here)
+  here.searchParams.delete('view')
+  form.search = here.search
+  history.replaceState(null, '', form)
+}
