@@ -1,7 +1,9 @@
 package store
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -60,6 +62,33 @@ func (s *Store) Preview(ctx context.Context, c ledger.Command) (p Preview, err e
 	}
 	p.Reply = reply
 	return p, nil
+}
+
+// PreviewFirstFunds returns the number of approvals that a person's first funds for a new campaign or wallet would wait
+// for. Its error is a rejection if the approval policy rules them out.
+func (s *Store) PreviewFirstFunds(ctx context.Context, tenant string, by ledger.Caller, currency string, amount int64) (approvals int, _ error) {
+	unused := "preview-" + rand.Text()
+	id := ledger.ParseBudget(tenant, unused)
+	create := ledger.Command{Op: ledger.OpCreate, Budget: id, Currency: currency, Buckets: 1, By: by}.Normalize()
+	fund := ledger.Command{Op: ledger.OpFund, Budget: id, Currency: currency, ID: unused, Amount: amount, By: by}.Normalize()
+	if r := cmp.Or(create.Validate(), fund.Validate()); r != nil {
+		return 0, r
+	}
+
+	reply, err := s.dryRun(ctx, &fund, func(b *batch) (ledger.Reply, error) {
+		var created, funded Applied
+		if err := b.loadDryRun(&create, &fund); err != nil {
+			return ledger.Reply{}, err
+		}
+		if err := b.run(&create, &created); err != nil || created.Err != nil {
+			return created.Reply, err
+		}
+
+		err := b.run(&fund, &funded)
+		approvals = b.review.Missing
+		return funded.Reply, err
+	})
+	return approvals, cmp.Or(err, reply.Err)
 }
 
 // preview loads and runs c, and describes its effect.

@@ -99,7 +99,7 @@ func (v *visit) confirmSellCard() (*confirmation, error) {
 			return err
 		}
 		g.Free = v.arg("origin") == freeOrigin
-		return v.checkFirstGrant(g)
+		return v.previewFirstGrant(form, g)
 	})
 	if !form.NeedsPreview { // the first step would put the code into a URL
 		form.Fields = append(form.Fields, printedCodeField())

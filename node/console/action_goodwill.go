@@ -156,7 +156,7 @@ func (v *visit) previewGoodwill(form *confirmation) error {
 
 	g.Free = true
 	if w == nil {
-		return cmp.Or(v.checkFirstGrant(g), v.previewNewWallet(form, g.GetCurrency()))
+		return cmp.Or(v.previewFirstGrant(form, g), v.previewNewWallet(form, g.GetCurrency()))
 	}
 
 	g.Wallet = w.GetWallet()

@@ -107,10 +107,12 @@ func (v *visit) confirmCampaign() (*confirmation, error) {
 		rivals, err := v.rivalSummary(&cofferv1.Budget{
 			Budget: m.GetBudget(), Currency: m.GetCurrency(), Discount: m.GetDiscount(), StartTime: m.GetStartTime(), EndTime: m.GetEndTime(),
 		})
-		if err == nil {
-			form.Text, form.Summary, form.Notes = launchSentence(c), append(v.campaignSummary(c), rivals...), launchNotes(c)
+		if err != nil {
+			return err
 		}
-		return err
+
+		form.Text, form.Summary, form.Notes = launchSentence(c), append(v.campaignSummary(c), rivals...), launchNotes(c)
+		return v.previewFirstFunds(form, m.GetCurrency(), c.Funds)
 	}), nil
 }
 

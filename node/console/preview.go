@@ -91,9 +91,8 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 	if s := result.GetResolution(); s != nil {
 		form.Text = resolutions[s.GetResolution()]
 	}
-	if n := res.GetApprovalsRequired(); n > 0 && req.GetApprovalId() == "" {
-		form.needsApproval = true
-		form.Text = strings.TrimSpace(form.Text + " This will wait for " + count(int64(n), "approval", "approvals") + ".")
+	if req.GetApprovalId() == "" {
+		form.announceApprovals(int(res.GetApprovalsRequired()))
 	}
 	var before, after []labeledText
 	order := cmp.Or(result.GetOrder(), result.GetRepairedOrder())
@@ -118,6 +117,14 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 		form.Changes = append(form.Changes, limitChange(l.GetBefore(), l.GetAfter()))
 	}
 	return nil
+}
+
+// announceApprovals says how many approvals the action will wait for, if any.
+func (form *confirmation) announceApprovals(n int) {
+	if n > 0 {
+		form.needsApproval = true
+		form.Text = strings.TrimSpace(form.Text + " This will wait for " + count(n, "approval", "approvals") + ".")
+	}
 }
 
 // walletChanges returns a preview row for each debt that changes, and for each balance beside the command's own.

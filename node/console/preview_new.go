@@ -26,8 +26,15 @@ func (v *visit) checkNewBudget(unit, name string) error {
 	return nil
 }
 
-// checkFirstGrant checks a grant whose wallet does not exist yet.
-func (v *visit) checkFirstGrant(g *cofferv1.GrantRequest) error {
+// previewFirstFunds applies the approval policy to the funds of a new campaign or wallet.
+func (v *visit) previewFirstFunds(form *confirmation, currency string, amount int64) error {
+	approvals, err := v.server.PreviewFirstFunds(v.ctx, v.Tenant, currency, amount)
+	form.announceApprovals(approvals)
+	return v.storeError(err)
+}
+
+// previewFirstGrant checks a grant whose wallet does not exist yet.
+func (v *visit) previewFirstGrant(form *confirmation, g *cofferv1.GrantRequest) error {
 	if err := v.checkNewBudget(g.GetCurrency(), ""); err != nil {
 		return err
 	}
@@ -37,7 +44,10 @@ func (v *visit) checkFirstGrant(g *cofferv1.GrantRequest) error {
 	if invalid = cmp.Or(invalid, grant.Validate()); invalid != nil {
 		return v.storeError(invalid)
 	}
-	return v.checkLastDay(g.GetExpireTime())
+	if err := v.checkLastDay(g.GetExpireTime()); err != nil {
+		return err
+	}
+	return v.previewFirstFunds(form, g.GetCurrency(), g.GetAmountMinor())
 }
 
 // checkLastDay rejects an end that has passed. end may be nil.

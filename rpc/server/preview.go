@@ -38,6 +38,16 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	return res, nil
 }
 
+// PreviewFirstFunds returns the number of approvals that the first funds of a new campaign or wallet would wait for.
+// ctx must come from [Person.For].
+func (s *Server) PreviewFirstFunds(ctx context.Context, tenant, currency string, amount int64) (int, error) {
+	var by ledger.Caller
+	if c := actorFrom(ctx).credential; c != nil {
+		by.Person = c.Holder()
+	}
+	return s.store.PreviewFirstFunds(ctx, tenant, by, currency, amount)
+}
+
 // commandToPreview returns the command in m, or the command of the approval request that m names.
 func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.PreviewRequest) (ledger.Command, error) {
 	if id := m.GetApprovalId(); id != "" {
