@@ -24,7 +24,7 @@ type Standing struct {
 
 	// Caps has the usage of the active limits that count all customers together.
 	Caps []limits.Usage
-	// RefusesForFunds is set if a campaign has under 1% of its funds left, and its latest hold was refused for funds.
+	// RefusesForFunds is set if a campaign cannot pay a usual discount, and its latest hold was refused for funds.
 	RefusesForFunds bool
 
 	// Card is the current code of a gift card, or nil.
@@ -34,7 +34,7 @@ type Standing struct {
 }
 
 // Standings returns the standing of each of a tenant's budgets. Their reads overlap, and a campaign without limits
-// needs none while its funds last.
+// needs none while it has half of its funds.
 func (s *Store) Standings(ctx context.Context, budgets []*views.Budget) ([]Standing, error) {
 	all := make([]Standing, len(budgets))
 	var incomplete []*Standing
@@ -108,8 +108,7 @@ func (s *Store) findAwaitedFunds(ctx context.Context, all []Standing) error {
 	return err
 }
 
-// findRefusing sets RefusesForFunds. A campaign of 5,000.00 with 0.74 left has it from its first refusal for funds, until a
-// smaller order fits.
+// findRefusing sets RefusesForFunds.
 func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 	var g errgroup.Group
 	g.SetLimit(db.MaxParallel)
@@ -118,11 +117,11 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 		st := &all[i]
 		left := st.Total.Available
 		isRunning := st.Kind != ledger.KindWallet && st.State == ledger.BudgetOpen && (st.Policy.Ends.IsZero() || s.db.Now().Before(st.Policy.Ends))
-		underOnePercent := left > 0 && left <= (st.Total.Funded-1)/100
+		isMostlyUsed := left > 0 && left < st.Total.Funded-left
 
-		if isRunning && underOnePercent {
+		if isRunning && isMostlyUsed {
 			g.Go(func() (err error) {
-				st.RefusesForFunds, err = s.latestHoldLackedFunds(ctx, st.ID)
+				st.RefusesForFunds, err = s.refusesForFunds(ctx, st.Budget)
 				return err
 			})
 		}
@@ -130,19 +129,38 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 	return g.Wait()
 }
 
-func (s *Store) latestHoldLackedFunds(ctx context.Context, id ledger.BudgetID) (bool, error) {
-	refusals, err := s.Calls.RefusalCounts(ctx, id)
+// recentHolds is the number of a campaign's latest holds that show what its carts ask for.
+const recentHolds = 10
+
+// refusesForFunds reports whether a campaign's latest hold was refused for funds, and what is left is less than a usual
+// discount: the median of its recent holds, and at least 1% of its funds.
+//
+// A campaign of 12.00 has given a gift of 10.00. It refuses from the next such cart on, until a smaller one fits or 8.00
+// are added. A campaign with 2,000.00 left and holds of 20.00 does not, although one cart has asked for 3,000.00.
+func (s *Store) refusesForFunds(ctx context.Context, campaign *views.Budget) (bool, error) {
+	refusals, err := s.Calls.RefusalCounts(ctx, campaign.ID)
 	i := slices.IndexFunc(refusals, func(r calls.Refusal) bool { return r.Reason == ledger.InsufficientBudget })
 	if i < 0 {
 		return false, err
 	}
 	refusedAt := refusals[i].Calls.Last
 
-	latest, err := s.Lists.List(ctx, lists.Query{Budget: id, NewestFirst: true}, db.Page{Size: 1})
-	if err != nil || len(latest.Found) == 0 {
-		return true, ctx.Err() // the index is optional, and the campaign must stay readable without it
+	// The index is optional, and the campaign must stay readable without it.
+	recent, _ := s.Lists.List(ctx, lists.Query{Budget: campaign.ID, NewestFirst: true}, db.Page{Size: recentHolds})
+
+	var amounts []int64
+	for _, found := range recent.Found {
+		hold := found.Reservation.Attempt(found.Attempt)
+		if hold.Created.After(refusedAt) {
+			return false, nil
+		}
+		amounts = append(amounts, hold.Leg.Amount)
 	}
 
-	found := latest.Found[0]
-	return !found.Reservation.Attempt(found.Attempt).Created.After(refusedAt), nil
+	usual := campaign.Total.Funded / 100
+	if len(amounts) > 0 {
+		slices.Sort(amounts)
+		usual = max(usual, amounts[(len(amounts)-1)/2])
+	}
+	return campaign.Total.Available < usual, ctx.Err()
 }

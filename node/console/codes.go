@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
@@ -36,13 +37,8 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 	var g errgroup.Group
 	g.Go(func() error {
 		res, err := v.coupons.ListCodeBatches(v.ctx, &cofferv1.ListCodeBatchesRequest{Budget: budget, PageSize: 1000})
-		for _, b := range res.GetBatches() {
-			share := 100 * float64(b.GetRedeemed()) / float64(max(1, b.GetDone()))
-			row := batchRow{b, enumLabel(b.GetState()), fmt.Sprintf("%.1f%%", share)}
-			if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED {
-				row.State = pauseLabels[b.GetPaused()]
-			}
-			c.Batches = append(c.Batches, row)
+		if len(res.GetBatches()) > 0 {
+			c.Batches, err = v.batchRows(budget, res.GetBatches())
 		}
 		return err
 	})
@@ -55,6 +51,23 @@ func (v *visit) campaignCodes(budget string) (c campaignCodes, err error) {
 	c.Total = stock.GetInStock() + stock.GetActive() + stock.GetExpired() + stock.GetRevoked()
 	err = cmp.Or(g.Wait(), err)
 	return c, err
+}
+
+func (v *visit) batchRows(budget string, batches []*cofferv1.CodeBatch) ([]batchRow, error) {
+	states, err := v.server.BatchAvailability(v.ctx, ledger.ParseBudget(v.Tenant, budget), batches)
+	if err != nil {
+		return nil, v.storeError(err)
+	}
+
+	rows := make([]batchRow, len(batches))
+	for i, b := range batches {
+		share := 100 * float64(b.GetRedeemed()) / float64(max(1, b.GetDone()))
+		rows[i] = batchRow{b, enumLabel(b.GetState()), fmt.Sprintf("%.1f%%", share)}
+		if b.GetState() == cofferv1.CodeBatchState_CODE_BATCH_STATE_COMPLETED {
+			rows[i].State = enumLabel(states[i])
+		}
+	}
+	return rows, nil
 }
 
 // customerLimit returns a code's maximum per customer as a limit, so that both are described in the same words.

@@ -31,7 +31,7 @@ var (
 	datasets = []option[cofferv1.ExportDataset]{
 		{"entries", "Ledger entries", cofferv1.ExportDataset_EXPORT_DATASET_ENTRIES},
 		{"orders", "Orders and charges", cofferv1.ExportDataset_EXPORT_DATASET_ORDERS},
-		{"codes", "Codes", cofferv1.ExportDataset_EXPORT_DATASET_CODES},
+		{"codes", "Codes, with today's states and uses", cofferv1.ExportDataset_EXPORT_DATASET_CODES},
 		{allSales, "Sales and returns of all orders", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
 		{"sales", "Sales and returns of orders with a discount or credit", cofferv1.ExportDataset_EXPORT_DATASET_SALES},
 		{"balances", "Wallet balances on the last day", cofferv1.ExportDataset_EXPORT_DATASET_BALANCES},

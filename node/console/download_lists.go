@@ -85,15 +85,16 @@ type budgetRecord struct {
 	Available int64  `parquet:"available_minor"`
 	Start     int64  `parquet:"start_time,optional,timestamp(millisecond)"`
 	End       int64  `parquet:"end_time,optional,timestamp(millisecond)"`
+	Unspent   int64  `parquet:"unspent_minor"`
 }
 
 func (v *visit) budgetRecords(token string) (rows []budgetRecord, next string, err error) {
 	res, err := v.budgets.ListBudgets(v.ctx, &cofferv1.ListBudgetsRequest{PageSize: downloadPageSize, PageToken: token})
 	for _, b := range res.GetBudgets() {
-		sums := b.GetBalances()
+		sums, funds := b.GetBalances(), fundsOf(b)
 		rows = append(rows, budgetRecord{
 			b.GetBudget(), b.GetDisplayName(), budgetState(b), b.GetCurrency(), decimals(b.GetCurrency()),
-			sums.GetFundedMinor(), netSpent(sums), sums.GetReservedMinor(), sums.GetAvailableMinor(), millis(b.GetStartTime()), millis(b.GetEndTime()),
+			sums.GetFundedMinor(), netSpent(sums), funds.Held, funds.Available, millis(b.GetStartTime()), millis(b.GetEndTime()), funds.Unspent,
 		})
 	}
 	return rows, res.GetNextPageToken(), err

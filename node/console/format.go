@@ -56,6 +56,10 @@ func relativeTime(t *timestamppb.Timestamp, now time.Time) string {
 	}
 	d := now.Sub(t.AsTime())
 	switch {
+	case d <= -48*time.Hour: // 71 hours are 3 days rather than 2
+		return "in " + formatDuration(-d.Round(24*time.Hour))
+	case d <= -time.Hour:
+		return "in " + formatDuration(-d.Round(time.Hour))
 	case d < 0:
 		return "in " + formatDuration(-d)
 	case d < time.Second:

@@ -21,6 +21,14 @@ const (
 // currencyFunds totals the funds of the campaigns in one currency. Unspent is what is left in those that are over.
 type currencyFunds struct{ Held, Available, Unspent int64 }
 
+func fundsOf(b *cofferv1.Budget) currencyFunds {
+	held, left := b.GetBalances().GetReservedMinor(), b.GetBalances().GetAvailableMinor()
+	if isOver(b) {
+		return currencyFunds{Held: held, Unspent: left}
+	}
+	return currencyFunds{Held: held, Available: left}
+}
+
 // overviewPage is the first page: the sales and funds of all campaigns, the credits, and what needs attention.
 type overviewPage struct {
 	v *visit
@@ -131,14 +139,8 @@ func (p *overviewPage) SoldOut() (ids []string) {
 func (p *overviewPage) Funds() map[string]currencyFunds {
 	all := map[string]currencyFunds{}
 	for _, b := range p.Budgets {
-		funds := all[b.GetCurrency()]
-		funds.Held += b.GetBalances().GetReservedMinor()
-		if isOver(b.Budget) {
-			funds.Unspent += b.GetBalances().GetAvailableMinor()
-		} else {
-			funds.Available += b.GetBalances().GetAvailableMinor()
-		}
-		all[b.GetCurrency()] = funds
+		sum, own := all[b.GetCurrency()], fundsOf(b.Budget)
+		all[b.GetCurrency()] = currencyFunds{sum.Held + own.Held, sum.Available + own.Available, sum.Unspent + own.Unspent}
 	}
 	return all
 }

@@ -23,6 +23,16 @@ type creditSales struct {
 	Tabs    []link
 }
 
+// AddedDiffers reports whether the credits that were added say more than the sales, which are gross and in money.
+func (c *creditSales) AddedDiffers() bool {
+	for currency, added := range c.Funded {
+		if added != c.Sold[currency] {
+			return true
+		}
+	}
+	return false
+}
+
 // loadCredits adds the figures of wallets and gift cards. As in readSales, a failure does not fail the page.
 func (p *overviewPage) loadCredits() {
 	v := p.v

@@ -77,7 +77,7 @@ func TestCampaignThatRefusesOrdersIsSoldOut(t *testing.T) {
 				o.browserOf(t, "finance").open("download?list=budgets").has(t, "SALE,,"+want+",")
 			}
 			after("first", 9900, "open")
-			after("refused-at-one-percent", 2000, "open")
+			after("refused-at-one-percent", 2000, "sold out")
 			after("fits", 26, "open")
 			after("refused", 1000, "sold out")
 			o.browserOf(t, "marketing").open("budget?id=SALE").has(t, "Only 0.74 BRL are left")
@@ -160,6 +160,7 @@ func TestOverviewOfASellerOfCredits(t *testing.T) {
 	p := b.open("")
 	p.has(t, figure("Sold in 30 days", "20.00 <"), figure("Used in 30 days", "200 <"), "bought for 2.00 USD",
 		figure("Outstanding", "2,700 <"), "bought for 27.00 USD", "10 Apr: 100 CREDIT</title>", "11 Apr: 100 CREDIT</title>")
+	p.has(t, "before anything was taken back", figure("Added in 30 days", "2,000 <"), "less what was taken back")
 	p.lacks(t, "No campaigns yet", "Gift cards</h2>")
 	b.open("?chart=sold").has(t, "10 Apr: 10.00 USD</title>")
 

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/approval"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -38,6 +40,8 @@ func TestFundsOfCampaignsThatAreOver(t *testing.T) {
 	b := o.pass(t, 2*time.Hour, "operator")
 	b.open("").has(t, "<b>108.00 BRL</b> available", "23.00 unspent in campaigns that are over")
 	b.open("budget?id=ENDED").has(t, figure("Unspent", "20.00"))
+	b.open("budgets").has(t, "20.00 BRL unspent", "3.00 BRL unspent")
+	b.open("download?list=budgets").has(t, "ENDED,,ended,BRL,20.00,0.00,0.00,0.00,", "OPEN,,open,BRL,100.00,0.00,0.00,100.00,")
 
 	for id, words := range map[string]string{
 		"OPEN": "can be spent immediately", "ENDED": "unless you give it a later end", "LATER": "from the campaign's start on",
@@ -151,4 +155,133 @@ func TestNamesBesideAStateStayText(t *testing.T) {
 			t.Errorf("the download %s has a formula:\n%s", query, file.body)
 		}
 	}
+}
+
+// holdCart holds a cart of one line with the automatic discounts.
+func (o *office) holdCart(order string, price int) {
+	o.Helper()
+	o.do("operator", fmt.Sprintf(`ReservationService/HoldCart {"order_id":%q,"currency":"BRL","automatic":true,"lines":[{"line_id":"l","price_minor":%d}]}`, order, price))
+}
+
+// launchAutomatic creates the automatic campaign SALE. The argument terms has the JSON fields of its discount.
+func (o *office) launchAutomatic(funds int, terms string) {
+	o.Helper()
+	o.do("operator",
+		fmt.Sprintf(`BudgetService/CreateBudget {"budget":"SALE","currency":"BRL","discount":{"automatic":true,%s}}`, terms),
+		fmt.Sprintf(`BudgetService/FundBudget {"budget":"SALE","currency":"BRL","amount_minor":%d,"idempotency_key":"first"}`, funds))
+}
+
+func TestCampaignIsSoldOutIfItRefusesAUsualCart(t *testing.T) {
+	t.Parallel()
+	const tiers = `"amount_minor":1000,"minimum_minor":10000,"tiers":[{"minimum_minor":20000,"amount_minor":3000}]`
+	for name, test := range map[string]struct {
+		funds        int
+		terms        string
+		carts        []int
+		state, words string
+	}{
+		"the same cart again": {12_00, `"percent":10`, []int{100_00, 100_00}, "sold out", "Only 2.00 BRL are left, so the campaign cannot pay its full"},
+		"one huge cart":       {50_00, `"percent":10`, []int{100_00, 100_00, 100_00, 9000_00}, "open", ""},
+		"the first cart":      {5_00, `"percent":10`, []int{100_00}, "open", "at least one was refused for lack of funds"},
+		"a fixed amount":      {26_25, `"amount_minor":1500`, []int{100_00}, "sold out", "is no more than that still gets it"},
+		"a tier out of reach": {45_00, tiers, []int{200_00}, "open", "reaches the tier of 30.00 BRL off gets no discount"},
+		"a refused tier":      {45_00, tiers, []int{200_00, 200_00}, "sold out", "Only 15.00 BRL are left"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			o := newTimedOffice(t)
+			o.launchAutomatic(test.funds, test.terms)
+			for i, price := range test.carts {
+				o.holdCart(fmt.Sprint("o-", i), price)
+				o.pass(t, 2*time.Second, "marketing")
+			}
+
+			b := o.browserOf(t, "marketing")
+			p := b.open("budget?id=SALE")
+			p.has(t, ">"+test.state+"<", test.words)
+			p.lacks(t, "new orders do not get")
+
+			o.do("operator", `BudgetService/FundBudget {"budget":"SALE","currency":"BRL","amount_minor":1500,"idempotency_key":"more"}`)
+			b.open("budget?id=SALE").has(t, ">open<")
+		})
+	}
+}
+
+func TestBatchHasTheStateOfItsCodes(t *testing.T) {
+	t.Parallel()
+	o := newTimedOffice(t)
+	soon := o.Clock.Now().Add(time.Hour).Format(time.RFC3339)
+	later := o.Clock.Now().Add(100 * time.Hour).Format(time.RFC3339)
+
+	o.launch("ENDED", 100_00, "", fmt.Sprintf(`,"end_time":%q`, soon))
+	o.launch("OPEN", 100_00, "", "")
+	o.do("operator", `BudgetService/CreateBudget {"budget":"EMPTY","currency":"BRL"}`)
+
+	batches := []struct{ campaign, terms, want string }{
+		{"ENDED", ``, "ended"},
+		{"EMPTY", ``, "not funded"},
+		{"OPEN", ``, "active"},
+		{"OPEN", `"end_time":"` + soon + `"`, "expired"},
+		{"OPEN", `"start_time":"` + later + `"`, "scheduled"},
+		{"OPEN", `"payload":"{\"amount_minor\":20000}"`, "sold out"},
+	}
+	for i, batch := range batches {
+		o.do("operator", fmt.Sprintf(`CouponService/GenerateCodes {"budget":%q,"batch_id":"batch-%d","count":2,"terms":{%s}}`, batch.campaign, i, batch.terms))
+	}
+	(&planter{world: o.world}).runBatches()
+
+	b := o.pass(t, 2*time.Hour, "marketing")
+	for i, batch := range batches {
+		row := regexp.MustCompile(fmt.Sprintf(`"wide">batch-%d<.*class="state[^>]*>([a-z ]+)<`, i)).FindStringSubmatch(b.open("budget?id=" + batch.campaign).body)
+		if row == nil || row[1] != batch.want {
+			t.Errorf("batch %d has the row %q, want %s", i, row, batch.want)
+		}
+	}
+}
+
+func TestPreviewsOfFirstFundsApplyTheApprovalPolicy(t *testing.T) {
+	t.Parallel()
+	o := newTimedOffice(t)
+	rule := approval.Rule{Op: ledger.OpFund, Currency: "BRL", Above: 1000_00, DailyCap: 1200_00, Ceiling: 9000_00}
+	o.must(o.Approvals.SetPolicy(t.Context(), approval.Policy{Tenant: tenant, Rules: []approval.Rule{rule}}, ledger.Caller{Person: "ana"}))
+
+	const waits = "This will wait for 1 approval."
+	forms := []string{"create-campaign?id=NEW&offer=percent&via=none&percent=10", "goodwill?id=c-1&reason=late", "sell-card?reason=till"}
+	b := o.browserOf(t, "operator")
+	for _, form := range forms {
+		b.open(form+"&currency=BRL&amount=1500").has(t, waits)
+		b.open(form+"&currency=BRL&amount=9001").has(t, "above the ceiling")
+
+		small := b.open(form + "&currency=BRL&amount=1000")
+		small.has(t, "nothing has changed yet")
+		small.lacks(t, waits)
+	}
+
+	// With these 900.00, another 1,000.00 pass the daily cap.
+	o.launch("EARLIER", 900_00, "", "")
+	for _, form := range forms {
+		b.open(form+"&currency=BRL&amount=1000").has(t, waits)
+	}
+
+	b.fill(b.open(forms[1] + "&currency=BRL&amount=1000"))
+	request := regexp.MustCompile(`approval\?id=\w+`).FindString(b.open("approvals").body)
+	o.pass(t, time.Minute, "operator").open(request).has(t, "in 3 days")
+}
+
+func TestSearchIgnoresPunctuationInNames(t *testing.T) {
+	t.Parallel()
+	o := newTimedOffice(t)
+	o.launch("MUG", 100_00, "", `,"display_name":"@Free mug, today"`)
+	o.launch("NAMELESS", 100_00, "", "")
+
+	b := o.browserOf(t, "marketing")
+	b.open("search?q=free+mug").has(t, "@Free mug, today")
+	b.open("search?q=%40").lacks(t, "MUG", "NAMELESS")
+}
+
+func TestExportOfCodesSaysThatItIsOfToday(t *testing.T) {
+	t.Parallel()
+	o := newTimedOffice(t)
+	o.sellCredits("acme")
+	o.pass(t, 32*day, "finance").open("report").has(t, "Other exports of this period", "s states and uses")
 }

@@ -82,6 +82,32 @@ func OfCode(c *coupons.View, payer *store.Standing, now time.Time) cofferv1.Avai
 	return active
 }
 
+// OfBatch returns the availability of the unused codes of a completed batch, or USED if it has none.
+func OfBatch(b *cofferv1.CodeBatch, campaign *store.Standing, now time.Time) cofferv1.Availability {
+	terms := b.GetTerms()
+	switch {
+	case b.GetPaused():
+		return paused
+	case terms.GetUses() == 1 && b.GetRedeemed() >= b.GetDone():
+		return used
+	case terms.GetEndTime() != nil && !now.Before(terms.GetEndTime().AsTime()):
+		return expired
+	}
+
+	payload := terms.GetPayload()
+	if terms.GetPayloadInherited() {
+		payload = ""
+	}
+
+	switch funds := ofDiscount(campaign, discount.OfCode(payload, campaign.Policy.Discount), now); {
+	case funds != open:
+		return funds
+	case now.Before(terms.GetStartTime().AsTime()):
+		return scheduled
+	}
+	return active
+}
+
 // ofState says whether a campaign or wallet has been stopped, or has ended.
 func ofState(b *store.Standing, now time.Time) cofferv1.Availability {
 	switch {
@@ -108,10 +134,16 @@ func ofDiscount(campaign *store.Standing, d *cofferv1.Discount, now time.Time) c
 
 	// A cart gets its whole discount or none. So 5.00 pay for no more of 15.00 off, but for 10 % off a cart of 50.00.
 	fixed := fixedAmount(d)
-	if !canPay(campaign, max(fixed, 1)) || fixed == 0 && campaign.RefusesForFunds {
+	if !canPay(campaign, max(fixed, 1)) || dependsOnCart(d) && campaign.RefusesForFunds {
 		return soldOut
 	}
 	return open
+}
+
+// dependsOnCart reports whether d can take more than its fixed amount, so that only refused carts show that the funds
+// are too low.
+func dependsOnCart(d *cofferv1.Discount) bool {
+	return d.GetAmountMinor() == 0 || len(d.GetTiers()) > 0 || d.GetPerUnit() || d.GetFreeShipping()
 }
 
 // fixedAmount returns the least that d takes off goods that cost more, or 0 if that depends on the cart.
