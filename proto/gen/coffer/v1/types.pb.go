@@ -552,8 +552,8 @@ const (
 	// Its start is in the future.
 	Availability_AVAILABILITY_SCHEDULED  Availability = 4
 	Availability_AVAILABILITY_NOT_FUNDED Availability = 5
-	// A limit on the whole campaign is reached, or the funds are less than its fixed amount off. For any other discount,
-	// nothing is left, or under 1% is left and the latest hold was refused for funds. A smaller cart may still fit.
+	// A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or they are less than
+	// its usual discount and the latest hold was refused for funds. A smaller cart may still fit.
 	Availability_AVAILABILITY_SOLD_OUT Availability = 6
 	Availability_AVAILABILITY_FROZEN   Availability = 7
 	// The campaign's end has passed.

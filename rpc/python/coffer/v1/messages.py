@@ -352,9 +352,8 @@ Availability = Literal[
     # Its start is in the future.
     "AVAILABILITY_SCHEDULED",
     "AVAILABILITY_NOT_FUNDED",
-    # A limit on the whole campaign is reached, or the funds are less than its fixed amount off. For any other
-    # discount, nothing is left, or under 1% is left and the latest hold was refused for funds. A smaller cart may
-    # still fit.
+    # A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or they are less
+    # than its usual discount and the latest hold was refused for funds. A smaller cart may still fit.
     "AVAILABILITY_SOLD_OUT",
     "AVAILABILITY_FROZEN",
     # The campaign's end has passed.

@@ -1704,8 +1704,8 @@ export enum Availability {
   NOT_FUNDED = 5,
 
   /**
-   * A limit on the whole campaign is reached, or the funds are less than its fixed amount off. For any other discount,
-   * nothing is left, or under 1% is left and the latest hold was refused for funds. A smaller cart may still fit.
+   * A limit on the whole campaign is reached, or the funds are less than its fixed amount off, or they are less than
+   * its usual discount and the latest hold was refused for funds. A smaller cart may still fit.
    *
    * @generated from enum value: AVAILABILITY_SOLD_OUT = 6;
    */
