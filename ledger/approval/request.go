@@ -26,6 +26,12 @@ const (
 // PolicyID is the ID of the approval request for a policy change.
 const PolicyID = "policy"
 
+// What a waiver does. One of these is stored as the Change of its request.
+const (
+	WriteOff        = "write off the rest"
+	AcceptShortfall = "accept the shortfall"
+)
+
 // State is the state of a request.
 type State uint8
 

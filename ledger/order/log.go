@@ -1,6 +1,7 @@
 package order
 
 import (
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -18,7 +19,7 @@ type LogEntry struct {
 	Number uint32
 	// Before is the account until Time. It is nil if one of the order's benefits was in the archive.
 	Before *Sale
-	// Acts omits refunds and store credit, whose own records say who has made them.
+	// Acts omits refunds and grants of store credit, whose own records say who has made them.
 	Acts []Act
 }
 
@@ -48,6 +49,7 @@ const (
 	Accepted                            // Amount is the shortfall, or negative for an excess
 	SettledElsewhere                    // Amount was owed, and is paid outside Coffer
 	KeptBenefits                        // a reversal counts, although its benefits could not return
+	CreditVoided                        // Amount of store credit was taken back, or is negative if a void was undone
 )
 
 // MaxActs is the most acts of one entry: one for each payment, and a few for the order as a whole.
@@ -61,6 +63,7 @@ type Observation struct {
 	purchase uint64
 	date     time.Time
 	payments map[string]int64
+	credits  []revision.Credit
 }
 
 // Observe returns the order's state for [Order.Log], or nil unless it has paid for a total.
@@ -83,11 +86,13 @@ func (o *Order) Observe() *Observation {
 			seen.payments[p.ID] = p.Amount
 		}
 	}
+	seen.credits = slices.Clone(h.Owing.Credits)
 	return seen
 }
 
 // Log returns the entry for what has changed since the observation before, or nil. It counts the entry in the history.
-// committers has the person behind each commit since, by payment ID, and acts lists what the order cannot tell by itself.
+// committers has the person behind each commit since, by payment ID, and behind each void, by its grant. acts lists what the
+// order cannot tell by itself.
 func (o *Order) Log(before *Observation, committers map[string]string, acts ...Act) *LogEntry {
 	if before == nil {
 		return nil
@@ -137,6 +142,17 @@ func (o *Order) actsBetween(before, after *Observation, committers map[string]st
 
 	if after.date.After(before.date) {
 		acts = append(acts, Act{Kind: Dated, By: committers[""], From: before.date, To: after.date})
+	}
+
+	voided := Act{Kind: CreditVoided, Currency: price.Currency}
+	for i := range min(len(before.credits), len(after.credits)) {
+		if old := before.credits[i]; old.Amount != after.credits[i].Amount {
+			voided.Amount += old.Amount - after.credits[i].Amount
+			voided.By = committers[old.Grant]
+		}
+	}
+	if voided.Amount != 0 {
+		acts = append(acts, voided)
 	}
 	return acts
 }

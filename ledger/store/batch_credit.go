@@ -50,6 +50,7 @@ func (b *batch) recordCredit(c *ledger.Command, d *ledger.BudgetDecision, o *row
 		h.Owing.Credits = append(h.Owing.Credits, revision.Credit{Wallet: c.Budget.String(), Grant: c.ID, Amount: c.Amount})
 	} else {
 		h.Owing.Void(c.NamedGrant(), d.Receipt.Removed)
+		o.Attribute(c)
 	}
 
 	h.Changed = b.now

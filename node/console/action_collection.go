@@ -225,7 +225,7 @@ func (v *visit) confirmWriteOff() (*confirmation, error) {
 	}
 
 	amount := money.Text(c.GetAmountMinor(), c.GetCurrency())
-	return &confirmation{
+	form := &confirmation{
 		Title: "Write off " + amount + " of order " + c.GetOrderId(), Area: "Cases", Button: "Write off " + amount, Danger: true,
 		Text: "The order's total falls by that amount, and its discounts stay spent. If the goods have come back, enter a return instead.",
 		Fields: []field{
@@ -233,5 +233,6 @@ func (v *visit) confirmWriteOff() (*confirmation, error) {
 		},
 		Changes: []change{{"To collect", amount, money.Text(0, c.GetCurrency())}},
 		Back:    v.To("case", "id", c.GetCaseId()),
-	}, nil
+	}
+	return form, v.noteWaiverApproval(form, c)
 }

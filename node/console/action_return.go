@@ -251,5 +251,9 @@ func (v *visit) sendRefund(s orderSummary, build func(orderSummary) (*cofferv1.R
 	if err == nil {
 		err = v.refundSeenOrder(s, m)
 	}
+
+	if err == nil && m.GetGoodwillMinor() > 0 {
+		return v.To("order", "id", m.GetOrderId(), "done", gaveGoodwill), nil
+	}
 	return v.successURL(err, "order", "id", m.GetOrderId())
 }

@@ -31,6 +31,24 @@ func (row *approvalRow) ShowsAmount() bool {
 	return row.GetAmountMinor() > 0 && (!isRepair || !ofWholeOrder)
 }
 
+// AmountNote says what the amount counts, where that is not what the customer gets or pays.
+func (row *approvalRow) AmountNote() string {
+	isReturn := requestHas(row.Approval, "lines") || requestHas(row.Approval, "everything")
+
+	switch {
+	case row.GetAmountMinor() == 0, requestHas(row.Approval, "never_received"):
+		return ""
+	case !row.ShowsAmount():
+		return "moved by the repair"
+	case requestHas(row.Approval, "reversal"):
+		return "of discounts and credit"
+	case isReturn && row.GetBenefitKey() == "":
+		return "including any discounts"
+	default:
+		return ""
+	}
+}
+
 func (row *approvalRow) load(v *visit, r *cofferv1.Approval) error {
 	row.Approval, row.Summary = r, approvalSummary(r)
 	row.Open = r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN || r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_APPROVED

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -42,29 +41,6 @@ func (v *visit) approvalList() (*page, error) {
 	return &page{Title: "Approvals", Area: "Approvals", Name: "approvals", Data: d, CLI: "coffer approval list --state " + enumLabel(chosen)}, g.Wait()
 }
 
-// approvalSummary describes what a request is for.
-func approvalSummary(r *cofferv1.Approval) string {
-	operation := enumLabel(r.GetOperation())
-	switch {
-	case r.GetPolicy() != nil:
-		return "Change the approval policy"
-	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_UPDATE && changesDiscount(r):
-		return "Change the discount of " + r.GetBudget()
-	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_SETTLE_PAYMENT, r.GetOrderId() == "":
-		return capitalize(operation) + " " + cmp.Or(r.GetBudget(), r.GetId())
-	case waiverOf(r) != "":
-		return capitalize(waiverOf(r)) + " of order " + r.GetOrderId()
-	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_JOB_REFUND:
-		return "Refund charge " + r.GetOrderId()
-	case r.GetOperation() == cofferv1.ApprovalOperation_APPROVAL_OPERATION_RECLAIM && r.GetBenefitKey() == "":
-		return "Record a payment for order " + r.GetOrderId()
-	}
-	if r.GetBenefitKey() == "" {
-		return capitalize(operation) + " order " + r.GetOrderId()
-	}
-	return capitalize(operation) + " " + r.GetBenefitKey() + " of order " + r.GetOrderId()
-}
-
 // approvalData is the template data of the approval page.
 type approvalData struct {
 	approvalRow
@@ -101,7 +77,7 @@ func (v *visit) approval() (*page, error) {
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
-	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", displayReason(r.GetId())})
+	d.Terms = append(d.Terms, labeledText{"Campaign or wallet", r.GetBudget()}, labeledText{"Reference", requestReference(r)})
 	if changesDiscount(r) {
 		offer, err := v.requestedOffer(r)
 		if err != nil {
@@ -109,12 +85,7 @@ func (v *visit) approval() (*page, error) {
 		}
 		d.Terms = append(d.Terms, labeledText{"Discount", offer})
 	}
-	for _, f := range r.GetValues() {
-		if !slices.Contains([]string{"amount_minor", "currency", storedDiscount, storedAutomatic}, f.GetField()) {
-			label, text := money.Field(f.GetField(), displayReason(f.GetValue()), cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))
-			d.Terms = append(d.Terms, labeledText{capitalize(strings.ReplaceAll(label, "_", " ")), text})
-		}
-	}
+	d.Terms = append(d.Terms, requestTerms(r, cmp.Or(r.GetCurrency(), d.Case.GetCurrency()))...)
 	if p := r.GetPolicy(); p != nil && len(p.GetRules()) == 0 {
 		d.Terms = append(d.Terms, labeledText{"Rules", "none: only the requests of proposers need approval"})
 	}
@@ -174,16 +145,6 @@ func (v *visit) approvalForm(verb string) (*confirmation, *cofferv1.Approval, er
 		form.Button += " " + money.Text(r.GetAmountMinor(), r.GetCurrency())
 	}
 	return form, r, nil
-}
-
-// waiverOf returns what a request does if it writes money off or accepts a shortfall, and otherwise "".
-func waiverOf(r *cofferv1.Approval) string {
-	for _, value := range r.GetValues() {
-		if value.GetField() == "waiver" {
-			return value.GetValue()
-		}
-	}
-	return ""
 }
 
 // reviewedVersion returns the version of the approval request that the user saw before choosing the action.

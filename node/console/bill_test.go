@@ -100,7 +100,7 @@ func TestErasureReachesTheReasonsOfAnOrder(t *testing.T) {
 	s, b := openTill(t)
 	s.sellSofa()
 
-	b.fill(b.open("return?id=sofa"), "goodwill", "30", "reason", anasStreet).has(t, "The return was recorded.")
+	b.fill(b.open("return?id=sofa"), "goodwill", "30", "reason", anasStreet).has(t, "The goodwill was recorded.")
 	b.fill(b.open("payout?id=sofa"), "payment", "pi_sofa", "amount", "10", "refund", "re_1", "reason", anasStreet).has(t, "The payout was recorded.")
 	b.fill(b.open("store-credit?order=sofa"), "id", "card-1", "reason", anasStreet).has(t, "The store credit was given.")
 
@@ -139,7 +139,7 @@ func TestHistorySaysWhoAskedForApprovedGoodwill(t *testing.T) {
 
 	trainee := s.as(t, "trainee")
 	trainee.fill(trainee.open("return?id=sofa"), "goodwill", "900", "reason", "torn cover")
-	b.open(sofaPage).unfolded().has(t, "A refund of 900.00 BRL is waiting", "requested approval of a refund", "approval?id=")
+	b.open(sofaPage).unfolded().has(t, waitingNotice, "Give goodwill on order sofa</a>, 900.00 BRL", "requested approval of goodwill", "approval?id=")
 
 	request := b.open("approvals").part(`href="approval?id=`, `"`).body
 	approver := s.as(t, "approver")
@@ -148,7 +148,7 @@ func TestHistorySaysWhoAskedForApprovedGoodwill(t *testing.T) {
 	p := b.open(sofaPage).unfolded()
 	p.part("Goodwill of 900.00 BRL was recorded.", "<li>").has(t, "trainee", "torn cover")
 	p.has(t, "Approver approved")
-	p.omits(t, "is waiting")
+	p.omits(t, waitingNotice)
 }
 
 func TestPricedOrderOffersOnlyReturn(t *testing.T) {
@@ -325,7 +325,7 @@ func TestWaitingRepairShowsItsCase(t *testing.T) {
 		p.omits(t, "Reclaim", "differs from")
 	}
 	finance.open(pricedPage).unfolded().has(t, "approval of a repair that records a payment<")
-	approver.open("approvals").has(t, "case?id="+id)
+	approver.open("approvals").has(t, "case?id="+id, "moved by the repair")
 	approver.open("approval?id="+request).has(t, "case?id="+id)
 	finance.open("approval?id="+request).has(t, "requires the role <b>approver")
 

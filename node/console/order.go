@@ -19,9 +19,9 @@ type orderPage struct {
 	Attributes map[string]string
 	// Timeline has every event. Story, which only an order with a total has, leaves out those of single benefits.
 	Timeline, Story []timelineRow
-	Refusals        []timelineRow        // what the order's carts were refused, which neither of the two repeats
-	Waiting         []*cofferv1.Approval // open requests
-	Budgets         []string             // budgets with entries for the order
+	Refusals        []timelineRow  // what the order's carts were refused, which neither of the two repeats
+	Waiting         []*approvalRow // open requests
+	Budgets         []string       // budgets with entries for the order
 	Actions         []link
 	Entries         int // number of ledger entries
 }
@@ -60,7 +60,10 @@ func showOrder(v *visit) (*page, error) {
 	}
 
 	d.Summary.BenefitRows, err = v.readBenefitRows(d.Summary.GetOrder(), res.GetReservations())
-	return p, err
+	if err != nil {
+		return nil, err
+	}
+	return p, v.readValidity(d.Summary.BenefitRows)
 }
 
 // maxWaiting bounds the approval requests that the page of one order reads.
@@ -80,7 +83,7 @@ func (d *orderPage) loadWaiting(v *visit) error {
 			return err
 		}
 		if res.GetApproval().GetState() == cofferv1.ApprovalState_APPROVAL_STATE_OPEN {
-			d.Waiting = append(d.Waiting, res.GetApproval())
+			d.Waiting = append(d.Waiting, &approvalRow{Approval: res.GetApproval(), Summary: approvalSummary(res.GetApproval())})
 		}
 	}
 	return nil

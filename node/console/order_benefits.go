@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -14,6 +16,8 @@ type benefitRow struct {
 	Name, CodeID string
 	// IsWallet is set if a refund of the benefit reaches the customer.
 	IsWallet bool
+	// ValidUntil is the end of a wallet that has got a refund, if it has one. Only the order's page sets it.
+	ValidUntil *timestamppb.Timestamp
 }
 
 // Net returns what the benefit pays after its refunds.
@@ -65,4 +69,20 @@ func benefitName(rows []*benefitRow, key string) string {
 		return rows[i].Name
 	}
 	return key
+}
+
+// readValidity adds to rows how long their refunds can be spent. A refund gives an expired gift card a new end.
+func (v *visit) readValidity(rows []*benefitRow) error {
+	for _, row := range rows {
+		if !row.IsWallet || row.GetReversedMinor() == 0 {
+			continue
+		}
+
+		res, err := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: row.GetBudget()})
+		if ignoreFailedLookup(ignoreElsewhere(err)) != nil {
+			return err
+		}
+		row.ValidUntil = res.GetWallet().GetExpireTime()
+	}
+	return nil
 }

@@ -132,6 +132,22 @@ func (s orderSummary) concessions(change int64) []concession {
 	return slices.DeleteFunc(all, func(c concession) bool { return c.Amount == 0 })
 }
 
+// Difference returns the last line of a bill whose payments do not match it, or nil.
+func (s orderSummary) Difference() *concession {
+	o := s.GetOrder()
+
+	switch {
+	case o.GetDifferenceMinor() == 0:
+		return nil
+	case o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_OVERPAID:
+		return &concession{"Paid too much", o.GetDifferenceMinor()}
+	case o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID && !s.lacksBenefit():
+		return &concession{"Paid too little", o.GetDifferenceMinor()}
+	default:
+		return nil
+	}
+}
+
 // AllRefunded returns what the customer has got back in any form.
 func (r bill) AllRefunded() int64 { return r.Refunded + r.ToWallets }
 

@@ -91,14 +91,18 @@ func (v *visit) confirmAcceptDifference() (*confirmation, error) {
 		return nil, notFoundError("This difference is settled or has changed. Open the order again.")
 	}
 
-	return &confirmation{
+	form := &confirmation{
 		Title: "Accept the difference of order " + c.GetOrderId(), Area: "Orders", Button: "Accept difference",
 		Text: capitalize(c.GetEvidence()) + ". Accepting moves no money, and lets the order ship. Another difference opens a new case.",
 		Fields: []field{
 			reasonField(v, "Saved with the case"), {Name: "source", Value: source, Hidden: true}, {Name: "event", Value: event, Hidden: true},
 		},
 		Back: v.To("order", "id", c.GetOrderId()),
-	}, nil
+	}
+	if c.GetKind() == "UNDERPAID" {
+		err = v.noteWaiverApproval(form, c)
+	}
+	return form, err
 }
 
 func (v *visit) acceptDifference() (string, error) {

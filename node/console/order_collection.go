@@ -79,7 +79,8 @@ func verdictLabel(o *cofferv1.Order) string {
 func (s orderSummary) TakesCollection() bool {
 	o := s.GetOrder()
 	underpaid := o.GetVerdict() == cofferv1.OrderVerdict_ORDER_VERDICT_UNDERPAID && !s.lacksBenefit()
-	return s.HasLines() && (s.AwaitsMoney() || underpaid || o.GetWrittenOffMinor() > 0)
+	mayStillPay := o.GetWrittenOffMinor() > 0 && o.GetVerdict() != cofferv1.OrderVerdict_ORDER_VERDICT_REFUNDED
+	return s.HasLines() && (s.AwaitsMoney() || underpaid || mayStillPay)
 }
 
 // unpaid returns what the customer has yet to pay, whether or not it has a date.

@@ -73,7 +73,8 @@ func (s orderSummary) Advice() advice {
 		return advice{Label: "underpaid", Heading: doNotShip, Text: problem + next + " " + s.note()}
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_OVERPAID:
-		const next = " Pay that back at the payment provider and report it as a reversal, or have an operator accept the difference."
+		const next = " Pay that back at the payment provider. Your shop's system or a developer must then report it to Coffer, " +
+			"because the console cannot. If the shop keeps the money, an operator accepts the difference."
 		return advice{Label: "overpaid", Heading: doNotShip, Text: "The customer has given " + s.difference() + " too much." + next}
 
 	case cofferv1.OrderVerdict_ORDER_VERDICT_REVIEW:

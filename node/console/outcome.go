@@ -5,6 +5,8 @@ const (
 	repeatedRefund  = "repeated-refund"
 	repeatedPayment = "repeated-payment"
 	repairsPending  = "repairs-pending"
+	undoneInPart    = "undone-in-part"
+	gaveGoodwill    = "gave-goodwill"
 )
 
 // otherOutcomes holds their messages.
@@ -12,4 +14,6 @@ var otherOutcomes = map[string]string{
 	repeatedRefund:  "The order already has this refund ID, so nothing was added.",
 	repeatedPayment: "The order already has this payment ID, so nothing was added.",
 	repairsPending:  "The repairs that need approval are waiting for it. Their cases stay open until then.",
+	undoneInPart:    "It is undone only in part: some of its value could not be taken back.",
+	gaveGoodwill:    "The goodwill was recorded.",
 }

@@ -79,12 +79,22 @@ func timelineRows(events []*cofferv1.TimelineEvent, reservations []*cofferv1.Res
 		}
 		marker, effect := effectOf(e, currency)
 		text := withoutErrorCode(e.GetText())
-		if e.GetAbout() == "case" { // omit the case ID, since the row links to the case
-			text = strings.Replace(text, "case "+e.GetAboutId(), "a case", 1)
+		if e.GetAbout() == "case" {
+			text = caseEventText(text, e.GetAboutId())
 		}
 		rows = append(rows, timelineRow{TimelineEvent: e, Text: text, Marker: marker, Effect: effect})
 	}
 	return rows
+}
+
+// caseEventText omits the case's ID, since its row links to the case. An opening names the kind of case, because the
+// evidence is rewritten whenever the problem changes.
+func caseEventText(text, id string) string {
+	if strings.HasPrefix(text, "case "+id+" was opened") {
+		kind, _, _ := strings.Cut(id, "/")
+		return "a case was opened: " + caseLabel(kind)
+	}
+	return strings.Replace(text, "case "+id, "a case", 1)
 }
 
 // isRefusedRevision reports whether e describes the refusal of a cart's latest revision.

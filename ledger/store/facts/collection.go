@@ -22,9 +22,11 @@ func (s *Store) planCollection(o Unbalanced, stored []fact.Row) (changes []factC
 		next := s.newInternal(v.Now, fact.OfCollection(o.Tenant, o.Order, h))
 		next.Deadline = date
 
-		// A later date does not move the order to the end of the list.
-		if len(open) > 0 {
-			next.Received = open[0].Received
+		// Neither a later date nor the undo of a collection moves the order to the end of the list.
+		for i := range stored {
+			if f := &stored[i]; f.Kind == fact.OrderToCollect && f.Received.Before(next.Received) {
+				next.Received = f.Received
+			}
 		}
 		v.Facts = append(v.Facts, next)
 	}

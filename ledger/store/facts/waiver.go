@@ -44,9 +44,9 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 	}
 
 	standing := o.History.Standing(benefits)
-	kind, action, amount, decide := order.Accepted, "accept the shortfall", -standing.OpenGap.Amount, revision.AcceptGap
+	kind, action, amount, decide := order.Accepted, approval.AcceptShortfall, -standing.OpenGap.Amount, revision.AcceptGap
 	if f.Kind == fact.OrderToCollect {
-		kind, action, amount, decide = order.WrittenOff, "write off the rest", standing.Account.ToCollect, revision.WriteOff
+		kind, action, amount, decide = order.WrittenOff, approval.WriteOff, standing.Account.ToCollect, revision.WriteOff
 	}
 
 	if amount > 0 {

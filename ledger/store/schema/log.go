@@ -67,7 +67,7 @@ func decodeOrderLog(entry order.LogEntry, v []byte) (*order.LogEntry, error) {
 	d := newDec(v)
 	for range d.bounded(order.MaxActs) {
 		entry.Acts = append(entry.Acts, order.Act{
-			Kind: order.ActKind(d.bounded(uint64(order.KeptBenefits))), By: d.str(),
+			Kind: order.ActKind(d.bounded(uint64(order.CreditVoided))), By: d.str(),
 			Amount: d.svarint(), Currency: d.str(), Payment: d.str(), From: d.time(), To: d.time(),
 		})
 	}

@@ -160,7 +160,13 @@ func addCaseEvents(ex *Explanation, orderCases []casefile.Case) {
 		if c.Kind == casefile.ApprovalAsked {
 			continue // approvalEvents already describes approval requests
 		}
-		opened := TimelineEvent{Time: c.Opened, About: "case", AboutID: c.ID(), Text: fmt.Sprintf("case %s was opened: %s", c.ID(), c.Evidence)}
+		opened := TimelineEvent{Time: c.Opened, About: "case", AboutID: c.ID(), Text: "case " + c.ID() + " was opened"}
+
+		// The evidence of these kinds follows the order. A case about 90 to collect says 50 once 40 are collected.
+		if !c.Kind.OfFact() {
+			opened.Text += ": " + c.Evidence
+		}
+
 		opened.Benefit, opened.Attempt, opened.Op = rejectedCommand(c, ex.Reservations)
 		ex.Timeline = append(ex.Timeline, opened)
 		if c.State == casefile.Closed {

@@ -51,7 +51,8 @@ func (s *Views) addHistory(ctx context.Context, ex *Explanation, tenant string) 
 			return err
 		}
 
-		ex.Attributes, ex.History = o.CurrentAttributes(), historyOf(o, logEvents(entries), credits)
+		logged, voids := logEvents(entries)
+		ex.Attributes, ex.History = o.CurrentAttributes(), historyOf(o, logged, append(credits, voids...))
 
 		// A refund without a time came after the payment, and before the refunds that have one.
 		slices.SortStableFunc(ex.History, func(a, b HistoryEvent) int { return cmp.Or(a.Time, o.Paid).Compare(cmp.Or(b.Time, o.Paid)) })
@@ -122,10 +123,8 @@ func (s *Views) creditEvent(r kv.Reader, o *order.Order, c revision.Credit) (His
 		return HistoryEvent{}, schema.Corrupt("receipt of a grant", err)
 	}
 
-	text := "Store credit of " + formatMoney(c.Amount, totalCurrency(o.History)) + " was given."
-	if c.Amount == 0 {
-		text = "Store credit was given, and later taken back."
-	}
+	given, _ := receipt.Amount() // a void lowers c.Amount, and has its own event
+	text := "Store credit of " + formatMoney(given, totalCurrency(o.History)) + " was given."
 	return HistoryEvent{Time: receipt.At, Text: text, Actor: receipt.Actor, correlation: c.Grant}, nil
 }
 
@@ -197,7 +196,7 @@ func (s *Views) addReason(r kv.Reader, o *order.Order, e *HistoryEvent) error {
 	id := schema.RefundReasonID(o.ID, e.Refund, e.Undo, e.correlation)
 	reason, err := schema.Reasons.Get(s.keys, r, schema.Reasons.Prefix(s.keys, o.Tenant, id))
 	if reason != nil {
-		e.Reason, e.Actor = reason.Text, cmp.Or(reason.Author, e.Actor)
+		e.Reason, e.Actor = reason.Text, cmp.Or(e.Actor, reason.Author) // the author may be a token, and the actor its owner
 	}
 	return err
 }

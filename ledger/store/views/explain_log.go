@@ -10,14 +10,20 @@ import (
 // maxLogEntries is the number of an order's latest changes that its history reads.
 const maxLogEntries = 1000
 
-// logEvents returns the acts in an order's log, oldest first. The entries are newest first.
-func logEvents(entries []order.LogEntry) (events []HistoryEvent) {
+// logEvents returns the acts in an order's log, oldest first. The entries are newest first. The voids of store credit are
+// separate, because they must follow a grant of the same instant.
+func logEvents(entries []order.LogEntry) (events, voids []HistoryEvent) {
 	for _, e := range slices.Backward(entries) {
 		for i := range e.Acts {
-			events = append(events, HistoryEvent{Time: e.Time, Text: describeAct(&e.Acts[i]), Actor: e.Acts[i].By, isLogged: true})
+			event := HistoryEvent{Time: e.Time, Text: describeAct(&e.Acts[i]), Actor: e.Acts[i].By, isLogged: true}
+			if e.Acts[i].Kind == order.CreditVoided {
+				voids = append(voids, event)
+			} else {
+				events = append(events, event)
+			}
 		}
 	}
-	return events
+	return events, voids
 }
 
 func describeAct(a *order.Act) string {
@@ -40,6 +46,11 @@ func describeAct(a *order.Act) string {
 		return describeAcceptance(a.Amount, amount)
 	case order.SettledElsewhere:
 		return "The " + amount + " that the order owed were settled outside Coffer."
+	case order.CreditVoided:
+		if a.Amount < 0 {
+			return "Store credit of " + amount + " was restored."
+		}
+		return "Store credit of " + amount + " was taken back."
 	default:
 		return "The reversal of payment " + a.Payment + " was counted, and its benefits stay spent."
 	}

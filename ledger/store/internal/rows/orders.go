@@ -37,14 +37,20 @@ type Order struct {
 
 // Attribute records who has sent c, for the order's log.
 func (o *Order) Attribute(c *ledger.Command) {
-	if o.found == nil || c.Op != ledger.OpCommitOrder {
+	isVoid := c.Op == ledger.OpVoidGrant || c.Op == ledger.OpUndoVoid
+	if o.found == nil || c.Op != ledger.OpCommitOrder && !isVoid {
 		return
+	}
+
+	id := c.ID
+	if isVoid {
+		id = c.NamedGrant()
 	}
 
 	if o.committers == nil {
 		o.committers = map[string]string{}
 	}
-	o.committers[c.ID] = cmp.Or(o.committers[c.ID], c.By.Person)
+	o.committers[id] = cmp.Or(o.committers[id], c.By.Person)
 }
 
 // Order returns the order of a whole-order command.
