@@ -303,6 +303,6 @@ func collectAnInvoice(t *testing.T, ctx context.Context) { //nolint:revive // t 
 	u.click("Payment is overdue")
 	u.looksRight("overdue-case")
 	u.submit("Write off…", nil, "Write off 5.00 BRL")
-	u.sees("The amount was written off.", "95.00")
+	u.sees("The amount was written off.", "5.00 BRL were written off.", "85.00")
 	s.Audit()
 }

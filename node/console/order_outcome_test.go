@@ -6,6 +6,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
@@ -92,10 +95,27 @@ func TestHistoryNamesThePersonBehindAToken(t *testing.T) {
 func TestCasesFileNamesTheCardAndItsCustomer(t *testing.T) {
 	t.Parallel()
 	s := openInvoiceTill(t)
-	s.spendCard(t, "first", s.sellCardForADay(t), 4000)
-	s.must(s.api.FreezeBudget(t.Context(), &cofferv1.FreezeBudgetRequest{Budget: "gift", IdempotencyKey: "f"}))
+	s.sellCardForADay(t)
+	s.Tamper(func(tx kv.Tx) {
+		s.must(nil, s.Cases.Change(tx, s.Now(), nil, []casefile.Case{
+			{Tenant: tenant, Kind: casefile.HeldTwice, Subject: "o/card", Budget: storetest.Budget("gift"), Evidence: "about a card"},
+		}, ""))
+	})
 
-	b := s.as(t, "operator")
-	b.fill(b.open("return?id=first"), sockUnits, "1", "reason", "torn")
-	b.open("download?list=cases").has(t, ",name,customer", "Gift card …K7PA,c-7")
+	s.as(t, "operator").open("download?list=cases").has(t, ",name,customer", "Gift card …K7PA,c-7")
+}
+
+func TestReturnToAnExpiredCardSaysHowLongItLasts(t *testing.T) {
+	t.Parallel()
+	s := openInvoiceTill(t)
+	s.spendCard(t, "first", s.sellCardForADay(t), 4000)
+	s.Clock.Advance(48 * time.Hour)
+	b := s.as(t, "support")
+
+	preview := b.preview(b.open("return?id=first"), sockUnits, "1", "reason", "torn")
+	preview.has(t, "Gift card …K7PA has expired. The 20.00 BRL that go back to it can be spent for 30 days.")
+	b.fill(preview).has(t, "which is valid until "+s.Now().UTC().AddDate(0, 0, 30).Format("2 Jan 2006"))
+
+	second := b.preview(b.open("return?id=first"), sockUnits, "1", "reason", "torn too")
+	second.has(t, changeRow("Refund of gift card …K7PA", "20.00", "40.00"))
 }

@@ -145,51 +145,6 @@ func (v *visit) walletChanges(res *cofferv1.PreviewResponse) (changes []change) 
 	return changes
 }
 
-// previewRefund adds the refund of an order to form. Both the order and its refund may be nil.
-func (v *visit) previewRefund(form *confirmation, o *cofferv1.Order) error {
-	r := o.GetRefund()
-	// The ledger rejects no refund that names a payment, but a person can still correct this one.
-	if r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_WAITING {
-		return formError("This refund does not fit the order: " + cmp.Or(r.GetNote(), "it asks for more than is left") + ".")
-	}
-	if r.GetNote() != "" {
-		form.Text += " Note: " + r.GetNote() + "."
-	}
-
-	add := func(name string, amount int64, currency string) {
-		before, after := money.Text(0, currency), money.Text(amount, currency)
-		if r.GetState() == cofferv1.OrderRefundState_ORDER_REFUND_STATE_UNDONE {
-			before, after = after, before
-		}
-		form.Changes = append(form.Changes, change{"Refund of " + name, before, after})
-	}
-
-	rows, err := v.refundedBenefits(o)
-	if err != nil {
-		return err
-	}
-	for _, s := range r.GetShares() {
-		add(benefitName(rows, s.GetBenefitKey()), s.GetAmountMinor(), s.GetCurrency())
-	}
-	if r.GetPaymentAmountMinor() > 0 {
-		add("payment "+r.GetPaymentId(), r.GetPaymentAmountMinor(), o.GetCurrency())
-	}
-	return nil
-}
-
-// refundedBenefits returns the benefits of an order whose refund has shares, if the user may read the order.
-func (v *visit) refundedBenefits(o *cofferv1.Order) ([]*benefitRow, error) {
-	if len(o.GetRefund().GetShares()) == 0 {
-		return nil, nil
-	}
-
-	res, err := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: o.GetOrderId()})
-	if err != nil {
-		return nil, ignoreFailedLookup(err)
-	}
-	return v.readBenefitRows(o, res.GetReservations())
-}
-
 // limitChange returns a preview row with the amount left under a limit before and after a command.
 func limitChange(before, after *cofferv1.LimitUsage) change {
 	name := []string{"Left under limit " + before.GetLimit()}
