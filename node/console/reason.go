@@ -31,7 +31,7 @@ func reasonField(v *visit, hint string) field {
 
 // reason returns the form's reason, with its author and what it concerns.
 func (v *visit) reason() *schema.Reason {
-	r := &schema.Reason{Tenant: v.Tenant, Text: v.arg("reason"), Author: cmp.Or(v.person.Name, "console")}
+	r := &schema.Reason{Tenant: v.Tenant, Text: v.arg("reason"), Author: cmp.Or(v.person.Holder(), "console")}
 
 	id := ledger.Truncate(v.arg("id"), maxBudgetBytes)
 	onWholeOrder := slices.Contains([]string{refundOrderPath, returnPath, payoutPath, undoRefundPath, undoCollectionPath}, v.Path())

@@ -157,6 +157,14 @@ func (s *Server) Person(ctx context.Context, secret string) (p *Person, known bo
 	return p, true, nil
 }
 
+// Holder returns the name under which the user acts, which for a token is its owner. It is empty if authentication is off.
+func (p *Person) Holder() string {
+	if p.credential == nil {
+		return ""
+	}
+	return ledger.Truncate(p.credential.Holder(), access.MaxIDBytes)
+}
+
 // Home returns the user's first tenant, or "" if they may act for all.
 func (p *Person) Home() string {
 	if p.credential == nil || p.credential.Everywhere() {

@@ -196,7 +196,7 @@ func (s *Views) addReason(r kv.Reader, o *order.Order, e *HistoryEvent) error {
 	id := schema.RefundReasonID(o.ID, e.Refund, e.Undo, e.correlation)
 	reason, err := schema.Reasons.Get(s.keys, r, schema.Reasons.Prefix(s.keys, o.Tenant, id))
 	if reason != nil {
-		e.Reason, e.Actor = reason.Text, cmp.Or(e.Actor, reason.Author) // the author may be a token, and the actor its owner
+		e.Reason, e.Actor = reason.Text, cmp.Or(reason.Author, e.Actor)
 	}
 	return err
 }
