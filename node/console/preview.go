@@ -120,10 +120,10 @@ func (v *visit) preview(form *confirmation, r *cofferv1.Reservation, req *coffer
 }
 
 // announceApprovals says how many approvals the action will wait for, if any.
-func (form *confirmation) announceApprovals(n int) {
+func (c *confirmation) announceApprovals(n int) {
 	if n > 0 {
-		form.needsApproval = true
-		form.Text = strings.TrimSpace(form.Text + " This will wait for " + count(n, "approval", "approvals") + ".")
+		c.needsApproval = true
+		c.Text = strings.TrimSpace(c.Text + " This will wait for " + count(n, "approval", "approvals") + ".")
 	}
 }
 

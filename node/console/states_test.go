@@ -27,8 +27,8 @@ func (o *office) launchWithUses(id string, uses int) {
 func TestFundsOfCampaignsThatAreOver(t *testing.T) {
 	t.Parallel()
 	o := newTimedOffice(t)
-	inHours := func(field string, n time.Duration) string {
-		return fmt.Sprintf(`,%q:%q`, field, o.Clock.Now().Add(n*time.Hour).Format(time.RFC3339))
+	inHours := func(field string, n int) string {
+		return fmt.Sprintf(`,%q:%q`, field, o.Clock.Now().Add(time.Duration(n)*time.Hour).Format(time.RFC3339))
 	}
 	o.launch("OPEN", 100_00, "", "")
 	o.launch("ENDED", 20_00, "", inHours("end_time", 1))

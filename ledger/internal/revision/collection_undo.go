@@ -17,7 +17,9 @@ import (
 
 // FollowsPurchase reports whether the revision of p was bought without p. The first collection after a commit with a date
 // claims that commit, but has spent nothing.
-func (h *History) FollowsPurchase(p *Payment) bool { return !p.Bought || h.IsBoughtOnCredit(p.Revision) }
+func (h *History) FollowsPurchase(p *Payment) bool {
+	return !p.Bought || h.IsBoughtOnCredit(p.Revision)
+}
 
 // IsUndoneCollection reports whether a payment was recorded by mistake.
 func (h *History) IsUndoneCollection(payment string) bool {
