@@ -20,8 +20,13 @@ func says(kind cofferv1.FactKind, order, ref string, lines ...*cofferv1.FactLine
 	return &cofferv1.NewFact{Source: "shop", EventId: fmt.Sprint(order, " ", kind, " ", ref), Kind: kind, OrderId: order, ReferenceId: ref, Lines: lines}
 }
 
+// line names the coupon in a fact. An amount of 0 is left out, and so stands for the whole hold.
 func line(amount int64) *cofferv1.FactLine {
-	return &cofferv1.FactLine{BenefitKey: "coupon:A", AmountMinor: new(amount)}
+	l := &cofferv1.FactLine{BenefitKey: "coupon:A"}
+	if amount != 0 {
+		l.AmountMinor = &amount
+	}
+	return l
 }
 
 const (
