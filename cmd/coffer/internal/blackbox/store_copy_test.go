@@ -83,6 +83,7 @@ func newRows(t *testing.T) string {
 		"campaign create ONE --currency BRL",
 		"code create ONE HELLO --per-customer 1",
 		"usage import " + csvFile(t, "code,customer\nHELLO,c-1\nHELLO,c-2\n"),
+		"code pause HELLO",
 		"wallet import " + csvFile(t, "wallet,balance,currency\nmoved,1,BRL\n"),
 		"customer erase c-1 --id ticket",
 	} {
