@@ -116,7 +116,7 @@ func overload(_ context.Context, r *round) {
 func overloadPlainly(_ context.Context, r *round) {
 	s := &shop{}
 	for _, m := range voters {
-		s.patient = append(s.patient, &plainCaller{url: m.url(apiPort), trust: r.cluster.cert.Trust})
+		s.patient = append(s.patient, newPlainCaller(m.url(apiPort), r.cluster.cert.Trust, len(voters)))
 	}
 	s.hurried = s.patient
 

@@ -12,6 +12,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"syscall"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
@@ -32,9 +33,23 @@ const (
 type plainCaller struct {
 	url   string
 	trust *tls.Config
+	// calls has an element for each call in progress, and so bounds the connections.
+	calls chan struct{}
 
 	mu   sync.Mutex
 	idle []*http.Client // each has one connection
+}
+
+var errNoSocket = errors.New("the shop has run out of sockets")
+
+// newPlainCaller returns one of several callers, which together leave a quarter of the process's files to the drill. At
+// 2,000 checkouts a second that each try for 20 seconds, they would otherwise open 40,000.
+func newPlainCaller(url string, trust *tls.Config, callers int) *plainCaller {
+	var files syscall.Rlimit
+	check(syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files))
+
+	sockets := int(min(files.Cur, 1<<20)) * 3 / 4 / callers
+	return &plainCaller{url: url, trust: trust, calls: make(chan struct{}, sockets)}
 }
 
 // HoldCart implements orderCalls.
@@ -79,6 +94,13 @@ func retryAfter(body []byte) time.Duration {
 func (p *plainCaller) post(ctx context.Context, procedure string, request []byte) (status int, body []byte, err error) {
 	req := must(http.NewRequestWithContext(ctx, http.MethodPost, p.url+procedure, bytes.NewReader(request)))
 	req.Header.Set("Content-Type", "application/json")
+
+	select {
+	case p.calls <- struct{}{}:
+		defer func() { <-p.calls }()
+	default:
+		return 0, nil, errNoSocket
+	}
 
 	connection := p.take()
 	res, err := connection.Do(req)
