@@ -109,6 +109,8 @@ type AlertCheck struct {
 	Former *Policy
 	// Granted is set if credits have arrived, and Refused if a hold or a charge has found too few.
 	Granted, Refused bool
+	// SpentByMerged is what a wallet that was merged into this one has spent. The entries of that are in the merged wallet.
+	SpentByMerged int64
 }
 
 // Observe notes an entry of the wallet.
@@ -128,7 +130,8 @@ func (b Balances) spent() int64 { return b.Committed - b.Reversed }
 // A call holds 900 of 1,000 credits, which expire meanwhile. It costs 1, and the other 899 are written off. That is no
 // reason to charge the customer's card for a top-up.
 func (c *AlertCheck) spentBelow(after Balances, threshold int64) bool {
-	before, spent := c.Before.unspent(), after.spent()-c.Before.spent()
+	before := c.Before.unspent()
+	spent := after.spent() - c.Before.spent() + c.SpentByMerged
 	return before >= threshold && before-spent < threshold && after.unspent() < threshold
 }
 

@@ -101,9 +101,8 @@ func extendGrant(v *BudgetView, c *Command) BudgetDecision {
 		return w.extension(v, c, p.Current.Seq, p.Amount)
 	}
 
-	// After a merge, only the wallet that received a grant leads to its spent lots.
 	g := w.findGrant(v, name)
-	listed := w.lots.ListedAs(g.wallet.name, name)
+	listed := w.lots.ListedAs(w.home.name, name)
 
 	// A member's grant of 40 has the key pro/2030-01-01. Ending it early must not end the 30 from a team's period of that
 	// name. The member's own periods cannot be extended, so without such a grant the name can only mean those 30.

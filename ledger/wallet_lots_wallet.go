@@ -35,6 +35,16 @@ type WalletChanges struct {
 	Rows    lots.Changes
 }
 
+// SpentOutside returns what the decision has spent in other wallets than the given one.
+func (c *WalletChanges) SpentOutside(wallet BucketID) (spent int64) {
+	for i := range c.Entries {
+		if en := &c.Entries[i]; en.Bucket != wallet {
+			spent += en.Entry.Delta.spent()
+		}
+	}
+	return spent
+}
+
 // SetLots replaces the wallet's lots, and derives its Grants from them. The lots of a plan's period are one grant for
 // each origin. Queued lots appear only as sums, with Seq 0.
 func (b *Bucket) SetLots(w *lots.Wallet) {

@@ -112,9 +112,7 @@ func (t *Tx) readQueue(w *account) {
 func (t *Tx) Named(wallet, name string) (found []*Lot) {
 	w := t.owner(wallet)
 	if w.HasRows {
-		ids, read := t.source.Named(wallet, name)
-		t.require(read)
-		for _, id := range ids {
+		for _, id := range t.linked(wallet, name) {
 			if l := t.lot(id); l.Listing.Wallet != w.name {
 				found = append(found, l)
 			}
@@ -143,9 +141,14 @@ func (t *Tx) Names(wallet string) (names []string) {
 // ListedAs returns the lots that a wallet has under a name and that have not ended, in spending order.
 func (t *Tx) ListedAs(wallet, name string) []*Lot {
 	w := t.owner(wallet)
-	t.Named(wallet, name) // reads the spent ones
-	t.readQueue(w)        // a rollover or a merge lists lots without a link
+	t.readQueue(w) // a rollover or a merge lists lots without a link
 
+	// A spent lot keeps its link in the wallet that created it.
+	for _, creator := range t.creators(w) {
+		for _, id := range t.linked(creator, name) {
+			t.lot(id)
+		}
+	}
 	return w.sorted(func(l *Lot) bool { return l.Listing.Name == name && !l.Ended })
 }
 
@@ -154,23 +157,38 @@ func (t *Tx) All(wallet string) []*Lot {
 	w := t.owner(wallet)
 	t.readQueue(w)
 
-	creators := []string{w.name}
-	for i := 0; w.HasRows && i < len(creators); i++ {
-		spent, read := t.source.Spent(creators[i])
+	for _, creator := range t.creators(w) {
+		spent, read := t.source.Spent(creator)
 		t.require(read)
-		for j := range spent {
-			t.admit(w, &spent[j])
+		for i := range spent {
+			t.admit(w, &spent[i])
 		}
+	}
+	return w.sorted(func(*Lot) bool { return true })
+}
 
-		merged, read := t.source.Named(creators[i], MergedName)
-		t.require(read)
-		for _, id := range merged {
+// creators returns the wallets whose rows may hold lots of w: itself, and those that were merged into it.
+func (t *Tx) creators(w *account) []string {
+	if !w.HasRows {
+		return nil
+	}
+
+	creators := []string{w.name}
+	for i := 0; i < len(creators); i++ {
+		for _, id := range t.linked(creators[i], MergedName) {
 			if !slices.Contains(creators, id.Wallet) {
 				creators = append(creators, id.Wallet)
 			}
 		}
 	}
-	return w.sorted(func(*Lot) bool { return true })
+	return creators
+}
+
+// linked returns where the links of a wallet and a name lead.
+func (t *Tx) linked(wallet, name string) []ID {
+	ids, read := t.source.Named(wallet, name)
+	t.require(read)
+	return ids
 }
 
 // sorted returns the selected lots of the working copy in spending order.

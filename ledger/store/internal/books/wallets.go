@@ -143,6 +143,7 @@ func (b *Books) applyLots(c *ledger.WalletChanges, actor string) {
 
 		switch {
 		case k.Dirty:
+			k.unchecked.SpentByMerged = c.SpentOutside(changed.ID)
 			b.alert(k)
 		case !slices.Contains(b.rewritten, k):
 			b.rewritten = append(b.rewritten, k)
