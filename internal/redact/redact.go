@@ -1,4 +1,4 @@
-// Package redact hides the credentials in URLs: passwords and query values.
+// Package redact hides the credentials in URLs: passwords, query values, and a webhook's path.
 package redact
 
 import (
@@ -10,7 +10,7 @@ import (
 const Placeholder = "***"
 
 // Advice tells a caller what to send instead of a URL that was rejected because it is [Redacted].
-const Advice = "the full URL, with its password and query values in place of " + Placeholder
+const Advice = "the full URL, with the hidden parts in place of " + Placeholder
 
 // URL replaces the password and every query value of a URL with Placeholder, and leaves the rest unchanged. A user
 // name without a password and a query parameter without a value may be tokens, so they are replaced too.
@@ -18,21 +18,30 @@ func URL(s string) string {
 	return rewrite(s, func(string) string { return Placeholder })
 }
 
+// pathOfURL matches the start of a URL that has a path. Group 1 is everything before that path.
+var pathOfURL = regexp.MustCompile(`^([^/?#]*//[^/?#]*/)[^?#]+`)
+
+// Webhook is like URL, but also replaces the path, in which chat and automation services put their token.
+func Webhook(s string) string { return pathOfURL.ReplaceAllString(URL(s), "${1}"+Placeholder) }
+
 // Redacted reports whether a URL contains Placeholder, plain or percent-encoded, in place of a secret. Storing such a
 // URL would lose the secret.
-func Redacted(s string) (found bool) {
+func Redacted(s string) bool {
+	s = strings.ReplaceAll(strings.ToUpper(s), "%2A", "*")
+
+	found := strings.HasSuffix(pathOfURL.FindString(s), "/"+Placeholder)
 	rewrite(s, func(secret string) string {
-		found = found || strings.ReplaceAll(strings.ToUpper(secret), "%2A", "*") == Placeholder
+		found = found || secret == Placeholder
 		return secret
 	})
 	return found
 }
 
-// Restore undoes redaction when a caller sends back a URL that it has read. If givenURL is the redacted form of
+// Restore undoes redaction when a caller sends back a URL that it has read. If givenURL is a redacted form of
 // storedURL, Restore returns storedURL. Otherwise it returns givenURL: a secret is never restored into a changed URL,
 // because that could send the secret to another receiver.
 func Restore(givenURL, storedURL string) string {
-	if givenURL == URL(storedURL) {
+	if givenURL == URL(storedURL) || givenURL == Webhook(storedURL) {
 		return storedURL
 	}
 	return givenURL

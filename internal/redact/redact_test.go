@@ -31,6 +31,28 @@ func TestURL(t *testing.T) {
 	}
 }
 
+func TestWebhook(t *testing.T) {
+	t.Parallel()
+	for in, want := range map[string]string{
+		"https://chat.example":                   "https://chat.example",
+		"https://chat.example/":                  "https://chat.example/",
+		"https://chat.example:8443/in/T1/s3cret": "https://chat.example:8443/***",
+		"https://chat.example/s3cret?to=/a/b":    "https://chat.example/***?to=***",
+		"https://chat.example?to=/a/b":           "https://chat.example?to=***",
+	} {
+		got := Webhook(in)
+		if got != want {
+			t.Errorf("%q is shown as %q, want %q", in, got, want)
+		}
+		if restored := Restore(got, in); restored != in {
+			t.Errorf("%q is restored as %q", in, restored)
+		}
+		if isRedacted := Redacted(got); isRedacted != (in != want) {
+			t.Errorf("Redacted(%q) is %t", got, isRedacted)
+		}
+	}
+}
+
 func TestError(t *testing.T) {
 	t.Parallel()
 	err := Error(fmt.Errorf(`Post "https://u:pw@eu.example/?t=1": %w`, io.EOF))

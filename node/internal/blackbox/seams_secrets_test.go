@@ -51,7 +51,7 @@ func TestSinkURLIsRedacted(t *testing.T) {
 		hook := update.GetConfig().GetWebhook()
 		hook.Concurrency = 2
 		w.hidesSecret(w.client.UpdateSink(ctx, update))
-		hook.Url = strings.Replace(hook.GetUrl(), "/in", "/other", 1)
+		hook.Url = strings.Replace(hook.GetUrl(), "/***", "/other", 1)
 		w.refusedAsRedacted(w.client.UpdateSink(ctx, update))
 		w.refusedAsRedacted(w.client.CreateSink(ctx, &cofferv1.CreateSinkRequest{Name: "copy", Config: update.GetConfig()}))
 		if res, err := w.client.PingSink(ctx, "shop"); err != nil || !res.GetOk() {
@@ -117,5 +117,34 @@ func TestLimitNeedsAPortableTimeZone(t *testing.T) {
 				w.Errorf("%s: %v", zone, err)
 			}
 		}
+	})
+}
+
+// Chat and automation services put their token into a webhook's path.
+func TestSinkPathIsRedacted(t *testing.T) {
+	t.Parallel()
+	onEngine(t, func(w *world) {
+		srv := httptest.NewServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/services/hunter2" {
+				rw.WriteHeader(http.StatusNotFound)
+			}
+		}))
+		w.Cleanup(srv.Close)
+
+		ctx := w.Context()
+		shown := w.webhook("chat", &endpoint{Server: &httptest.Server{URL: srv.URL + "/services/hunter2"}})
+		if got, want := shown.GetConfig().GetWebhook().GetUrl(), srv.URL+"/***"; got != want {
+			w.Errorf("the URL is shown as %s, want %s", got, want)
+		}
+
+		update := &cofferv1.UpdateSinkRequest{Name: "chat", Config: shown.GetConfig()}
+		update.GetConfig().GetWebhook().Concurrency = 2
+		w.succeeds(w.client.UpdateSink(ctx, update))
+		if res, err := w.client.PingSink(ctx, "chat"); err != nil || !res.GetOk() {
+			w.Errorf("the path is lost: %v, %v", res, err)
+		}
+
+		update.GetConfig().GetWebhook().Url = "http://127.0.0.1:1/***"
+		w.refusedAsRedacted(w.client.UpdateSink(ctx, update))
 	})
 }
