@@ -55,7 +55,8 @@ func (w *claims) task(i uint64) task {
 }
 
 func (r *remote) generate(ctx context.Context, budget ledger.BudgetID, n int, progress func(done, total int)) error {
-	if _, err := r.client.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: budget.String(), BatchId: budget.Key, Count: int64(n)}); err != nil {
+	req := &cofferv1.GenerateCodesRequest{Budget: budget.String(), BatchId: budget.Key, Count: int64(n), Claimable: true}
+	if _, err := r.client.GenerateCodes(ctx, req); err != nil {
 		return fmt.Errorf("generate codes: %w", err)
 	}
 	_, err := r.client.WaitCodeBatch(ctx, budget.Key, func(b *cofferv1.CodeBatch) { progress(int(b.GetDone()), n) })

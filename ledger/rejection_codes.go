@@ -259,7 +259,7 @@ var codeTable = []CodeInfo{
 	{CodeNotFound, ClassNotFound, false, "check the code and the tenant (coffer code list BUDGET)"},
 	{CodeExists, ClassConflict, false, "use another code; case, spaces and dashes are ignored"},
 	{CodeIllegalState, ClassState, false, "inspect the code (coffer code get)"},
-	{OutOfStock, ClassState, false, "continue without a code, or add codes (coffer code generate, coffer code import --claims)"},
+	{OutOfStock, ClassState, false, "continue without a code, or add codes with --claims (coffer code generate, coffer code import, coffer code batch update)"},
 	{ClaimLimit, ClassState, false, "use a code that the customer already holds (coffer code list --customer)"},
 	{PatternExhausted, ClassState, false, "add placeholders to the pattern, or change its fixed characters"},
 	{BatchNotFound, ClassNotFound, false, "check the batch's ID and the tenant (coffer code batch list)"},

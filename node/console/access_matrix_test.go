@@ -215,7 +215,7 @@ func TestRestrictedKeys(t *testing.T) {
 		w.must(ops.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: budget, Currency: "BRL"}))
 		w.must(ops.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: budget, Currency: "BRL", AmountMinor: 900, IdempotencyKey: budget}))
 		w.must(ops.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: wallet, Currency: "BRL"}))
-		w.must(ops.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: budget, BatchId: brand, Count: 1}))
+		w.must(ops.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: budget, BatchId: brand, Count: 1, Claimable: true}))
 		code, err := ops.CreateCode(ctx, &cofferv1.CreateCodeRequest{Budget: budget, Code: brand})
 		w.must(nil, err)
 		closes := storetest.OnBudget(ledger.OpClose, "SALE", brand, 0)

@@ -194,7 +194,7 @@ func (p *planter) plantCodes() {
 	p.call("CouponService/CreateCode", `"budget":"SPRING","idempotency_key":"own"`)
 	p.call("CouponService/CheckCode", `"code":"TYPO"`)
 	p.call("CouponService/IssueCodes", `"budget":"SPRING","batch_id":"issued","count":1,"rows":[{}]`)
-	p.call("CouponService/GenerateCodes", `"budget":"SPRING","batch_id":"stock","count":2`)
+	p.call("CouponService/GenerateCodes", `"budget":"SPRING","batch_id":"stock","claimable":true,"count":2`)
 	p.runBatches()
 	p.call("CouponService/ClaimCode", `"budget":"SPRING","idempotency_key":"claim","eligibility":{}`)
 	p.call("CouponService/CancelCodeBatch", `"batch_id":"stock"`)

@@ -43,7 +43,7 @@ func (c *Client) RevokeCode(ctx context.Context, req *cofferv1.RevokeCodeRequest
 	return call(ctx, c, kindCommand, c.coupons.RevokeCode, req)
 }
 
-// GenerateCodes starts a batch that adds random codes to a budget's stock.
+// GenerateCodes starts a batch that adds random codes to a budget. Claims hand them out only if it is claimable.
 func (c *Client) GenerateCodes(ctx context.Context, req *cofferv1.GenerateCodesRequest) (*cofferv1.GenerateCodesResponse, error) {
 	return call(ctx, c, kindCommand, c.coupons.GenerateCodes, req)
 }

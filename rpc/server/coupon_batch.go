@@ -29,7 +29,7 @@ func (s *couponService) submit(ctx context.Context, m codeBatchRequest, kind cou
 		return nil, false, r
 	}
 	spec := coupon.BatchSpec{Budget: budget, ID: m.GetBatchId(), Kind: kind, Count: cmp.Or(m.GetCount(), int64(len(rows))), Pattern: pattern, Terms: terms}
-	if upload, ok := m.(*cofferv1.ImportCodesRequest); ok && !upload.GetClaimable() {
+	if stock, ok := m.(interface{ GetClaimable() bool }); ok && !stock.GetClaimable() {
 		if err := defaultClaimsOfBatch(ctx, s.store, &spec); err != nil {
 			return nil, false, err
 		}

@@ -38,8 +38,8 @@ func defaultLateCommit(ctx context.Context, st *store.Store, c *ledger.Command) 
 	return nil
 }
 
-// Imported codes have often been mailed or printed, and a claim would give one of them to a second customer. So they stay
-// out of the stock, unless their import is claimable.
+// Imported and generated codes are often mailed or printed, and a claim would give one of them to a second customer. So
+// they stay out of the stock, unless their request is claimable.
 
 // defaultClaimsOfRecord completes the record of a coupon.
 func defaultClaimsOfRecord(st *store.Store, record *coupon.Record, claimable bool) {
@@ -51,7 +51,7 @@ func defaultClaimsOfRecord(st *store.Store, record *coupon.Record, claimable boo
 	}
 }
 
-// defaultClaimsOfBatch completes an import that is not claimable. The request that created a batch must stay a repeat.
+// defaultClaimsOfBatch completes a batch that is not claimable. The request that created a batch must stay a repeat.
 func defaultClaimsOfBatch(ctx context.Context, st *store.Store, spec *coupon.BatchSpec) error {
 	if spec.Terms.NoClaims || !hasFormat10Defaults(st) {
 		return nil

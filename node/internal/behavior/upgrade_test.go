@@ -42,6 +42,7 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 	order := c.Tenant + "/" + toJSON(object["orderId"])
 
 	isReserve := strings.HasSuffix(path, ".reserve") || path == "" && strings.HasSuffix(c.Method, "/Reserve")
+	addsCodes := strings.HasSuffix(c.Method, "/GenerateCodes") || strings.Contains(c.Method, "/Import")
 	namesPayer := object["budget"] != nil || object["wallet"] != nil
 	needsType := code != "" && (strings.Contains(path, ".holdOrder.benefits.") || isReserve && !namesPayer)
 
@@ -52,7 +53,7 @@ func (u upgrader) upgrade(c call, path string, object map[string]any) map[string
 		state("lateCommit", "LATE_COMMIT_REJECT")
 	case path == "" && strings.HasSuffix(c.Method, "/HoldCart"):
 		state("automatic", false)
-	case path == "" && (strings.HasSuffix(c.Method, "/ImportCodes") || strings.HasSuffix(c.Method, "/ImportRecords")):
+	case path == "" && addsCodes:
 		state("claimable", true)
 	case strings.HasSuffix(path, ".balance") && strings.HasSuffix(c.Method, "/ImportRecords"):
 		state("balanceMinor", "0")

@@ -107,7 +107,7 @@ func TestCodeBatchPausesAndCounts(t *testing.T) {
 	t.Parallel()
 	onCarts(t, func(w *world) {
 		ctx := w.Context()
-		answered(w.client.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: w.budget("B", 2, 9000, nil), BatchId: "b", Count: 120}))(w)
+		answered(w.client.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: w.budget("B", 2, 9000, nil), BatchId: "b", Count: 120, Claimable: true}))(w)
 		w.finishCodeWork()
 		all := answered(w.client.ListCodes(ctx, &cofferv1.ListCodesRequest{Budget: "B"}))(w).GetCoupons()
 		for i, c := range all[:31] {

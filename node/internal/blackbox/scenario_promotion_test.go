@@ -99,7 +99,7 @@ func TestEveryReadOfACodeShowsWhatItInherits(t *testing.T) {
 	onEngine(t, func(w *world) {
 		ctx, ten := t.Context(), &cofferv1.Discount{Percent: 10}
 		w.launch("TEN", ten)
-		w.succeeds(w.client.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: "TEN", BatchId: "flyers", Count: 1}))
+		w.succeeds(w.client.GenerateCodes(ctx, &cofferv1.GenerateCodesRequest{Budget: "TEN", BatchId: "flyers", Count: 1, Claimable: true}))
 		w.succeeds(nil, w.work.Pass(ctx))
 
 		seen := map[string]*cofferv1.Coupon{}

@@ -77,7 +77,8 @@ func (w campaign) finish(id string) *cofferv1.CodeBatch {
 }
 
 func (w campaign) startGenerate(id, pattern string, n int64, terms *cofferv1.CodeTerms) error {
-	return failure(w.client.GenerateCodes(w.Context(), &cofferv1.GenerateCodesRequest{Budget: "SPRING", BatchId: id, Count: n, Pattern: pattern, Terms: terms}))
+	req := &cofferv1.GenerateCodesRequest{Budget: "SPRING", BatchId: id, Count: n, Pattern: pattern, Terms: terms, Claimable: true}
+	return failure(w.client.GenerateCodes(w.Context(), req))
 }
 
 func (w campaign) generate(id, pattern string, n int64, terms *cofferv1.CodeTerms) {

@@ -489,7 +489,7 @@ components:
           description: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
           type: boolean
         no_claims:
-          description: Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are claimable.
+          description: Keeps the codes of a batch out of the stock, so that no claim hands them out. It is the default, unless the request is claimable.
           type: boolean
         notice:
           description: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.

@@ -1794,7 +1794,7 @@ components:
           maxLength: 4096
           type: string
         customer:
-          description: The code's holder. An imported code without one goes into the stock.
+          description: The code's holder. A claimable import puts a code without one into the stock.
           maxLength: 4096
           type: string
         line:
@@ -1862,7 +1862,7 @@ components:
           description: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
           type: boolean
         no_claims:
-          description: Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are claimable.
+          description: Keeps the codes of a batch out of the stock, so that no claim hands them out. It is the default, unless the request is claimable.
           type: boolean
         notice:
           description: Publishes the note code.expiring this long before the end, unless the code is in stock or has no uses left.
@@ -3727,6 +3727,9 @@ components:
         budget:
           maxLength: 257
           type: string
+        claimable:
+          description: Puts the codes into the stock, from which ClaimCode hands them out. Do not set it for codes that you print or mail.
+          type: boolean
         count:
           example: "1250"
           pattern: ^-?[0-9]+$
@@ -11906,7 +11909,7 @@ components:
         tls:
           $ref: '#/components/schemas/SinkTls'
         url:
-          description: An https URL. An http URL is allowed only if insecure is set.
+          description: An https URL. An http URL is allowed only if insecure is set. Responses show its path and query values as "***".
           maxLength: 2048
           type: string
       type: object
@@ -12767,7 +12770,7 @@ paths:
   /coffer.v1.CouponService/GenerateCodes:
     post:
       description: |-
-        GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+        GenerateCodes starts a batch that adds random unique codes to a budget.
 
         While orders or claims arrive, batches slow down to at most 2,000 codes per second.
       operationId: CouponGenerateCodes

@@ -48,6 +48,14 @@ code batch update list --claims
 code import B <code|LIST-1> --id list
 code import B <code,status|MAIL-1,unused> --update --claims => "updated":1
 code stock B => "in_stock":"2","active":"1"`,
+	"printed codes": inputBudget + `code generate B --count 3 --id flyers
+code claim B --customer a --key k => OUT_OF_STOCK
+code generate B --count 1 --id app --claims
+code claim B --customer a --key k => "batch_id":"app"
+code claim B --customer b --key k => OUT_OF_STOCK
+code batch update flyers --claims
+code generate B --count 3 --id flyers
+code stock B => "in_stock":"3","active":"1"`,
 	"codes for claims": inputBudget + `code import B <code|LIST-1> --claims
 code import B <code,used|NEW-1,0> --claims
 code import B <code,status|NEW-2,in_stock>
@@ -171,7 +179,7 @@ func fillAtRandom(t *testing.T, s *served, random *rand.Rand) (codes []string) {
 		return code == exitOK
 	}
 	try("code create B EXPIRED --ends", soon())
-	do("code generate B --count 3 --valid-for 30d")
+	do("code generate B --count 3 --valid-for 30d --claims")
 	do("code claim B --customer a --key k")
 	for i := range 16 {
 		code, owner := fmt.Sprint(pick("CODE-", "00", "=X", "Ü-"), 1000+i), pick("B", "brand/C", fmt.Sprint("w-", i))

@@ -52,7 +52,7 @@ var stateCases = []stateCase{
 	{"limit-paused", []string{"limit create NAME --uses 0", launchFixed + "100.00 --limit NAME", "limit pause NAME"}, "OPEN", "ACTIVE"},
 	{"smaller-code", []string{withoutCode, "campaign defund NAME --amount 95.00", `code create NAME CODE --payload {"amount_minor":200}`}, "SOLD_OUT", "ACTIVE"},
 
-	{"in-stock", []string{withoutCode, "code generate NAME --count 1"}, "OPEN", "IN_STOCK"},
+	{"in-stock", []string{withoutCode, "code generate NAME --count 1 --claims"}, "OPEN", "IN_STOCK"},
 	{"code-scheduled", []string{withoutCode, "code create NAME CODE --starts LATER"}, "OPEN", "SCHEDULED"},
 	{"code-expired", []string{withoutCode, "code create NAME CODE --ends SOON"}, "OPEN", "EXPIRED"},
 	{"code-used", []string{withoutCode, "code create NAME CODE --unique", holdCode + "15.00", payCode}, "OPEN", "USED"},

@@ -24,6 +24,7 @@ type batchFlags struct {
 // stockFlag holds the flags of commands that add codes to a budget's stock, from which customers claim them.
 type stockFlag struct {
 	ClaimsPerCustomer int64 `help:"Maximum codes that one customer may claim from the budget." default:"1" range:"1 to 100"`
+	Claims            bool  `help:"Let claims hand out these codes. Leave it out for codes that are printed or mailed." xor:"claims"`
 	NoClaims          bool  `help:"Never hand these codes out to claims, for example because they are printed." xor:"claims"`
 }
 
@@ -56,6 +57,7 @@ func (l *codeGenerate) Run(c *cli.Context) error {
 	return l.runBatch(c, func(s *cli.Server) (*cofferv1.CodeBatch, error) {
 		res, err := cli.Call(c, s, s.GenerateCodes, &cofferv1.GenerateCodesRequest{
 			Budget: l.Budget, BatchId: idOrRandom(c, "--id", l.ID), Count: l.Count, Pattern: l.Pattern, Terms: l.batchTerms(l.stockFlag),
+			Claimable: l.Claims,
 		})
 		warnIfBatchUnpriced(c, s, res.GetBatch())
 		return res.GetBatch(), err
@@ -116,8 +118,8 @@ func batchTable(c *cli.Context, batches ...*cofferv1.CodeBatch) {
 		if b.GetPaused() {
 			state += ", paused"
 		}
-		if b.GetTerms().GetNoClaims() {
-			state += ", no claims"
+		if b.GetKind() != cofferv1.CodeBatchKind_CODE_BATCH_KIND_ISSUE && !b.GetTerms().GetNoClaims() {
+			state += ", claimable"
 		}
 		if n := b.GetRedeemed(); n > 0 {
 			redeemed = fmt.Sprintf("%d (%.1f%%)", n, 100*float64(n)/float64(b.GetDone()))

@@ -31,7 +31,6 @@ type codeImport struct {
 	File            string `arg:"" optional:"" help:"CSV or xlsx file, or - for standard input. It may be compressed with gzip or zip."`
 	uploadFlags     `embed:""`
 	stockFlag       `embed:""`
-	Claims          bool `help:"Let claims hand out these codes, because nobody has them yet." xor:"claims"`
 	cli.RecordFlags `embed:""`
 	Missing         string   `help:"With keep, an update may lack imported codes although it has a column of uses. They stay valid." enum:",keep" default:"" placeholder:"MEANING"`
 	PayloadColumn   []string `help:"Put this column into each code's JSON payload; repeatable." placeholder:"NAME" sep:"none"`

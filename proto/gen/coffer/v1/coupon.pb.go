@@ -289,7 +289,7 @@ type CodeTerms struct {
 	Payload string `protobuf:"bytes,9,opt,name=payload,proto3" json:"payload,omitempty"`
 	// Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a limit.
 	Fold bool `protobuf:"varint,10,opt,name=fold,proto3" json:"fold,omitempty"`
-	// Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are claimable.
+	// Keeps the codes of a batch out of the stock, so that no claim hands them out. It is the default, unless the request is claimable.
 	NoClaims bool `protobuf:"varint,11,opt,name=no_claims,json=noClaims,proto3" json:"no_claims,omitempty"`
 	// Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request that
 	// sets it stores no payload.
@@ -878,7 +878,7 @@ type CodeRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The code to import. Must be empty in IssueCodes.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	// The code's holder. An imported code without one goes into the stock.
+	// The code's holder. A claimable import puts a code without one into the stock.
 	Customer string `protobuf:"bytes,2,opt,name=customer,proto3" json:"customer,omitempty"`
 	// The row's line in its file, for errors. Defaults to its position in the list, counted from 1.
 	Line          uint32 `protobuf:"varint,3,opt,name=line,proto3" json:"line,omitempty"`
@@ -2426,7 +2426,9 @@ type GenerateCodesRequest struct {
 	Terms   *CodeTerms `protobuf:"bytes,4,opt,name=terms,proto3" json:"terms,omitempty"`
 	// Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A tenant's codes may
 	// take up half of a pattern's combinations.
-	Pattern       string `protobuf:"bytes,5,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	Pattern string `protobuf:"bytes,5,opt,name=pattern,proto3" json:"pattern,omitempty"`
+	// Puts the codes into the stock, from which ClaimCode hands them out. Do not set it for codes that you print or mail.
+	Claimable     bool `protobuf:"varint,6,opt,name=claimable,proto3" json:"claimable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2494,6 +2496,13 @@ func (x *GenerateCodesRequest) GetPattern() string {
 		return x.Pattern
 	}
 	return ""
+}
+
+func (x *GenerateCodesRequest) GetClaimable() bool {
+	if x != nil {
+		return x.Claimable
+	}
+	return false
 }
 
 type GenerateCodesResponse struct {
@@ -4075,7 +4084,7 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\x12RevokeCodeResponse\x12)\n" +
 	"\x06coupon\x18\x01 \x01(\v2\x11.coffer.v1.CouponR\x06coupon\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x128\n" +
-	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\xd5\x01\n" +
+	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\xf3\x01\n" +
 	"\x14GenerateCodesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -4083,7 +4092,8 @@ const file_coffer_v1_coupon_proto_rawDesc = "" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\abatchId\x12\"\n" +
 	"\x05count\x18\x03 \x01(\x03B\f\xbaH\t\"\a\x18\x80\xc2\xd7/(\x01R\x05count\x12*\n" +
 	"\x05terms\x18\x04 \x01(\v2\x14.coffer.v1.CodeTermsR\x05terms\x12\"\n" +
-	"\apattern\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\"_\n" +
+	"\apattern\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\apattern\x12\x1c\n" +
+	"\tclaimable\x18\x06 \x01(\bR\tclaimable\"_\n" +
 	"\x15GenerateCodesResponse\x12*\n" +
 	"\x05batch\x18\x01 \x01(\v2\x14.coffer.v1.CodeBatchR\x05batch\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\"\xba\x02\n" +

@@ -933,7 +933,7 @@ func (*SinkConfig_Kafka) isSinkConfig_Receiver() {}
 // WebhookSink posts each event to a URL.
 type WebhookSink struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// An https URL. An http URL is allowed only if insecure is set.
+	// An https URL. An http URL is allowed only if insecure is set. Responses show its path and query values as "***".
 	Url      string `protobuf:"bytes,1,opt,name=url,proto3" json:"url,omitempty"`
 	Insecure bool   `protobuf:"varint,2,opt,name=insecure,proto3" json:"insecure,omitempty"`
 	// The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give it to

@@ -4097,8 +4097,9 @@ class CouponService(AsyncService):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         pattern: str | None = None,
+        claimable: bool | None = None,
     ) -> messages.GenerateCodesResponse:
-        """GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+        """GenerateCodes starts a batch that adds random unique codes to a budget.
 
         While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 
@@ -4106,6 +4107,9 @@ class CouponService(AsyncService):
 
         pattern: Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A
         tenant's codes may take up half of a pattern's combinations.
+
+        claimable: Puts the codes into the stock, from which ClaimCode hands them out. Do not set it for codes that
+        you print or mail.
         """
         return await self._unary("CouponService/GenerateCodes", messages.GenerateCodesResponse, {
             "budget": budget,
@@ -4113,6 +4117,7 @@ class CouponService(AsyncService):
             "count": count,
             "terms": terms,
             "pattern": pattern,
+            "claimable": claimable,
         })
 
     async def import_codes(

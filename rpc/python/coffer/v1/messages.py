@@ -1664,7 +1664,8 @@ class SinkTls(TypedDict, total=False):
 class WebhookSink(TypedDict, total=False):
     """WebhookSink posts each event to a URL.
     """
-    #: An https URL. An http URL is allowed only if insecure is set.
+    #: An https URL. An http URL is allowed only if insecure is set. Responses show its path and query values as
+    #: "***".
     url: str
     insecure: bool
     #: The signing keys. Each request is signed with every key. To rotate, add the new key after the old one, give
@@ -4482,8 +4483,8 @@ class CodeTerms(TypedDict, total=False):
     #: Makes uses_per_customer compare customers without regard to case, surrounding space or Unicode form, as in a
     #: limit.
     fold: bool
-    #: Keeps the codes of a batch out of the stock, so that no claim hands them out. Imports set it unless they are
-    #: claimable.
+    #: Keeps the codes of a batch out of the stock, so that no claim hands them out. It is the default, unless the
+    #: request is claimable.
     no_claims: bool
     #: Set in a response if the code has no payload of its own, and payload shows its campaign's discount. A request
     #: that sets it stores no payload.
@@ -4785,7 +4786,7 @@ class CodeRow(TypedDict, total=False):
     """
     #: The code to import. Must be empty in IssueCodes.
     code: str
-    #: The code's holder. An imported code without one goes into the stock.
+    #: The code's holder. A claimable import puts a code without one into the stock.
     customer: str
     #: The row's line in its file, for errors. Defaults to its position in the list, counted from 1.
     line: int

@@ -4285,8 +4285,9 @@ class CouponService(Service):
         count: int | None = None,
         terms: messages.CodeTerms | None = None,
         pattern: str | None = None,
+        claimable: bool | None = None,
     ) -> messages.GenerateCodesResponse:
-        """GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+        """GenerateCodes starts a batch that adds random unique codes to a budget.
 
         While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 
@@ -4294,6 +4295,9 @@ class CouponService(Service):
 
         pattern: Each # stands for one of 31 characters that do not look alike. Defaults to ####-####-####. A
         tenant's codes may take up half of a pattern's combinations.
+
+        claimable: Puts the codes into the stock, from which ClaimCode hands them out. Do not set it for codes that
+        you print or mail.
         """
         return self._unary("CouponService/GenerateCodes", messages.GenerateCodesResponse, {
             "budget": budget,
@@ -4301,6 +4305,7 @@ class CouponService(Service):
             "count": count,
             "terms": terms,
             "pattern": pattern,
+            "claimable": claimable,
         })
 
     def import_codes(

@@ -280,7 +280,7 @@ type CouponServiceClient interface {
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
-	// GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+	// GenerateCodes starts a batch that adds random unique codes to a budget.
 	//
 	// While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 	GenerateCodes(context.Context, *v1.GenerateCodesRequest) (*v1.GenerateCodesResponse, error)
@@ -364,7 +364,7 @@ type CouponServiceHandler interface {
 	FindGiftCards(context.Context, *v1.FindGiftCardsRequest) (*v1.FindGiftCardsResponse, error)
 	// GetCodeRedemptions counts the uses of all codes of a budget in this region.
 	GetCodeRedemptions(context.Context, *v1.GetCodeRedemptionsRequest) (*v1.GetCodeRedemptionsResponse, error)
-	// GenerateCodes starts a batch that adds random unique codes to a budget's stock.
+	// GenerateCodes starts a batch that adds random unique codes to a budget.
 	//
 	// While orders or claims arrive, batches slow down to at most 2,000 codes per second.
 	GenerateCodes(context.Context, *v1.GenerateCodesRequest) (*v1.GenerateCodesResponse, error)

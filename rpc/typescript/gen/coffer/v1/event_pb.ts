@@ -460,7 +460,7 @@ export const SinkConfigSchema: GenMessage<SinkConfig> = /*@__PURE__*/
  */
 export type WebhookSink = Message<"coffer.v1.WebhookSink"> & {
   /**
-   * An https URL. An http URL is allowed only if insecure is set.
+   * An https URL. An http URL is allowed only if insecure is set. Responses show its path and query values as "***".
    *
    * @generated from field: string url = 1;
    */
