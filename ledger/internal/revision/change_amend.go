@@ -50,6 +50,8 @@ func (st Settlement) Amend() {
 	}
 
 	r := st.Current()
+	checked := r.checkedCommits(changed)
+
 	if slices.ContainsFunc(changed, isActive) {
 		r.reopen(st.benefits)
 	}
@@ -58,7 +60,9 @@ func (st Settlement) Amend() {
 	}
 
 	for _, id := range changed.paymentIDs(anyCommit) {
-		st.ensureCommit(id, r)
+		// A cart of 100 has expired, and a person reclaims its coupon of 10. Nobody has paid the other 90.
+		mayBuy := !st.awaitsPayment() || slices.Contains(checked, id)
+		st.ensureCommit(id, r, mayBuy)
 	}
 }
 
@@ -115,9 +119,9 @@ func (cost Cost) amended(a *ledger.Attempt) Cost {
 	return next
 }
 
-// ensureCommit binds a payment that has committed single benefits. It has bought r if nothing else of r is open.
-func (st Settlement) ensureCommit(id string, r *Revision) {
-	complete := !r.open(st.benefits)
+// ensureCommit binds a payment that has committed single benefits. If it may buy r, it does so once nothing of r is open.
+func (st Settlement) ensureCommit(id string, r *Revision, mayBuy bool) {
+	complete := mayBuy && !r.open(st.benefits)
 
 	// A commit without a payment ID has no later messages to bind, so it matters only as the purchase.
 	purchase := complete && st.Payments.Unpaid(r.Number)
@@ -125,7 +129,7 @@ func (st Settlement) ensureCommit(id string, r *Revision) {
 		return
 	}
 
-	// The ID of a reclaim may be the operator's own. If it counted as a payment of 40, the webhook would bring 40 too much.
+	// The ID of a reclaim may be the operator's own, so the real report must not count as a second payment.
 	provisional := r.hasTotal() && st.Payment(id) == nil && !slices.Contains(st.benefits.paymentIDs(isCommit), id)
 	if provisional && !purchase {
 		return
@@ -177,7 +181,7 @@ func (st Settlement) Adopt(released bool) {
 	st.Payments.bindWaiting(r.Number)
 
 	for _, id := range buyers {
-		st.ensureCommit(id, &st.Revisions[0])
+		st.ensureCommit(id, &st.Revisions[0], true)
 	}
 }
 

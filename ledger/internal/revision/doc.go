@@ -91,7 +91,7 @@
 //
 //   - due: What is due is the total, less the payments that stand, and the benefits that are spent or open (due).
 //   - stated-payment: A new payment states its revision, its amount and its ID (CheckStated, CheckNamed).
-//   - unstated-payment: No other route pays what is due without an amount (CheckSingleCommit, countUnstatedAsZero).
+//   - unstated-payment: No other route pays what is due without an amount (CheckSingleCommit, Amend, countUnstatedAsZero).
 //   - free-commit: A payment above 0 is never bound to a revision by claiming its commit of 0 (mayClaim).
 //   - verdict: Payments add up, and the order ships when they leave no difference but what it owes (compare, CheckAmount).
 //   - accepted-difference: A difference has one case, in which a person can accept it (OpenGap, AcceptGap).
