@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -132,8 +134,8 @@ func (b *batch) loadRecipient(id ledger.BudgetID, v *ledger.BudgetView) error {
 	return b.books.Refresh(v.IntoBucket)
 }
 
-// finalizeBudgetDecision applies the rules that a budget does not know: those of regions, of store credit and of approvals.
-// They may turn d into a rejection. It returns the order whose store credit c concerns, or nil.
+// finalizeBudgetDecision applies the rules that a budget does not know: those of regions, store credit, returned
+// gift cards and approvals. They may turn d into a rejection. It returns the order whose store credit c concerns, or nil.
 func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision) (*rows.Order, error) {
 	var credited *rows.Order
 
@@ -148,7 +150,7 @@ func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, 
 		}
 
 		credited = b.creditedOrder(c, v)
-		d.Rejection = checkCredit(c, credited)
+		d.Rejection = cmp.Or(checkCredit(c, credited), b.checkReturnedCard(c, d))
 	}
 
 	addCurrency(d.Rejection, v.Budget)

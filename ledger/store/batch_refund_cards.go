@@ -25,7 +25,6 @@ func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.C
 		Correlation: c.Correlation, By: c.By,
 	}
 
-	// A person may have restored the card already.
 	if c.Op == ledger.OpUndoRefund {
 		change.Op, change.ID, change.Terms.UpTo = ledger.OpUndoVoid, change.ID+"-undo", true
 	}
@@ -151,7 +150,7 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 	}
 
 	// A card of 50 has paid 40. Its void gets back only 10, whether it keeps the 40 or turns them into debt.
-	card.Voided = sale.Voids.Reduced + sale.Voids.Whole + sale.Voids.Pooled - balance.Value.Debt()
+	card.Voided = voidedOf(sale) - balance.Value.Debt()
 	if sale.Voided {
 		return nil
 	}
@@ -225,6 +224,27 @@ func (b *batch) countReturn(c *ledger.Command, card revision.TakenCard) {
 	sale.Returns.Value += card.Value
 	sale.Returns.Price += card.Price
 	row.Set(&sale)
+}
+
+// checkReturnedCard rejects a caller's undo of a void that returns have counted. d is the decision that accepts c.
+//
+// The shop voids a card of 100, and the return of its line gives the 100 back. After the undo, the customer would have 200.
+func (b *batch) checkReturnedCard(c *ledger.Command, d *ledger.BudgetDecision) *ledger.Rejection {
+	followsReturn := c == b.review.Exempt
+	if c.Op != ledger.OpUndoVoid || followsReturn || d.Grant == nil || voidedOf(d.Grant) >= d.Grant.Returns.Value {
+		return nil
+	}
+
+	return &ledger.Rejection{
+		Code: ledger.GrantIllegalState, Field: "grant", Value: ledger.Excerpt(c.Terms.Name),
+		Message: "is the sale of a gift card that a return has taken back",
+		Instead: "undo that return first (coffer order return --undo), or grant the amount again (coffer wallet grant)",
+	}
+}
+
+// voidedOf returns what the voids that stand have taken of a sale.
+func voidedOf(sale *ledger.BudgetReceipt) int64 {
+	return sale.Voids.Reduced + sale.Voids.Whole + sale.Voids.Pooled
 }
 
 // loadCardChanges reads the wallets, receipts and lots of all changes together.

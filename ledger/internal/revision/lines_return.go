@@ -22,6 +22,9 @@ type Return struct {
 	Owed, Unrelated int64
 	// Cards lists the gift cards that it has taken back. It is stored from format 10 on.
 	Cards []TakenCard
+	// CardsRefused is set if what the request says about its gift cards would have been refused, had its money not moved
+	// already. It is stored from format 10 on.
+	CardsRefused bool
 }
 
 func (goods *Return) asListedBy(r *Revision) *basket.Table {

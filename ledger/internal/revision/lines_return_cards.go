@@ -49,7 +49,9 @@ func (goods *Return) CardsTaken() (price int64) {
 
 // CardsLeft returns the price of the gift cards that are neither taken back nor accounted for by the request.
 func (goods *Return) CardsLeft(request *ledger.RefundRequest) int64 {
-	if request.Cards.NotIssued || request.Cards.Override {
+	// An override does not account for the 30 that a cart holds, even if the return could not be refused for them.
+	accountsForRest := request.Cards.NotIssued || request.Cards.Override
+	if accountsForRest && !goods.CardsRefused {
 		return 0
 	}
 	return goods.uncovered()
@@ -65,6 +67,7 @@ func (l Lines) PlanCards(goods *Return, request *ledger.RefundRequest, sold []So
 			first = r
 		}
 	}
+	goods.CardsRefused = first != nil
 
 	if left := goods.CardsLeft(request); left > 0 && first == nil {
 		return &ledger.Rejection{

@@ -29,6 +29,9 @@ const refundTime, refundMade tag = 13, 14
 // refundNeverReceived marks the undo of a collection (format 10).
 const refundNeverReceived tag = refundTakenCards + 1
 
+// refundCardsRefused marks a return that stands although it has failed the check of its gift cards (format 10).
+const refundCardsRefused tag = refundNeverReceived + 1
+
 // EncodeOrderRefund encodes a refund of an order.
 func EncodeOrderRefund(r *revision.Refund) []byte {
 	e := enc(make([]byte, 0, 128))
@@ -70,6 +73,7 @@ func EncodeOrderRefund(r *revision.Refund) []byte {
 	e.namedCards(refundNamedCards, &r.Request.Cards)
 	e.takenCards(r.Return)
 	e.mark(refundNeverReceived, r.Request.NeverReceived)
+	e.mark(refundCardsRefused, r.Return != nil && r.Return.CardsRefused)
 	return e
 }
 
@@ -101,6 +105,9 @@ func DecodeOrderRefund(tenant string, v []byte) (revision.Refund, error) {
 	d.namedCards(refundNamedCards, &r.Request.Cards)
 	d.takenCards(r.Return)
 	r.Request.NeverReceived = d.mark(refundNeverReceived)
+	if r.Return != nil {
+		r.Return.CardsRefused = d.mark(refundCardsRefused)
+	}
 	return r, d.end()
 }
 
