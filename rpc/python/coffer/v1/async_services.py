@@ -754,7 +754,7 @@ class CreditService(AsyncService):
 
         Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and
         serves other wallets before the grant's own. Approval rules for funding apply. The void of an import has no
-        undo; grant the amount again.
+        undo; grant the amount again. If a return has counted the void of a gift card, undo that return first.
 
         idempotency_key: Makes retries safe: requests with the same key take effect only once.
 
@@ -2738,8 +2738,9 @@ class ReservationService(AsyncService):
         """Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed
         one. Use it when an order is paid after its hold has ended.
 
-        Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with
-        another id would look like a second payment.
+        Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order
+        without a total, operation_id counts as the payment's id, so a payment with another id would look like a
+        second payment.
 
         If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an
         id, counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under

@@ -281,7 +281,7 @@ type CreditServiceClient interface {
 	//
 	// Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
 	// other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
-	// the amount again.
+	// the amount again. If a return has counted the void of a gift card, undo that return first.
 	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
 	//
@@ -413,7 +413,7 @@ type CreditServiceHandler interface {
 	//
 	// Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
 	// other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
-	// the amount again.
+	// the amount again. If a return has counted the void of a gift card, undo that return first.
 	UndoVoid(context.Context, *v1.UndoVoidRequest) (*v1.UndoVoidResponse, error)
 	// UpdateGrant changes the expiry of a grant that has not expired.
 	//

@@ -3526,7 +3526,7 @@ export const CreditService: GenService<{
    *
    * Charges made during the void keep the credits that paid for them. A partial undo cancels debts first, and serves
    * other wallets before the grant's own. Approval rules for funding apply. The void of an import has no undo; grant
-   * the amount again.
+   * the amount again. If a return has counted the void of a gift card, undo that return first.
    *
    * @generated from rpc coffer.v1.CreditService.UndoVoid
    */

@@ -4181,8 +4181,8 @@ export const ReservationService: GenService<{
    * Reclaim spends all or part of a released or expired hold, including the remainder of a partly committed one. Use it
    * when an order is paid after its hold has ended.
    *
-   * Report the payment first. On an unpaid order, operation_id counts as the payment's id, so a payment with another id
-   * would look like a second payment.
+   * Report the payment first. An order whose total has money due stays unpaid until then. On an unpaid order without a
+   * total, operation_id counts as the payment's id, so a payment with another id would look like a second payment.
    *
    * If the benefit has a LATE_COMMIT case, a reclaim of the amount under the commit's payment id, or without an id,
    * counts as the repair. After the repair, that reclaim is rejected with ILLEGAL_STATE. A reclaim under another id
