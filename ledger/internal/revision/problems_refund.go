@@ -67,6 +67,11 @@ func (pr Problems) revived(r *Refund) *Problem {
 		if p.Outcome != Succeeded || pr.history.Refunds.lastUndoOf(p) != r {
 			continue
 		}
+
+		// The refunds of both payments have failed. With a case for each, two people could refund one each.
+		if !r.Spare && p.Fault == SecondPayment && pr.ReportedByUndo(p) {
+			continue
+		}
 		if problem := pr.OfPayment(p); problem != nil {
 			return problem
 		}
