@@ -92,6 +92,13 @@ var scenarios = []scenario{
 		alphabet: []model.Event{report(p1, model.Succeeded), chargeback(p1), chargeback(p2), repair},
 	},
 	{
+		name: "split for a rejected cart", depth: 2, world: model.State{Split: true},
+		start: []model.Event{
+			take(model.Card, 1), start(p1, 0, 1), report(p1, model.Succeeded), start(p2, 1, 1), hold(card(2)), report(p2, model.Succeeded),
+		},
+		alphabet: []model.Event{chargeback(p1), chargeback(p2)},
+	},
+	{
 		name: "refunds", depth: 3,
 		start: []model.Event{hold(lenient(1), card(2), shipping), start(p1, 0, 1), report(p1, model.Succeeded)},
 		alphabet: []model.Event{
@@ -221,6 +228,21 @@ var regressions = [][]model.Event{
 	{hold(card(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), undo(0), succeeded(p2, 1)},
 	{
 		hold(strict(1)), start(p1, 0, 1), release, report(p1, model.Succeeded), paid(p2, 1), refundPayment(p1),
+	},
+	{hold(lenient(2)), paid(p1, 1), paid(p2, 1), refundAll(p1), reverse(p2), undo(0), undo(1)},
+	{hold(lenient(2)), hold(card(1)), take(model.Single, 1), paid(p1, 1), hold(lenient(1)), repair},
+	{hold(lenient(2)), paid(p2, 1), net(hold(quoted(lineY | lineZ))), reverse(p2), hold(card(2)), undo(0), paid(p1, 2)},
+	{
+		hold(lenient(2)), paid(p2, 1), net(hold(quoted(lineY | lineZ))), reverse(p2), hold(card(2)), commit(nobody, 0), undo(0),
+		paid(p1, 2),
+	},
+	{
+		hold(lenient(1)), commit(p2, 0), hold(lenient(2), card(1)), reverse(p2), net(hold(lenient(1))), paid(p1, 2),
+		hold(lenient(2), card(1)),
+	},
+	{
+		hold(card(1), shipping), start(p2, 0, 1), report(p2, model.Succeeded), notSent(start(p1, 2, 2)), chargeback(p2),
+		take(model.Shipping, 1), report(p1, model.Succeeded), giveBack(model.Shipping), chargeback(p1),
 	},
 	slices.Concat(
 		[]model.Event{hold(strict(1)), succeeded(p1, 0), word(p1, 0, model.Failed), hold(card(1)), commit(p2, 0)},

@@ -94,7 +94,7 @@ func commandLines(to *position) string {
 		return "code revoke " + codes[m.Source] + " --reason stolen"
 	case model.Take:
 		b := cartBenefit(couponKey, model.Item{Source: m.Source, Amount: m.Amount})
-		line := fmt.Sprintf("order hold %s --attribute customer=c-0 --benefit %s", m.name("rival"), benefitText(b))
+		line := fmt.Sprintf("order hold %s --revision 1 --attribute customer=c-0 --benefit %s", m.name("rival"), benefitText(b))
 		if to.refused {
 			return line
 		}

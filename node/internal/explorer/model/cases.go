@@ -25,13 +25,19 @@ func (s *State) View() View {
 	for n := range s.Last + 1 {
 		c.FactException += count(s.owes(n))
 	}
+	var strays int8
 	for id, p := range s.payments {
 		reported := s.boughtNothing(int8(id)) && p.success != early && !p.silent
 		c.PaidTwice += count(p.success == twice && (reported || s.returnedTooSoon(int8(id))))
-		c.FactException += count(reported && p.success != twice) + p.denials
+		strays += count(reported && p.success != twice)
+		c.FactException += p.denials
 		c.PaidAfterAll += count(p.contradicted && p.status == NotPaid)
 		c.StateDiffers += count(p.contradicted && p.status != NotPaid)
 	}
+	if s.Split { // its parts share one case
+		strays = min(strays, 1)
+	}
+	c.FactException += strays
 	first, second := s.payments[P1], s.payments[P2]
 	c.PartPaidTwice = count(!s.Split && first.status == Paid && second.status == Paid && first.round == second.round)
 	for k := range s.benefits {
@@ -146,8 +152,10 @@ func (s *State) repair() {
 			}
 		}
 		for n := range s.Last + 1 {
-			// A case suggests one benefit at a time, so a refusal holds up the later ones.
-			for k := 0; k < Keys && s.owes(n) && s.retake(n, k, true) == 0; k++ {
+			// A case suggests one benefit at a time, so a refusal holds up the later ones. What is held is spent all the same.
+			var refused Reasons
+			for k := 0; k < Keys && s.owes(n) && refused == 0; k++ {
+				refused = s.retake(n, k, true)
 				s.spend(n, k, vouched)
 				s.benefits[k].paidBy |= s.registeredPayers(n)
 			}

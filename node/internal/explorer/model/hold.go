@@ -117,7 +117,7 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 			refused |= inProgress
 		case moves:
 			s.renew(k, item.Source, c.Customer)
-			s.refunded[k] = 0
+			s.setRefundsAside(n, k)
 		}
 		if wants[k] = item; !item.UpTo {
 			b.held = max(b.held, item.Amount-b.spent)
@@ -135,6 +135,16 @@ func (s State) with(n int8, c Cart) (State, Reasons) {
 		}
 	}
 	return s, refused | s.excess()
+}
+
+// setRefundsAside lets benefit k start without refunds in revision n. They count again if an earlier revision is bought.
+func (s *State) setRefundsAside(n int8, k int) {
+	for earlier := range n {
+		if r := &s.revisions[earlier]; r.wants[k].Source != None && r.earlierRefunds[k] == 0 {
+			r.earlierRefunds[k] = s.refunded[k]
+		}
+	}
+	s.refunded[k] = 0
 }
 
 // share gives each up-to benefit, in order, as much as its source and the total allow.

@@ -53,7 +53,11 @@ func (s *State) scaleLines(n, previous int8, k int) {
 		r.inherits |= 1 << k
 	}
 
-	quotedBefore := slices.ContainsFunc(s.revisions[:n], func(r revision) bool { return r.wants[k].Lines != 0 })
+	// A benefit keeps its quote even if a shared total has left it nothing.
+	quotes := func(r revision) bool {
+		return r.wants[k].Lines != 0 || r.standing != rejected && r.cart.Items[k].Lines != 0
+	}
+	quotedBefore := slices.ContainsFunc(s.revisions[:n], quotes)
 	awaitsQuote := slices.ContainsFunc(s.revisions[s.paid+1:n], func(r revision) bool { return r.wants[k].Lines != 0 })
 
 	switch {

@@ -113,7 +113,8 @@ func (s *State) buy(id int8) {
 // spends what is held or can be held again.
 func (s *State) buyRevision(n, spender int8) {
 	r := &s.revisions[n]
-	if r.standing != bought {
+	isNew := r.standing != bought
+	if isNew {
 		for k, b := range s.benefits {
 			r.earlier[k] = b.worths
 		}
@@ -124,7 +125,8 @@ func (s *State) buyRevision(n, spender int8) {
 	for later := n + 1; later <= s.Last; later++ {
 		for k, want := range r.wants {
 			other := s.revisions[later].wants[k]
-			if s.due(n, k) > 0 && (other.Source != want.Source || other.Amount < want.Amount) && s.revisions[later].payable() {
+			buysMore := s.due(n, k) > 0 || isNew && want.isQuoted()
+			if buysMore && (other.Source != want.Source || other.Amount < want.Amount) && s.revisions[later].payable() {
 				s.revisions[later].standing = void
 			}
 		}
@@ -180,6 +182,9 @@ func (s *State) retake(n int8, k int, repair bool) Reasons {
 func (s *State) spend(n int8, k int, id int8) {
 	b, want := &s.benefits[k], &s.revisions[n].wants[k]
 	for range min(b.held, s.needs(n, k)) {
+		if earlier := s.revisions[n].earlierRefunds[k]; b.spent == 0 && earlier > 0 {
+			s.refunded[k] = earlier
+		}
 		s.charge(k)
 		b.held--
 		b.spent++
@@ -252,6 +257,8 @@ func (s *State) succeed(id, named int8, claims bool) {
 
 // settle applies every success and failure whose revision has arrived, and returns the holds that nothing needs.
 func (s *State) settle() {
+	s.retakeUses()
+
 	turns := []int8{Nobody, P1, P2}
 	slices.SortStableFunc(turns, func(x, y int8) int { return cmp.Compare(s.payments[x].turn, s.payments[y].turn) })
 	for _, id := range turns {

@@ -26,7 +26,15 @@ func (s *State) purchaseOf(n int8) int8 {
 	if s.revisions[n].standing == bought {
 		return n
 	}
-	return s.revisions[n].versionOf
+
+	// An undo may have brought back a benefit that the purchase lacks, and that revision n quotes anew.
+	purchase := s.revisions[n].versionOf
+	for k, want := range s.revisions[n].wants {
+		if want.isQuoted() && s.revisions[purchase].wants[k].Source != want.Source {
+			return 0
+		}
+	}
+	return purchase
 }
 
 // hasPaid reports whether a payment has paid for purchase n, whatever became of its money.

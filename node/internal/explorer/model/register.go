@@ -116,6 +116,24 @@ func (s *State) refundPayment(e Event) {
 	for k, b := range s.benefits {
 		if b.source == Shipping && b.spent > 0 && !s.anyPayment(Paid) && s.buyersAreRegistered() {
 			s.refund(k, b.spent)
+			s.returnedUses[k] = true
+		}
+	}
+}
+
+// retakeUses takes the zero-cost uses again once the order is no longer refunded in full, and as soon as they are free.
+func (s *State) retakeUses() {
+	for k := range Keys {
+		s.returnedUses[k] = s.returnedUses[k] && s.emptied[k].source == Shipping
+		if !s.returnedUses[k] || !s.anyPayment(Paid) {
+			continue
+		}
+
+		next := *s
+		next.reinstate(k, 1)
+		next.returnedUses[k] = false
+		if next.excess() == 0 {
+			*s = next
 		}
 	}
 }

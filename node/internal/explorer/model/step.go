@@ -80,7 +80,8 @@ func (s *State) Possible(e Event) bool {
 		withPayment := b.source != Card && s.anyPayment(Paid)
 		return b.spent > 0 && priced && !requoted && !withPayment && !s.getsGrace(b.source)
 	case RefundPayment:
-		return p.status == Paid && e.Cart == s.Refundable()
+		withGrace := slices.ContainsFunc(e.Cart.Items[:], func(item Item) bool { return s.getsGrace(item.Source) })
+		return p.status == Paid && e.Cart == s.Refundable() && !withGrace
 	case Chargeback:
 		return p.status == Paid
 	case Outlive:

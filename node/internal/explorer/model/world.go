@@ -62,6 +62,9 @@ type Item struct {
 	Lines uint8
 }
 
+// isQuoted reports whether the item divides an amount over lines.
+func (i Item) isQuoted() bool { return i.Lines != 0 && i.Amount > 0 }
+
 // Cart is the content of a HoldOrder.
 type Cart struct {
 	Items [Keys]Item
@@ -218,6 +221,8 @@ type State struct {
 	grantExpired bool
 	// returnedAlone is set once a promotion was refunded without a payment.
 	returnedAlone bool
+	// returnedUses marks the zero-cost benefits that have followed the refund of all registered payments.
+	returnedUses [Keys]bool
 }
 
 // benefit is what the order has under one key.
@@ -257,6 +262,8 @@ type revision struct {
 	earlier [Keys]worths
 	// overRefunded is by how much refunds would have taken wants below 0.
 	overRefunded [Keys]int8
+	// earlierRefunds is what each benefit had refunded when a later revision held it anew.
+	earlierRefunds [Keys]int8
 	// inherits has a bit for each benefit that takes over the quote of the previous revision.
 	inherits uint8
 	// keepsGross is set if an amount of the cart was taken as gross.
