@@ -69,6 +69,10 @@ type totalFinder struct {
 	// footer has the odd rows since the last total, or is nil if another row has followed it.
 	footer []*candidate
 	groups rowGroups
+	// richest has the largest amount of each currency among the rows that no total has counted. funded counts the rows
+	// with an amount.
+	richest map[string]*candidate
+	funded  int
 }
 
 // maxCandidates bounds the rows that are kept in memory.
@@ -83,7 +87,7 @@ func (f *File) findTotals(ctx context.Context) error {
 		return nil
 	}
 
-	t := &totalFinder{File: f, all: tallies{}, section: tallies{}}
+	t := &totalFinder{File: f, all: tallies{}, section: tallies{}, richest: map[string]*candidate{}}
 	if f.opt.Kind == Wallets {
 		f.table.OnSummary = t.visitSummary
 		defer func() { f.table.OnSummary = nil }()
@@ -130,7 +134,8 @@ func (t *totalFinder) visit(r *row) {
 		t.endSection()
 	}
 	if endsRows {
-		t.footer = []*candidate{}
+		c.equalsRest = c.sums >= fewestOthers
+		t.passTotal()
 		return
 	}
 
@@ -142,6 +147,7 @@ func (t *totalFinder) visit(r *row) {
 		t.largestLater = max(t.largestLater, c.amount)
 	}
 
+	t.noteAmount(c)
 	t.groups.add(r, c, own)
 
 	if c.short && c.sums == 0 {
@@ -183,8 +189,14 @@ func (t *totalFinder) visitSummary(in *table.Row) {
 	t.note(c)
 	t.endSection()
 	if c.sums > 0 {
-		t.footer = []*candidate{}
+		t.passTotal()
 	}
+}
+
+// passTotal notes that a total has added up the rows so far.
+func (t *totalFinder) passTotal() {
+	t.footer = []*candidate{}
+	clear(t.richest)
 }
 
 // delimitsSections reports whether a row may be a subtotal. Among IDs of all shapes, short sections would match by chance.
@@ -248,8 +260,39 @@ func (t *totalFinder) endSection() {
 	clear(t.section)
 }
 
+// fewestOthers is the number of rows whose sum another row is unlikely to have by chance, as 30 has beside 10 and 20.
+const fewestOthers = 3
+
+func (t *totalFinder) noteAmount(c *candidate) {
+	if c.amount <= 0 {
+		return
+	}
+
+	t.funded++
+	if other := t.richest[c.currency]; other == nil || c.amount > other.amount {
+		t.richest[c.currency] = c
+	}
+}
+
+// weighRichest compares the largest amount of each currency with all other rows, wherever in the file it is.
+func (t *totalFinder) weighRichest() {
+	if t.funded <= fewestOthers {
+		return
+	}
+
+	for _, c := range t.richest {
+		others := maps.Clone(t.all)
+		others.add(c.currency, tally{sum: c.amount, rows: 1}, -1)
+
+		c.equalsRest = others.match(c) >= fewestOthers
+		c.nearRest = c.atEdge && others.isNear(c) && others[c.currency].rows >= fewestOthers
+		t.note(c)
+	}
+}
+
 func (t *totalFinder) finish() {
 	t.endSection()
+	t.weighRichest()
 
 	if c := t.first; c != nil && c.sums == 0 {
 		t.all.add(c.currency, tally{sum: c.amount, rows: 1}, -1)
@@ -282,13 +325,13 @@ func (t *totalFinder) finish() {
 	}
 }
 
-// judgeTotal returns the verdict on a line. With KeepIDs, the user has settled the ambiguous ones.
+// judgeTotal returns the verdict on a line. With KeepIDs, the user has settled most of the ambiguous ones.
 func (f *File) judgeTotal(line int) verdict {
 	c := f.totals[line]
 	switch {
 	case c == nil:
 		return isRecord
-	case f.opt.KeepIDs && c.verdict() == ambiguousTotal:
+	case f.opt.KeepIDs && c.verdict() == ambiguousTotal && !c.isPlainTotal():
 		return mayBeTotal
 	}
 	return c.verdict()
@@ -300,7 +343,11 @@ func (r *row) isNoTotal() bool {
 	case isTotal:
 		r.skipped = "summary row"
 	case ambiguousTotal:
-		r.failf("%s; remove the row if it is one, or else pass --keep-ids", r.totals[r.in.Line].describe())
+		c, remedy := r.totals[r.in.Line], "pass --keep-ids"
+		if c.isPlainTotal() {
+			remedy = "import it from a file of its own"
+		}
+		r.failf("%s; remove the row if it is one, or else %s", c.describe(), remedy)
 	default:
 		return true
 	}

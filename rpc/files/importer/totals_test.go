@@ -123,3 +123,50 @@ func TestHolderIsNotLeftOutAsATotal(t *testing.T) {
 	const givenName = "customer,balance¶1001,10¶1002,5¶Suma,15"
 	checkOutcome(t, givenName, outcome(t, Options{Kind: Wallets, KeepIDs: true}, givenName), "wallet:Suma")
 }
+
+func TestRowThatHoldsAsMuchAsTheRestStopsTheImport(t *testing.T) {
+	const (
+		cards     = "code,balance¶GC-1,10¶GC-2,5¶GC-3,25¶"
+		letters   = "code,balance¶KQWM-XPHT,10¶RBZC-WXKP,5¶QRTM-BNVD,25¶"
+		names     = "customer,balance,currency¶Ann Lee,10,EUR¶Bo Chen,5,EUR¶Cy Young,25,EUR¶"
+		handles   = "wallet,balance¶ann,10¶bob,5¶cy,25¶"
+		addresses = "customer,balance¶a@example.com,10¶b@example.com,5¶c@example.com,25¶"
+		refused   = "problem: & looks like a total & !balanceMinor:4000 & !balanceMinor:3800"
+	)
+
+	for _, c := range []struct {
+		keepIDs    bool
+		file, want string
+	}{
+		{false, names + "All customers,40,EUR", refused},
+		{false, names + "Alle Kunden,40,EUR", refused},
+		{false, names + "Total outstanding,38,EUR", refused},
+		{false, names + "Alle Kunden,38,", refused},
+		{false, names + "Alle Kunden,40,EUR¶Di,2,USD¶Ed,50,USD", refused},
+		{false, handles + "everyone,40", refused},
+		{false, handles + "total_open,38", refused},
+		{false, letters + "ALL,40", refused},
+		{false, cards + "Offen,38", refused},
+		{false, cards + "OFFEN,38", refused},
+		{false, cards + "Dec-26,40", refused},
+		{false, "wallet,balance¶dec-26,40¶w-1,10¶w-2,5¶w-3,25", refused},
+		{false, "note,customer,balance¶a,1001,10¶b,1002,5¶c,1003,25¶Total,3006,40", refused},
+		{false, "code,balance¶GC-1,10¶Noch offen,40¶GC-2,5¶GC-3,25", refused},
+
+		// The flag that accepts these addresses does not accept their total.
+		{true, addresses + "Total,38", refused},
+		{true, addresses + "Total outstanding,38", refused},
+		{true, addresses + "Alle Kunden,40", refused},
+
+		{true, cards + "GC-4,40", "balanceMinor:4000 & it is imported"},
+		{true, cards + "BIRTHDAY,38", "balanceMinor:3800 & it is imported"},
+		{true, handles + "total,3", "wallet:total"},
+		{false, cards + "GC-4,38", "balanceMinor:3800 & !warning"},
+		{false, cards + "BIRTHDAY,500", "balanceMinor:50000"},
+		{false, names + "Di Park,38,EUR", "balanceMinor:3800 & !warning"},
+		{false, "code,balance¶GC-1,50¶GC-2,0¶GC-3,50¶GC-4,0", "code:GC-1"},
+		{false, "code,balance¶GC-1,10¶GC-2,20¶GC-3,30", "balanceMinor:3000"},
+	} {
+		checkOutcome(t, c.file, outcome(t, Options{Kind: Wallets, KeepIDs: c.keepIDs}, c.file), c.want)
+	}
+}

@@ -37,6 +37,9 @@ type candidate struct {
 	ofTwo bool
 	// nearSum is set if the amount is close enough to the sum of the other rows to be an older one.
 	nearSum bool
+	// equalsRest is set if the amount is the sum of several rows that are all the others, or a whole section. nearRest is
+	// set for the first or last row if it has the largest amount, which could be an older or a partial sum of the others.
+	equalsRest, nearRest bool
 	// atEdge is set for the first and the last row, and exceeds if no other row has as much.
 	atEdge, exceeds bool
 	// labelled is set if the table's reader skips the row for its label alone.
@@ -101,11 +104,24 @@ func (c *candidate) verdict() verdict {
 
 	v := verdicts[c.look()][c.arithmetic()]
 
+	// A row of 40 beside 10, 5 and 25 doubles what the file owes, whatever its ID. So nearly does one of 38 that stands out.
+	doublesFile := c.equalsRest || c.nearRest && c.look() >= unusualRow
+	if doublesFile {
+		v = max(v, ambiguousTotal)
+	}
+
 	// A balance can equal a sum by chance, and its holder must not lose it.
 	if v == isTotal && !c.formula && mayBeName(c.id, c.isCode) {
 		return ambiguousTotal
 	}
 	return v
+}
+
+// isPlainTotal reports whether both the ID and the amount are those of a total. KeepIDs does not accept such a row, because
+// a file may need that option for its other rows, such as wallets that are e-mail addresses.
+func (c *candidate) isPlainTotal() bool {
+	onlySaysTotal := c.named && !mayBeName(c.id, false)
+	return c.equalsRest && (c.odd || onlySaysTotal) || c.nearRest && onlySaysTotal
 }
 
 func (c *candidate) look() look {
@@ -178,12 +194,14 @@ func (c *candidate) describe() string {
 	switch {
 	case c.formula:
 		return subject + " looks like a total: " + amount + " adds up its column"
-	case c.sums > 0:
+	case c.sums > 0, c.equalsRest:
 		return subject + " looks like a total: " + amount + " equals the sum of other rows"
 	case c.summarizes:
 		return subject + " looks like a total: " + amount + " equals the sum or the number of other rows"
 	case c.labelled:
 		return subject + " looks like a total, but " + amount + " is not the sum of the other rows"
+	case c.nearRest:
+		return subject + " looks like a total: " + amount + " is close to the sum of the other rows"
 	case c.cell != "":
 		return subject + " looks like a total, with " + amount
 	}
