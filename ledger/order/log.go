@@ -19,6 +19,9 @@ type LogEntry struct {
 	Number uint32
 	// Before is the account until Time. It is nil if one of the order's benefits was in the archive.
 	Before *Sale
+	// Change is set instead of Before, if the amounts have changed. An archived benefit is the same before and after, so
+	// the order can tell the difference without it.
+	Change *Sale
 	// Acts omits refunds and grants of store credit, whose own records say who has made them.
 	Acts []Act
 }
@@ -58,6 +61,8 @@ const MaxActs = revision.MaxPayments + 8
 // Observation is a paid order as a transaction has found it. It shares no memory with the order.
 type Observation struct {
 	sale *Sale
+	// isPartial is set if sale omits a benefit that is in the archive.
+	isPartial bool
 	// isMoving is set halfway through a payment or a refund, whose first transaction has logged the account.
 	isMoving bool
 	purchase uint64
@@ -77,10 +82,8 @@ func (o *Order) Observe() *Observation {
 	s := o.standing()
 	seen := &Observation{purchase: purchase, date: s.Paid.CollectBy, payments: map[string]int64{}}
 	seen.isMoving = o.Pending != nil && o.Pending.Command.Op != ledger.OpHoldOrder
+	seen.sale, seen.isPartial = o.saleOf(s, s.Bill(o.Now).Verdict), s.Account.Benefits.Archived
 
-	if !s.Account.Benefits.Archived {
-		seen.sale = o.saleOf(s, s.Bill(o.Now).Verdict)
-	}
 	for _, p := range s.Money {
 		if p.Settled {
 			seen.payments[p.ID] = p.Amount
@@ -102,15 +105,25 @@ func (o *Order) Log(before *Observation, committers map[string]string, acts ...A
 		return nil
 	}
 
-	acts = append(o.actsBetween(before, after, committers), acts...)
-	sameAccount := before.sale == nil || after.sale == nil || *before.sale == *after.sale
-	beginsChange := !before.isMoving && (after.isMoving || !sameAccount)
-	if !beginsChange && len(acts) == 0 {
+	entry := LogEntry{Tenant: o.Tenant, Order: o.ID, Time: o.Now, Acts: append(o.actsBetween(before, after, committers), acts...)}
+	isChange := false
+
+	if before.isPartial {
+		if change, changed := after.sale.Since(before.sale); changed {
+			entry.Change, isChange = change, true
+		}
+	} else {
+		entry.Before = before.sale
+		isChange = !before.isMoving && (after.isMoving || *before.sale != *after.sale)
+	}
+
+	if !isChange && len(entry.Acts) == 0 {
 		return nil
 	}
 
 	o.History.Logged++
-	return &LogEntry{Tenant: o.Tenant, Order: o.ID, Time: o.Now, Number: o.History.Logged, Before: before.sale, Acts: acts}
+	entry.Number = o.History.Logged
+	return new(entry)
 }
 
 func (o *Order) actsBetween(before, after *Observation, committers map[string]string) (acts []Act) {

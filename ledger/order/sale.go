@@ -2,6 +2,7 @@ package order
 
 import (
 	"slices"
+	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
@@ -38,6 +39,37 @@ func (s *Sale) Since(earlier *Sale) (change *Sale, changed bool) {
 		changed = changed || *amount != 0
 	}
 	return change, changed || s.Verdict != earlier.Verdict
+}
+
+// Add applies a result of [Sale.Since]. That cannot tell the verdict, so an account that has got another difference needs
+// review.
+func (s *Sale) Add(change *Sale) {
+	by := change.Amounts()
+	for i, amount := range s.Amounts() {
+		*amount += *by[i]
+	}
+
+	if change.Difference != 0 {
+		s.Verdict = ledger.VerdictReview
+	}
+}
+
+// paymentSpan is the time within which the steps of one payment spend its benefits.
+const paymentSpan = time.Minute
+
+// SoldWithoutBenefit reports whether the order's first payment has spent no benefit. An edit or a repair may have spent one
+// since. Call it before restoring archived benefits: such an order is never archived.
+func (o *Order) SoldWithoutBenefit() bool {
+	if o.PaidWithoutBenefit() {
+		return true
+	}
+
+	mayBeSpentAtOnce := func(res *ledger.Reservation) bool {
+		return isArchived(res) || slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
+			return revision.IsPaid(&a) && firstSpent(&a).Sub(o.Paid) <= paymentSpan
+		})
+	}
+	return !o.Paid.IsZero() && !slices.ContainsFunc(o.Benefits, mayBeSpentAtOnce)
 }
 
 // Sale returns the order's account. It is nil if the order has no total, or if a benefit that it has bought is only a stub.

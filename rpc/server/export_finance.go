@@ -157,7 +157,7 @@ func (s *reportService) exportSales(ctx context.Context, f *exportFile, allOrder
 				return err
 			}
 		}
-		if err := s.reports.Sales(ctx, q, visit); err != nil {
+		if err := s.reports.Sales(ctx, q, allOrders, visit); err != nil {
 			return err
 		}
 		return s.reports.Corrections(ctx, q, allOrders, visit)

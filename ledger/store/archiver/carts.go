@@ -15,17 +15,18 @@ const cartsPerTx = 64
 
 // keepWithOrder holds back a benefit that its cart has dropped, because the order would leave with its last benefit. A
 // customer who removes a coupon of 10 and pays 100 must be able to return the goods, whatever the campaign's retention.
+// It also holds back a coupon that an edit adds to that order, because only the order's row has the time of its sale.
 func (a *Archiver) keepWithOrder(r kv.Reader, f *fileScope, cand *candidate) error {
-	if cand.eligibility != eligible || !cand.InCart || cand.isPaid() {
+	if cand.eligibility != eligible || !cand.InCart {
 		return nil
 	}
 
 	o, err := a.ReadableOrder(r, cand.Reservation.Key.Tenant, cand.Reservation.Key.Order)
 	switch {
 	case o == nil:
-	case o.PaidWithoutBenefit():
+	case o.SoldWithoutBenefit():
 		cand.eligibility = ineligible
-	case !o.Idle.Before(f.Until): // the shopper was still at work
+	case !cand.isPaid() && !o.Idle.Before(f.Until): // the shopper was still at work
 		cand.eligibility = deferred
 	}
 	return err

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,7 @@ func (a *audit) readLogs(ctx context.Context) error {
 
 // checkLoggedAccount checks the equation of [order.Sale].
 func checkLoggedAccount(e *order.LogEntry) error {
-	s := e.Before
+	s := cmp.Or(e.Before, e.Change)
 	if s != nil && s.Total+s.Owed+s.Difference != s.Discounts+s.Wallets+s.Payments-s.StoreCredit {
 		return errors.New("its account does not add up")
 	}

@@ -25,8 +25,9 @@ type Sale struct {
 }
 
 // Sales calls visit once for each order with a total that first spent a selected budget in the period, in no particular
-// order. It reads what [Reports.Orders] does, and the rest of each such order.
-func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) error {
+// order. It reads what [Reports.Orders] does, and the rest of each such order. If allOrders is set, it leaves out the orders
+// of [Reports.SalesWithoutBenefit], which count from their first payment even if they spend a benefit later.
+func (s *Reports) Sales(ctx context.Context, q Query, allOrders bool, visit func(*Sale) error) error {
 	if len(q.Kinds) > 0 {
 		return ledger.Invalid("kind", q.Kinds[0].String(), "all", "cannot select whole orders")
 	}
@@ -35,7 +36,7 @@ func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) e
 	r := orderReader{Reports: s, q: &q, times: []time.Time{q.Cutoff}, anyAge: true}
 	r.flush = func() error {
 		defer func() { paid = paid[:0] }()
-		return r.visitSales(ctx, &q, paid, visit)
+		return r.visitSales(ctx, &q, allOrders, paid, visit)
 	}
 
 	r.visit = func(o *Order) error {
@@ -47,7 +48,7 @@ func (s *Reports) Sales(ctx context.Context, q Query, visit func(*Sale) error) e
 	return r.read(ctx)
 }
 
-// SalesWithoutBenefit is like Sales for the orders that were first paid in the period, and have spent no benefit.
+// SalesWithoutBenefit is like Sales for the orders that were first paid in the period, without a benefit.
 func (s *Reports) SalesWithoutBenefit(ctx context.Context, q Query, visit func(*Sale) error) error {
 	if q.Filtered() {
 		return ledger.Invalid("all_orders", "true", "without a budget, funder or kind", "adds orders that have no budget")
@@ -94,36 +95,53 @@ func paidAt(a *ledger.Attempt) (_ time.Time, spent bool) {
 	return steps[0].Outcome.At, true
 }
 
-// storedOrder is what the store has of an order. Once that is archived, kept stands for its history.
+// storedOrder is what the store has of an order.
 type storedOrder struct {
 	*order.Order
+	log []order.LogEntry
+	// kept is the account at the time when the archive took the order's first benefit. It is read only if the order's history
+	// is gone, or the order has changed since.
 	kept *order.Sale
-	// logged is its account at the cutoff, or nil if that has not changed since.
-	logged *order.Sale
 }
 
-// atCutoff returns the order's account at the cutoff, or nil. Its benefits must be restored.
-func (o *storedOrder) atCutoff() *order.Sale {
-	if known := cmp.Or(o.logged, o.kept); known != nil {
-		return known
+// accountAt returns the order's account at a time, or nil. Its benefits must be restored.
+func (o *storedOrder) accountAt(t time.Time) *order.Sale {
+	next := slices.IndexFunc(o.log, func(e order.LogEntry) bool { return e.Time.After(t) })
+	if next >= 0 && o.log[next].Before != nil {
+		return o.log[next].Before
 	}
-	return o.Sale()
+	if o.kept == nil {
+		return o.Sale()
+	}
+
+	// The archive has kept a total of 100, and a refund of 4 has followed: the total is 96 from then on.
+	account := *o.kept
+	for _, e := range o.log {
+		if e.Change != nil && !e.Time.After(t) {
+			account.Add(e.Change)
+		}
+	}
+	return &account
 }
 
-func (s *Reports) readWholeOrder(r kv.Reader, q *Query, id string) (o storedOrder, err error) {
-	later := history.ReadLogAfter(&s.db.Keys, r, q.Tenant, id, q.Cutoff)
-	o.Order, err = s.views.ReadOrder(r, q.Tenant, id)
+func (s *Reports) readWholeOrder(r kv.Reader, tenant, id string) (o storedOrder, err error) {
+	keys := &s.db.Keys
+	log := r.Range(schema.OrderLog.Prefix(keys, tenant, id).All(), kv.RangeOptions{})
+
+	o.Order, err = s.views.ReadOrder(r, tenant, id)
 	if overfull := errors.Is(err, &ledger.Rejection{Code: ledger.OperationLimit}); overfull {
 		return storedOrder{Order: &order.Order{}}, nil // single benefits, without a total
 	}
 	if err == nil {
-		o.logged, err = s.awaitLogged(later)
+		o.log, err = schema.OrderLog.DecodeAll(keys, log)
 	}
-	if err != nil || o.History.Started() {
+
+	lacksAccount := func(e order.LogEntry) bool { return e.Before == nil }
+	if err != nil || o.History.Started() && !slices.ContainsFunc(o.log, lacksAccount) {
 		return o, err
 	}
 
-	stubs, _, err := history.ReadReservations(&s.db.Keys, r, q.Tenant, id).Wait()
+	stubs, _, err := history.ReadReservations(keys, r, tenant, id).Wait()
 	for i := 0; err == nil && o.kept == nil && i < len(stubs); i++ {
 		o.kept, err = schema.SaleInStub(stubs[i].Value)
 	}
@@ -131,9 +149,9 @@ func (s *Reports) readWholeOrder(r kv.Reader, q *Query, id string) (o storedOrde
 }
 
 // visitSales visits the orders of those attempts that their order has spent first.
-func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit func(*Sale) error) error {
+func (s *Reports) visitSales(ctx context.Context, q *Query, allOrders bool, paid []Order, visit func(*Sale) error) error {
 	orders, err := db.ReadEach(ctx, s.db, paid, budgetsPerTx, func(r kv.Reader, of Order) (storedOrder, error) {
-		return s.readWholeOrder(r, q, of.Key.Order)
+		return s.readWholeOrder(r, q.Tenant, of.Key.Order)
 	})
 	if err != nil {
 		return err
@@ -143,14 +161,15 @@ func (s *Reports) visitSales(ctx context.Context, q *Query, paid []Order, visit 
 	defer files.Close()
 
 	for i, o := range orders {
-		if o.kept == nil && !o.History.Funding().HasAccount() {
+		hasAccount := o.kept != nil || o.History.Funding().HasAccount()
+		if !hasAccount || allOrders && o.SoldWithoutBenefit() {
 			continue
 		}
 		if err := restoreBenefits(ctx, files, o.Order, paid[i].reservation); err != nil {
 			return err
 		}
 
-		account := o.atCutoff()
+		account := o.accountAt(q.Cutoff)
 		if account == nil || !isFirstPaid(q, o.Order, &paid[i]) {
 			continue
 		}

@@ -23,12 +23,6 @@ import (
 // correctionWeight limits a page to 256 orders.
 const correctionWeight = 4 << 10
 
-// correction is an order that has changed in the period, with its account before the period.
-type correction struct {
-	storedOrder
-	opening *order.Sale
-}
-
 // Corrections calls visit once for each order that is a sale of an earlier period, and has changed in this one. It selects
 // the orders of [Reports.Sales] and, if withoutBenefit is set, those of [Reports.SalesWithoutBenefit].
 func (s *Reports) Corrections(ctx context.Context, q Query, withoutBenefit bool, visit func(*Sale) error) error {
@@ -38,11 +32,11 @@ func (s *Reports) Corrections(ctx context.Context, q Query, withoutBenefit bool,
 
 	keys, index := &s.db.Keys, schema.OrderLogByTime
 	group := index.Prefix(keys, q.Tenant)
-	list := db.List[correction]{
+	list := db.List[storedOrder]{
 		Name: "corrections", Range: group.All(), Group: group,
 		Parts:  []kv.Range{{Begin: index.Prefix(keys, q.Tenant, q.From), End: index.Prefix(keys, q.Tenant, q.Cutoff).All().End}},
-		Weight: func(*correction) int { return correctionWeight },
-		Read: func(r kv.Reader, entry kv.KeyValue) (correction, bool, error) {
+		Weight: func(*storedOrder) int { return correctionWeight },
+		Read: func(r kv.Reader, entry kv.KeyValue) (storedOrder, bool, error) {
 			return s.readCorrection(r, &q, entry.Key)
 		},
 	}
@@ -57,7 +51,7 @@ func (s *Reports) Corrections(ctx context.Context, q Query, withoutBenefit bool,
 		}
 
 		for i := range page {
-			if err := page[i].visit(ctx, files, &q, withoutBenefit, visit); err != nil {
+			if err := page[i].visitCorrection(ctx, files, &q, withoutBenefit, visit); err != nil {
 				return err
 			}
 		}
@@ -67,43 +61,47 @@ func (s *Reports) Corrections(ctx context.Context, q Query, withoutBenefit bool,
 }
 
 // readCorrection reads the order of a key of the index, if that is the order's first in the period.
-func (s *Reports) readCorrection(r kv.Reader, q *Query, key []byte) (c correction, isFirst bool, _ error) {
+func (s *Reports) readCorrection(r kv.Reader, q *Query, key []byte) (o storedOrder, isFirst bool, _ error) {
 	keys := &s.db.Keys
 	listed, err := schema.OrderLogByTime.Parse(keys, key)
 	if err != nil {
-		return c, false, schema.Corrupt("key of an order's log", err)
+		return o, false, schema.Corrupt("key of an order's log", err)
 	}
 
 	first, err := schema.OrderLog.DecodeAll(keys, history.ReadLogAfter(keys, r, q.Tenant, listed.Order, q.From.Add(-time.Millisecond)))
-	if err != nil || len(first) == 0 || first[0].Number != listed.Number || first[0].Before == nil {
-		return c, false, err
+	if err != nil || len(first) == 0 || first[0].Number != listed.Number {
+		return o, false, err
 	}
 
-	c.opening = first[0].Before
-	c.storedOrder, err = s.readWholeOrder(r, q, listed.Order)
-	return c, true, err
+	o, err = s.readWholeOrder(r, q.Tenant, listed.Order)
+	return o, true, err
 }
 
-func (c *correction) visit(ctx context.Context, files *views.Reading, q *Query, withoutBenefit bool, visit func(*Sale) error) error {
-	if c.History == nil { // it has become overfull
+func (o *storedOrder) visitCorrection(ctx context.Context, files *views.Reading, q *Query, withoutBenefit bool, visit func(*Sale) error) error {
+	if o.History == nil { // it has become overfull
 		return nil
 	}
-	if err := restoreBenefits(ctx, files, c.Order, nil); err != nil {
+
+	countsFromPayment := withoutBenefit && o.SoldWithoutBenefit()
+	if err := restoreBenefits(ctx, files, o.Order, nil); err != nil {
 		return err
 	}
 
-	paid := firstSelected(q, c.Order)
-	if withoutBenefit && c.PaidWithoutBenefit() {
-		paid = c.Paid
+	paid := firstSelected(q, o.Order)
+	if countsFromPayment {
+		paid = o.Paid
 	}
-
-	closing := c.atCutoff()
-	if soldEarlier := !paid.IsZero() && paid.Before(q.From); !soldEarlier || closing == nil {
+	if soldEarlier := !paid.IsZero() && paid.Before(q.From); !soldEarlier {
 		return nil
 	}
 
-	if change, changed := closing.Since(c.opening); changed {
-		return visit(&Sale{c.ID, paid, change})
+	opening, closing := o.accountAt(q.From.Add(-time.Millisecond)), o.accountAt(q.Cutoff)
+	if opening == nil || closing == nil {
+		return nil
+	}
+
+	if change, changed := closing.Since(opening); changed {
+		return visit(&Sale{o.ID, paid, change})
 	}
 	return nil
 }

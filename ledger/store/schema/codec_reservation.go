@@ -168,7 +168,7 @@ func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error
 	r.Archive, r.InlineOrder = 0, ""
 	if version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
-		d.sale()
+		d.sale(stubSale)
 		return d.end()
 	}
 	r.EventSeq = uint32(d.bounded(1<<32 - 1))

@@ -60,7 +60,9 @@ func EncodeOrderLog(entry *order.LogEntry) []byte {
 		e.time(a.From)
 		e.time(a.To)
 	}
-	return append(e, EncodeSale(entry.Before)...)
+	e.sale(stubSale, entry.Before)
+	e.sale(loggedChange, entry.Change)
+	return e
 }
 
 func decodeOrderLog(entry order.LogEntry, v []byte) (*order.LogEntry, error) {
@@ -71,7 +73,7 @@ func decodeOrderLog(entry order.LogEntry, v []byte) (*order.LogEntry, error) {
 			Amount: d.svarint(), Currency: d.str(), Payment: d.str(), From: d.time(), To: d.time(),
 		})
 	}
-	entry.Before = d.sale()
+	entry.Before, entry.Change = d.sale(stubSale), d.sale(loggedChange)
 	return &entry, d.end()
 }
 

@@ -7,24 +7,32 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/order"
 )
 
-// stubSale tags the account of an order in the stub of one of its benefits (format 7).
-const stubSale tag = 1
+const (
+	// stubSale tags the account of an order in the stub of one of its benefits (format 7), or in an entry of its log.
+	stubSale tag = 1
+	// loggedChange tags the change of that account in such an entry.
+	loggedChange tag = 2
+)
 
 // EncodeSale encodes an order's account, which may be nil, to follow the result of [EncodeArchived].
 func EncodeSale(s *order.Sale) []byte {
 	var e enc
-	e.tagged(stubSale, s != nil, func() {
+	e.sale(stubSale, s)
+	return e
+}
+
+func (e *enc) sale(t tag, s *order.Sale) {
+	e.tagged(t, s != nil, func() {
 		e.uvarint(uint64(s.Verdict))
 		e.str(s.Currency)
 		for _, amount := range s.Amounts() {
 			e.svarint(*amount)
 		}
 	})
-	return e
 }
 
-func (d *dec) sale() (s *order.Sale) {
-	d.tagged(stubSale, func() {
+func (d *dec) sale(t tag) (s *order.Sale) {
+	d.tagged(t, func() {
 		s = &order.Sale{Verdict: ledger.Verdict(d.bounded(uint64(ledger.VerdictReview))), Currency: d.str()}
 		for _, amount := range s.Amounts() {
 			*amount = d.svarint()
@@ -41,7 +49,7 @@ func SaleInStub(v []byte) (*order.Sale, error) {
 	}
 
 	d.uvarint() // the file
-	return d.sale(), CorruptIf("stub of a reservation", d.end())
+	return d.sale(stubSale), CorruptIf("stub of a reservation", d.end())
 }
 
 // saleReceipt returns the index of the receipt with which an attempt has recorded a sale, or -1.

@@ -31,7 +31,7 @@ const (
 type OrderQuery struct {
 	Tenant, Customer string
 	report.Period
-	// WithoutBenefit selects only the orders that have spent no benefit.
+	// WithoutBenefit selects only the orders whose first payment has spent no benefit.
 	WithoutBenefit bool
 }
 
@@ -39,7 +39,7 @@ func (q *OrderQuery) matches(o *order.Order) bool {
 	if o == nil || o.Paid.IsZero() || !q.Contains(o.Paid) {
 		return false
 	}
-	if q.WithoutBenefit && !o.PaidWithoutBenefit() {
+	if q.WithoutBenefit && !o.SoldWithoutBenefit() {
 		return false
 	}
 	return q.Customer == "" || q.Customer == customerOf(o)

@@ -47,6 +47,9 @@ func TestExportsReadEachFileOnce(t *testing.T) {
 		}))
 		return text
 	}
+	sales := func(ctx context.Context, q reports.Query, visit func(*reports.Sale) error) error {
+		return r.Sales(ctx, q, false, visit)
+	}
 	exports := []struct {
 		name     string
 		ofOrders bool
@@ -57,7 +60,7 @@ func TestExportsReadEachFileOnce(t *testing.T) {
 		{"balances", false, exportOf(m, r.Balances, func(b *reports.Balance) string { return fmt.Sprint(b.Wallet.ID, b.Balances) })},
 		{"roll-forward", false, exportOf(m, r.RollForward, func(row *report.Row) string { return fmt.Sprint(row.Group, row.Figures) })},
 		{"orders", true, exportOf(m, r.Orders, func(o *reports.Order) string { return fmt.Sprint(o.Key, o.Attempt.Attributes) })},
-		{"sales", true, exportOf(m, r.Sales, func(s *reports.Sale) string { return fmt.Sprint(s.Order, s.Paid, *s.Sale) })},
+		{"sales", true, exportOf(m, sales, func(s *reports.Sale) string { return fmt.Sprint(s.Order, s.Paid, *s.Sale) })},
 		{"shares", true, exportOf(m, r.Shares, func(p *reports.Part) string { return fmt.Sprint(p.Order.Key, p.Part) })},
 	}
 

@@ -81,6 +81,9 @@ func (n *node) readSpent() (map[ledger.OrderKey]int64, error) {
 		}
 
 		for _, res := range benefits {
+			if res.Archive != 0 { // its stub has no amounts, and it can no longer change
+				spent[res.Key] = n.before.spent[res.Key]
+			}
 			for _, a := range res.Attempts {
 				spent[res.Key] += a.Leg.Committed - a.Leg.Reversed
 			}
