@@ -28,7 +28,7 @@ type statementImport struct {
 	Paid         []string          `help:"Values of the type column for incoming payments." placeholder:"TYPE"`
 	Returned     []string          `help:"Values of the type column for refunds and other returns." placeholder:"TYPE"`
 	Ignore       []string          `help:"Values of the type column for rows that are counted and not booked, such as fees." placeholder:"TYPE"`
-	Booked       []string          `help:"Values of the status column for rows whose money has moved." placeholder:"STATUS"`
+	Booked       []string          `help:"Values of the status column for rows whose money has moved; - stands for an empty cell." placeholder:"STATUS"`
 	IgnoreColumn []string          `help:"This column says nothing about the rows' money, whatever it looks like; repeatable." placeholder:"NAME" sep:"none"`
 	DateOrder    string            `help:"Field order in dates such as 03/04/2026: dmy, mdy or ymd (default: detected from the file)." placeholder:"ORDER"`
 	MinorUnits   bool              `help:"Amounts are in minor units: 1250 for 12.50."`

@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -21,9 +22,12 @@ var (
 		`fehlgeschlagen|abgelehnt|abgebrochen|storniert|[eé]chou|[eé]chec|annul|fall[ií][dt]|rechaz|recus|falh|rifiut|mislukt|geweigerd|失败`)
 
 	// bookedStatus includes the later states of a payment, such as refunded, because its money did arrive.
-	bookedStatus = regexp.MustCompile(`^$|^` + statusSubject + `(ok|true|yes|noerror|paid|succeeded|success(ful)?|completed?|captured|settled|cleared|booked|posted|` +
+	bookedStatus = regexp.MustCompile(`^` + statusSubject + `(ok|true|yes|noerror|paid|succeeded|success(ful)?|completed?|captured|settled|cleared|booked|posted|` +
 		`available|processed|approved|(partially)?refunded|disputed|reversed|` +
 		`bezahlt|gebucht|erfolgreich|abgeschlossen|payé|réussi|pagado|pago|pagato|betaald|(交易|支付|退款)?成功)` + statusSubject + `$`)
+
+	// laterStatus says what has happened after a payment. A file may leave the status of all other rows empty.
+	laterStatus = regexp.MustCompile(`refunded|disputed|reversed`)
 
 	aboutReturn = regexp.MustCompile(`refund|chargeback|dispute|reversal|退款`)
 )
@@ -40,6 +44,10 @@ type statusColumn struct {
 	unknown valueCounts
 	// hasStatus is set once a value has shown that the column holds no places.
 	hasStatus bool
+	// saysMoved is set once a value has said that a row's money has moved.
+	saysMoved bool
+	// empty counts the rows without a status, and firstEmpty is the line of the first.
+	empty, firstEmpty int
 }
 
 // findStatusColumns returns the columns to judge by their words, and marks them as read in the mapping.
@@ -77,8 +85,14 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 		return true
 	}
 
+	isConfirmed := false
 	for _, column := range r.statusColumns {
-		column.hasStatus = column.hasStatus || namesStatus(table.Fold(row.Cells[column.position]))
+		status := table.Fold(row.Cells[column.position])
+		saysMoved := bookedStatus.MatchString(status) && !laterStatus.MatchString(status)
+
+		column.hasStatus = column.hasStatus || namesStatus(status)
+		column.saysMoved = column.saysMoved || saysMoved
+		isConfirmed = isConfirmed || saysMoved
 	}
 
 	for _, column := range r.statusColumns {
@@ -89,6 +103,10 @@ func (r *bookingRows) statusAllows(row *table.Row, isDebit bool) bool {
 		case bookedStatus.MatchString(status), table.Among(value, r.Booked):
 		case !isDebit && aboutReturn.MatchString(table.Fold(column.heading)+status):
 			// A payment stays paid if its refund fails.
+		case status == "" && isConfirmed:
+		case status == "":
+			column.empty++
+			column.firstEmpty = cmp.Or(column.firstEmpty, row.Line)
 		case failedStatus.MatchString(status), table.Among(value, column.failed), status == "no" && !r.booksNo[column.position]:
 			r.skip(row, statusLabel(row, value))
 			return false
@@ -119,6 +137,9 @@ func (r *bookingRows) judgeStatusColumns() (err error) {
 		case len(column.unknown) > 0 && err == nil:
 			err = fmt.Errorf("column %q has unknown statuses: %v; name those whose money has moved with --booked, "+
 				"and pass --column status=%[1]q to leave the others out, or --ignore-column %[1]q if it holds no statuses", column.heading, column.unknown)
+		case column.empty > 0 && column.saysMoved && err == nil: // beside only "Failed", an empty cell is how the file says "Paid"
+			err = fmt.Errorf("column %q is empty in %d of the rows, first on line %d, whereas others say that their money has moved; "+
+				"fill in the status or remove those rows, or pass --booked=- if their money has moved too", column.heading, column.empty, column.firstEmpty)
 		}
 	}
 	return err

@@ -151,3 +151,44 @@ func TestColumnIsAStatusByItsValues(t *testing.T) {
 		})
 	}
 }
+
+func TestEmptyStatusIsUnknownWhereOtherRowsSayPaid(t *testing.T) {
+	t.Parallel()
+
+	named, stated := plain, plain
+	named.Columns = maps.Clone(plain.Columns)
+	named.Columns["status"] = "Status"
+	stated.Booked = []string{"-"}
+
+	const refused = -1
+	for _, c := range []struct {
+		layout        Layout
+		heading, rows string
+		booked        int64
+	}{
+		{plain, "Status", "1,Paid;2,", refused},
+		{plain, "Status", "1,;2,Failed;4,succeeded", refused},
+		{plain, "Status", "1,Paid;-1,", refused},
+		{plain, "Status", "1,Paid;2,-", refused},
+		{named, "Status", "1,Paid;2,", refused},
+
+		{stated, "Status", "1,Paid;2,", 300},
+		{plain, "Status", "1,;2,Failed", 100},
+		{plain, "Status", "1,;2,Partially refunded;4,Disputed", 700},
+		{plain, "Refund Status", "1,;-1,succeeded", 100},
+		{plain, "Status,Result", "1,Paid,;2,,OK", 300},
+		{plain, "State", "1,OK;2,", 300},
+	} {
+		sum, _, err := read(t, statementWith(c.heading, c.rows), c.layout)
+		switch {
+		case c.booked == refused:
+			if err == nil || !strings.Contains(err.Error(), `column "Status" is empty in 1 of the rows, first on line`) {
+				t.Errorf("%s: the error is %v, want one that names the empty status", c.rows, err)
+			}
+		case err != nil:
+			t.Errorf("%s: %v", c.rows, err)
+		case sum.Came["EUR"] != c.booked:
+			t.Errorf("%s: booked %d, want %d", c.rows, sum.Came["EUR"], c.booked)
+		}
+	}
+}
