@@ -280,6 +280,8 @@ type Case struct {
 	// reopened when the same problem is found again.
 	Resolution string
 	Dismissed  bool
+	// Earlier is nil or has the earlier closings, from format 10 on. It is a pointer so that cases are comparable.
+	Earlier *[]Closing
 }
 
 // ID returns "KIND/SUBJECT", which is the same each time the problem is found.
@@ -297,7 +299,7 @@ func (c Case) Find(now time.Time, cur *Case) (next Case, changed, opened bool) {
 	case c.Settled(cur):
 		return *cur, false, false
 	}
-	c.Opened = cur.Opened
+	c.Opened, c.Earlier = cur.Opened, cur.Earlier
 	return c, c != *cur, cur.State == Closed
 }
 

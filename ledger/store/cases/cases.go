@@ -39,7 +39,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, oldCases, newCases []casefile.Ca
 		}
 		// Case.Find is not a lookup. It records that the problem was detected and returns the case to store.
 		if next, changed, opened := newCases[i].Find(now, cur); changed {
-			schema.Cases.Put(s.keys, tx, cur, &next)
+			s.put(tx, now, cur, &next)
 			if opened {
 				s.queueNote(tx, &next, casefile.NoteOpened, now)
 			}
@@ -58,12 +58,20 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, oldCases, newCases []casefile.Ca
 			continue
 		}
 		next := cur.Close(now, reason)
-		schema.Cases.Put(s.keys, tx, cur, &next)
+		s.put(tx, now, cur, &next)
 		if cur.State == casefile.Open {
 			s.queueNote(tx, &next, casefile.NoteClosed, now)
 		}
 	}
 	return nil
+}
+
+// put stores a case that replaces cur, which may be nil.
+func (s *Cases) put(tx kv.Tx, now time.Time, cur, next *casefile.Case) {
+	if s.db.KnownFormat() >= schema.Format10 {
+		next.KeepClosing(now, cur)
+	}
+	schema.Cases.Put(s.keys, tx, cur, next)
 }
 
 // Prefetch reads, all at once, the cases that differ between oldCases and newCases. The transaction caches them, so a

@@ -22,8 +22,8 @@ import (
 
 // decisions holds the keys of the rows with such reasons, and the IDs by which the activity log names them.
 type decisions struct {
-	approvals, cases, facts, payments [][]byte
-	ids                               []string
+	approvals, cases, closedBefore, facts, payments [][]byte
+	ids                                             []string
 }
 
 // eraseDecisions erases the copies first, because only the originals lead to them after a crash.
@@ -42,6 +42,9 @@ func (r *run) eraseDecisions(ctx context.Context, orders []string) error {
 			return err
 		}
 		if err := r.apply(ctx, tableStage("", schema.Cases, eraseClosing, nil), d.cases); err != nil {
+			return err
+		}
+		if err := r.apply(ctx, tableStage("", schema.Cases, eraseEarlierClosings, nil), d.closedBefore); err != nil {
 			return err
 		}
 		if err := r.apply(ctx, tableStage("", schema.Facts, eraseResolution, nil), d.facts); err != nil {
@@ -84,8 +87,12 @@ func (r *run) readDecisions(rd kv.Reader, order string) (d decisions, _ error) {
 		}
 	}
 	for i := range cases {
-		if c := &cases[i]; c.Dismissed || slices.Contains(resolutions, c.Resolution) {
+		c := &cases[i]
+		if c.Dismissed || slices.Contains(resolutions, c.Resolution) {
 			d.cases, d.ids = append(d.cases, schema.Cases.Key(r.keys, c)), append(d.ids, c.ID())
+		}
+		if c.Earlier != nil { // any of them may be a person's
+			d.closedBefore, d.ids = append(d.closedBefore, schema.Cases.Key(r.keys, c)), append(d.ids, c.ID())
 		}
 	}
 	for i := range requests {
@@ -128,6 +135,13 @@ func (r *run) eraseLogged(ctx context.Context, ids []string) error {
 }
 
 func eraseClosing(_ *run, c *casefile.Case) finding { return finding{text: erase(&c.Resolution)} }
+
+func eraseEarlierClosings(_ *run, c *casefile.Case) (f finding) {
+	for _, text := range c.EarlierResolutions() {
+		f.text += erase(text)
+	}
+	return f
+}
 
 func eraseResolution(_ *run, f *fact.Row) finding { return finding{text: erase(&f.Resolution)} }
 

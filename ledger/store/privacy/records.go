@@ -105,7 +105,7 @@ func (r *run) anonymizeFact(f *fact.Row) finding {
 }
 
 func (r *run) anonymizeCase(c *casefile.Case) finding {
-	return finding{text: r.scrub(&c.Evidence, &c.Resolution)}
+	return finding{text: r.scrub(append(c.EarlierResolutions(), &c.Evidence, &c.Resolution)...)}
 }
 
 func (r *run) anonymizePayment(p *payment.Payment) finding {

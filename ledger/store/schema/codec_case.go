@@ -12,7 +12,10 @@ import (
 const caseWithBudget = CodecVersion + 1
 
 // Tags of a case's optional fields.
-const caseRefund tag = 1
+const (
+	caseRefund   tag = 1
+	caseClosings tag = 2 // format 10
+)
 
 // EncodeCaseFile encodes a case.
 func EncodeCaseFile(c *casefile.Case) []byte {
@@ -31,6 +34,14 @@ func EncodeCaseFile(c *casefile.Case) []byte {
 	e.str(c.Budget.Key)
 	e.flag(c.Dismissed)
 	e.tagged(caseRefund, c.Refund != "", func() { e.str(c.Refund) })
+	e.tagged(caseClosings, len(c.Closings()) > 0, func() {
+		e.uvarint(uint64(len(c.Closings())))
+		for _, closing := range c.Closings() {
+			e.time(closing.Closed)
+			e.str(closing.Resolution)
+			e.time(closing.Reopened)
+		}
+	})
 	return e
 }
 
@@ -52,6 +63,7 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 		c.Budget = ledger.BudgetID{Funder: d.str(), Key: d.str()}
 		c.Dismissed = d.flag()
 		d.tagged(caseRefund, func() { c.Refund = d.str() })
+		d.tagged(caseClosings, func() { c.Earlier = new(d.closings()) })
 	}
 	if !c.Budget.IsZero() {
 		c.Budget.Tenant = c.Tenant
@@ -60,6 +72,13 @@ func (s *Keys) DecodeCaseFile(row kv.KeyValue) (casefile.Case, error) {
 		d.fail(ErrValue)
 	}
 	return c, d.end()
+}
+
+func (d *dec) closings() (all []casefile.Closing) {
+	for range d.bounded(casefile.MaxClosings) {
+		all = append(all, casefile.Closing{Closed: d.time(), Resolution: d.str(), Reopened: d.time()})
+	}
+	return all
 }
 
 // EncodeOpened encodes the time at which a case was opened.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -66,4 +68,39 @@ func TestErasureReachesTheDecisionsOnAnOrder(t *testing.T) {
 		}
 	}
 	o.audit()
+}
+
+func TestErasureReachesAnEarlierClosingOfACase(t *testing.T) {
+	t.Parallel()
+	o, ctx := release{world: openOffice(t).world}, t.Context()
+
+	for _, customer := range []string{"ann", "bob"} {
+		c := casefile.Case{Tenant: "default", Kind: casefile.HeldTwice, Order: "o-" + customer[:1], Subject: customer[:1], Evidence: "so it is"}
+		find := func(tx kv.Tx) { o.must(nil, o.store.Cases.Change(tx, o.store.Now(), nil, []casefile.Case{c}, "")) }
+		o.must(o.client.HoldOrder(ctx, shoeCart(ctx, o.client, c.Order, map[string]string{"customer": customer})))
+		o.must(o.client.ReleaseOrder(ctx, &cofferv1.ReleaseOrderRequest{OrderId: c.Order}))
+
+		o.store.Tamper(find)
+		_, _, err := o.store.Cases.Dismiss(ctx, "default", c.ID(), "", "lives in Road"+customer)
+		o.must(nil, err)
+
+		c.Amount = 5
+		o.store.Tamper(find)
+	}
+
+	o.must(o.client.EraseCustomer(ctx, &cofferv1.EraseCustomerRequest{ErasureId: "e-1", Customer: "ann"}))
+	o.store.Clock.Advance(2 * time.Minute)
+	for found := true; found; {
+		var err error
+		found, err = o.store.Privacy.Advance(ctx)
+		o.must(nil, err)
+	}
+
+	for id, want := range map[string]string{"HELD_TWICE/a": ledger.ErasedAttribute, "HELD_TWICE/b": "lives in Roadbob"} {
+		c, err := o.store.Cases.Case(ctx, "default", id)
+		o.must(nil, err)
+		if got := c.Closings()[0].Resolution; got != want {
+			t.Errorf("%s was closed with %q, want %q", id, got, want)
+		}
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -146,6 +148,73 @@ func TestTheSameDifferenceIsTheSameCase(t *testing.T) {
 	}
 	if want := []string{"case.opened", "case.closed", "case.opened", "case.closed", "case.opened"}; err != nil || !slices.Equal(told, want) {
 		t.Errorf("told %q, %v", told, err)
+	}
+}
+
+// caseStory returns the events of the cases of order o, each after its second.
+func caseStory(t *testing.T, s *storetest.Store) (story []string) {
+	t.Helper()
+	ex, err := s.Explain(t.Context(), "t1", "o", "")
+	if err != nil {
+		t.Fatal(storetest.Causes(err))
+	}
+
+	for _, e := range ex.Timeline {
+		story = append(story, fmt.Sprint(e.Time.Sub(storetest.Start), strings.TrimPrefix(e.Text, "case HELD_TWICE/o")))
+	}
+	return story
+}
+
+func TestReopenedCaseKeepsItsClosings(t *testing.T) {
+	t.Parallel()
+	held := func(amount int64) []casefile.Case { return []casefile.Case{newCase(casefile.HeldTwice, "o", amount)} }
+
+	for format, want := range map[uint64][]string{
+		schema.Format9: {"7s was closed: it was refunded"},
+		schema.Format10: {
+			"2s was closed: it was released", "3s was reopened", "4s was closed: two gifts", "6s was reopened", "6s was closed: three gifts",
+			"7s was closed: it was refunded",
+		},
+	} {
+		s := storetest.NewAtFormat(t, format)
+		dismiss := func(reason string) {
+			if _, _, err := s.Cases.Dismiss(t.Context(), "t1", "HELD_TWICE/o", "", reason); err != nil {
+				t.Fatal(err)
+			}
+		}
+
+		changeCases(s, nil, held(30), "")
+		changeCases(s, held(30), nil, "it was released")
+		changeCases(s, nil, held(30), "")
+		changeCases(s, held(30), held(40), "")
+		dismiss("two gifts")
+		changeCases(s, nil, held(40), "")
+		changeCases(s, nil, held(50), "")
+		dismiss("three gifts")
+		changeCases(s, held(50), nil, "it was refunded")
+
+		if got := caseStory(t, s)[1:]; !slices.Equal(got, want) {
+			t.Errorf("format %d: after its opening, the case has %q, want %q", format, got, want)
+		}
+	}
+}
+
+func TestCaseKeepsOnlyItsLatestClosings(t *testing.T) {
+	t.Parallel()
+	s, held := storetest.New(t), []casefile.Case{newCase(casefile.HeldTwice, "o", 30)}
+
+	const kept = 16
+	for i := range kept + 2 {
+		changeCases(s, nil, held, "")
+		changeCases(s, held, nil, fmt.Sprint("round ", i))
+	}
+
+	story := caseStory(t, s)
+	if want := 1 + 2*kept + 1; len(story) != want {
+		t.Fatalf("the case has %d events, want %d", len(story), want)
+	}
+	if want := "4s was closed: round 1"; story[1] != want {
+		t.Errorf("the oldest closing is %q, want %q", story[1], want)
 	}
 }
 
