@@ -2,10 +2,12 @@ package coupon
 
 import "time"
 
-// Act is something that was done to a single code. It is stored from format 10 on.
+// Act is something that was done to a code or to a whole batch. It is stored from format 10 on.
 type Act struct {
-	Tenant, Code string
-	Time         time.Time
+	Tenant string
+	// Code is the code's ID, or the result of [BatchLog].
+	Code string
+	Time time.Time
 	// Number orders the acts of one millisecond.
 	Number uint64
 	Kind   ActKind
@@ -24,7 +26,14 @@ const (
 	ActRevoked
 	ActReplaced    // the card has got another code
 	ActReplacement // this is that code
+	ActBatchChanged
+	ActBatchPaused
+	ActBatchResumed
+	ActBatchCancelled
 )
+
+// BatchLog returns the name under which a batch's acts are stored, once for all of its codes. No code has such an ID.
+func BatchLog(batch string) string { return "batch," + batch }
 
 // Act returns the record of an act that has left the code as c.
 func (c *Code) Act(now time.Time, kind ActKind, by string) *Act {
@@ -44,5 +53,17 @@ func (c *Code) KindOfUpdate(old *Code) ActKind {
 		return ActPaused
 	default:
 		return ActResumed
+	}
+}
+
+// KindOfUpdate returns the kind of the update that has turned old into b.
+func (b *Batch) KindOfUpdate(old *Batch) ActKind {
+	switch {
+	case b.Paused == old.Paused:
+		return ActBatchChanged
+	case b.Paused:
+		return ActBatchPaused
+	default:
+		return ActBatchResumed
 	}
 }

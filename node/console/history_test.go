@@ -2,12 +2,17 @@ package console_test
 
 import (
 	"net/http"
+	"regexp"
+	"slices"
 	"testing"
 	"time"
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/coupons"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -110,6 +115,43 @@ func TestCardHistorySaysWhoDidWhat(t *testing.T) {
 	revoked := operator.fill(operator.open("revoke-code?id="+replacement.url.Query().Get("id")), "reason", "stolen again")
 	revoked.history().has(t, "It was issued to replace an earlier code. by operator", "It was revoked. by operator")
 	s.Audit()
+}
+
+func TestCodeHistoryHasTheChangesOfItsBatch(t *testing.T) {
+	t.Parallel()
+	o := newTimedOffice(t)
+	o.launch("SALE", 100_00, "", "")
+	for _, batch := range []string{"flyers", "other"} {
+		o.do("operator", `CouponService/GenerateCodes {"budget":"SALE","batch_id":"`+batch+`","count":2}`)
+	}
+
+	codeOf := func(batch string) string {
+		(&planter{world: o.world}).runBatches()
+		codes, _, err := o.Coupons.List(t.Context(), storetest.Budget("SALE"), batch, func(*coupons.View) bool { return true }, db.Page{})
+		o.must(nil, err)
+		return codes[0].ID
+	}
+	id := codeOf("flyers")
+
+	o.do("marketing", `CouponService/UpdateCodeBatch {"batch_id":"flyers","paused":true}`)
+	o.do("operator", `CouponService/UpdateCodeBatch {"batch_id":"flyers","paused":false}`)
+	o.Clock.Advance(time.Minute)
+	o.do("operator", `CouponService/UpdateCode {"code_id":"`+id+`","paused":true}`)
+	o.Clock.Advance(time.Minute)
+	o.do("operator", `CouponService/UpdateCodeBatch {"batch_id":"flyers","no_claims":false}`, `CouponService/CancelCodeBatch {"batch_id":"flyers"}`)
+
+	b := o.browserOf(t, "operator")
+	got := regexp.MustCompile(`Its? [a-zA-Z ]+\. by [a-z]+`).FindAllString(b.open("code?id="+id).history().body, -1)
+	want := []string{
+		"Its batch was paused. by marketing", "Its batch was resumed. by operator", "It was paused. by operator",
+		"Its batch was changed. by operator", "Its batch was cancelled. by operator",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the history is %q, want %q", got, want)
+	}
+
+	b.open("code?id="+codeOf("other")).lacks(t, "Its batch")
+	o.Audit()
 }
 
 func TestThiefLearnsNothingOfTheReplacement(t *testing.T) {

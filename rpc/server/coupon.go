@@ -108,7 +108,7 @@ func (s *couponService) GetCode(ctx context.Context, m *cofferv1.GetCodeRequest)
 	if err != nil {
 		return nil, err
 	}
-	history, err := s.history(ctx, m, id)
+	history, err := s.history(ctx, m, &v.Code)
 	if err != nil {
 		return nil, err
 	}

@@ -116,7 +116,7 @@ func (s *couponService) ListCodeBatches(ctx context.Context, m *cofferv1.ListCod
 }
 
 func (s *couponService) CancelCodeBatch(ctx context.Context, m *cofferv1.CancelCodeBatchRequest) (*cofferv1.CancelCodeBatchResponse, error) {
-	b, replayed, err := s.codes.Cancel(ctx, tenantOf(ctx), m.GetBatchId(), m.GetReason())
+	b, replayed, err := s.codes.Cancel(withActor(ctx), tenantOf(ctx), m.GetBatchId(), m.GetReason())
 	if err != nil {
 		return nil, err
 	}

@@ -15,15 +15,20 @@ var codeActTexts = map[coupon.ActKind]string{
 	coupon.ActRevoked:     "It was revoked.",
 	coupon.ActReplaced:    "It was replaced by a new code.",
 	coupon.ActReplacement: "It was issued to replace an earlier code.",
+
+	coupon.ActBatchChanged:   "Its batch was changed.",
+	coupon.ActBatchPaused:    "Its batch was paused.",
+	coupon.ActBatchResumed:   "Its batch was resumed.",
+	coupon.ActBatchCancelled: "Its batch was cancelled.",
 }
 
-// history returns the history of the code with the given ID, if m asks for it.
-func (s *couponService) history(ctx context.Context, m *cofferv1.GetCodeRequest, id string) (events []*cofferv1.CodeHistoryEvent, _ error) {
+// history returns the history of a code, if m asks for it.
+func (s *couponService) history(ctx context.Context, m *cofferv1.GetCodeRequest, c *coupon.Code) (events []*cofferv1.CodeHistoryEvent, _ error) {
 	if !m.GetHistory() {
 		return nil, nil
 	}
 
-	acts, err := s.codes.History(ctx, tenantOf(ctx), id)
+	acts, err := s.codes.History(ctx, c)
 	for _, a := range acts {
 		events = append(events, &cofferv1.CodeHistoryEvent{Time: convert.Timestamp(a.Time), Text: codeActTexts[a.Kind], Actor: a.By})
 	}

@@ -226,10 +226,17 @@ func (s *Store) Cancel(ctx context.Context, tenant, id, reason string) (b *coupo
 		}
 		old := *b
 		changed := b.Cancel(s.db.Now(), reason)
-		if replayed = !changed && (!wrote || !a.MayHaveCommitted); changed {
-			schema.CodeBatches.Put(s.keys, tx, &old, b)
-			wrote = true
+		if replayed = !changed && (!wrote || !a.MayHaveCommitted); !changed {
+			return nil
 		}
+
+		act, err := s.batchAct(tx, b, coupon.ActBatchCancelled, db.Actor(ctx))
+		if err != nil {
+			return err
+		}
+		schema.CodeBatches.Put(s.keys, tx, &old, b)
+		s.Log(tx, act)
+		wrote = true
 		return nil
 	})
 	return b, replayed, err

@@ -120,6 +120,12 @@ func (s *Store) UpdateBatch(ctx context.Context, tenant, id string, ch coupon.Ch
 		if next == *old {
 			return 0, nil, nil
 		}
-		return 1, func() { schema.CodeBatches.Put(s.keys, tx, old, &next) }, nil
+
+		act, err := s.batchAct(tx, old, next.KindOfUpdate(old), by.Person)
+		write := func() {
+			schema.CodeBatches.Put(s.keys, tx, old, &next)
+			s.Log(tx, act)
+		}
+		return 1, write, err
 	})
 }

@@ -77,7 +77,7 @@ func decodeOrderLog(entry order.LogEntry, v []byte) (*order.LogEntry, error) {
 	return &entry, d.end()
 }
 
-// CodeLog is the table of what people have done to single codes.
+// CodeLog is the table of what people have done to codes and batches.
 var CodeLog = &Table[coupon.Act]{
 	Name: "log entry of code",
 	Layout: layout[coupon.Act](TableLog, logOfCodes,
@@ -106,6 +106,6 @@ func EncodeCodeLog(a *coupon.Act) []byte {
 
 func decodeCodeLog(a coupon.Act, v []byte) (*coupon.Act, error) {
 	d := newDec(v)
-	a.Kind, a.By = coupon.ActKind(d.bounded(uint64(coupon.ActReplacement))), d.str()
+	a.Kind, a.By = coupon.ActKind(d.bounded(uint64(coupon.ActBatchCancelled))), d.str()
 	return &a, d.end()
 }

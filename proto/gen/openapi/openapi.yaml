@@ -1728,7 +1728,7 @@ components:
           type: string
       type: object
     CodeHistoryEvent:
-      description: CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+      description: CodeHistoryEvent says that a code or its batch was paused, resumed, changed or ended, or that the code was replaced.
       properties:
         actor:
           description: Who did it, if that is known.
@@ -3996,7 +3996,7 @@ components:
         coupon:
           $ref: '#/components/schemas/Coupon'
         history:
-          description: The latest 100 changes of this code alone, oldest first, if the request asks for them.
+          description: The latest 100 changes of this code and of its batch, oldest first, if the request asks for them.
           items:
             $ref: '#/components/schemas/CodeHistoryEvent'
           type: array

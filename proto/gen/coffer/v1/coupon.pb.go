@@ -1496,7 +1496,7 @@ type GetCodeResponse struct {
 	Coupon *Coupon                `protobuf:"bytes,1,opt,name=coupon,proto3" json:"coupon,omitempty"`
 	// What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.
 	Usage *LimitUsage `protobuf:"bytes,2,opt,name=usage,proto3" json:"usage,omitempty"`
-	// The latest 100 changes of this code alone, oldest first, if the request asks for them.
+	// The latest 100 changes of this code and of its batch, oldest first, if the request asks for them.
 	History       []*CodeHistoryEvent `protobuf:"bytes,3,rep,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1553,7 +1553,7 @@ func (x *GetCodeResponse) GetHistory() []*CodeHistoryEvent {
 	return nil
 }
 
-// CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+// CodeHistoryEvent says that a code or its batch was paused, resumed, changed or ended, or that the code was replaced.
 type CodeHistoryEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Time  *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`

@@ -4637,7 +4637,8 @@ class CheckCodesResponse(TypedDict):
 
 
 class CodeHistoryEvent(TypedDict):
-    """CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+    """CodeHistoryEvent says that a code or its batch was paused, resumed, changed or ended, or that the code was
+    replaced.
     """
     time: NotRequired[str]
     #: What was done, as a sentence.
@@ -4650,7 +4651,7 @@ class GetCodeResponse(TypedDict):
     coupon: NotRequired[Coupon]
     #: What the request's customer has left of uses_per_customer. Unset if the code does not count by customer.
     usage: NotRequired[LimitUsage]
-    #: The latest 100 changes of this code alone, oldest first, if the request asks for them.
+    #: The latest 100 changes of this code and of its batch, oldest first, if the request asks for them.
     history: List[CodeHistoryEvent]
 
 

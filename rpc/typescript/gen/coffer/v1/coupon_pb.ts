@@ -791,7 +791,7 @@ export type GetCodeResponse = Message<"coffer.v1.GetCodeResponse"> & {
   usage?: LimitUsage | undefined;
 
   /**
-   * The latest 100 changes of this code alone, oldest first, if the request asks for them.
+   * The latest 100 changes of this code and of its batch, oldest first, if the request asks for them.
    *
    * @generated from field: repeated coffer.v1.CodeHistoryEvent history = 3;
    */
@@ -806,7 +806,7 @@ export const GetCodeResponseSchema: GenMessage<GetCodeResponse> = /*@__PURE__*/
   messageDesc(file_coffer_v1_coupon, 11);
 
 /**
- * CodeHistoryEvent says that a code was paused, resumed, changed, revoked or replaced.
+ * CodeHistoryEvent says that a code or its batch was paused, resumed, changed or ended, or that the code was replaced.
  *
  * @generated from message coffer.v1.CodeHistoryEvent
  */
