@@ -34,7 +34,7 @@ type Standing struct {
 }
 
 // Standings returns the standing of each of a tenant's budgets. Their reads overlap, and a campaign without limits
-// needs none while it has half of its funds.
+// needs none from its first hold until half of its funds are gone.
 func (s *Store) Standings(ctx context.Context, budgets []*views.Budget) ([]Standing, error) {
 	all := make([]Standing, len(budgets))
 	var incomplete []*Standing
@@ -117,9 +117,9 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 		st := &all[i]
 		left := st.Total.Available
 		isRunning := st.Kind != ledger.KindWallet && st.State == ledger.BudgetOpen && (st.Policy.Ends.IsZero() || s.db.Now().Before(st.Policy.Ends))
-		isMostlyUsed := left > 0 && left < st.Total.Funded-left
+		mayBeShort := left > 0 && (left < st.Total.Funded-left || isUnused(st.Budget))
 
-		if isRunning && isMostlyUsed {
+		if isRunning && mayBeShort {
 			g.Go(func() (err error) {
 				st.RefusesForFunds, err = s.refusesForFunds(ctx, st.Budget)
 				return err
@@ -129,6 +129,8 @@ func (s *Store) findRefusing(ctx context.Context, all []Standing) error {
 	return g.Wait()
 }
 
+func isUnused(campaign *views.Budget) bool { return campaign.Total.Available == campaign.Total.Funded }
+
 // recentHolds is the number of a campaign's latest holds that show what its carts ask for.
 const recentHolds = 10
 
@@ -137,6 +139,9 @@ const recentHolds = 10
 //
 // A campaign of 12.00 has given a gift of 10.00. It refuses from the next such cart on, until a smaller one fits or 8.00
 // are added. A campaign with 2,000.00 left and holds of 20.00 does not, although one cart has asked for 3,000.00.
+//
+// A campaign of 5.00 has refused its first cart, which is all that is known of its carts. It refuses until its ledger
+// changes, as by a smaller cart or more funds.
 func (s *Store) refusesForFunds(ctx context.Context, campaign *views.Budget) (bool, error) {
 	refusals, err := s.Calls.RefusalCounts(ctx, campaign.ID)
 	i := slices.IndexFunc(refusals, func(r calls.Refusal) bool { return r.Reason == ledger.InsufficientBudget })
@@ -155,6 +160,11 @@ func (s *Store) refusesForFunds(ctx context.Context, campaign *views.Budget) (bo
 			return false, nil
 		}
 		amounts = append(amounts, hold.Leg.Amount)
+	}
+
+	if len(amounts) == 0 && isUnused(campaign) {
+		hasChangedSince := func(b ledger.Bucket) bool { return !b.Time.Before(refusedAt) }
+		return !slices.ContainsFunc(campaign.Buckets, hasChangedSince), ctx.Err()
 	}
 
 	usual := campaign.Total.Funded / 100

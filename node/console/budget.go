@@ -186,13 +186,6 @@ func (d *campaignPage) UnpaidTier() int64 {
 	return 0
 }
 
-// RefusesEveryOrder reports whether an open campaign has given nothing, and has refused an order for funds.
-func (d *campaignPage) RefusesEveryOrder() bool {
-	isUnused := d.GetBalances().GetCommittedMinor() == 0 && d.GetBalances().GetReservedMinor() == 0
-	lackedFunds := slices.ContainsFunc(d.Refusals, func(r refusalRow) bool { return r.GetReason() == "INSUFFICIENT_BUDGET" })
-	return d.State == "open" && isUnused && lackedFunds
-}
-
 // loadSpending adds the forecast and the chart.
 func (d *campaignPage) loadSpending(b *cofferv1.Budget) error {
 	d.budgetRow = budgetRowOf(b)

@@ -182,7 +182,8 @@ func TestCampaignIsSoldOutIfItRefusesAUsualCart(t *testing.T) {
 	}{
 		"the same cart again": {12_00, `"percent":10`, []int{100_00, 100_00}, "sold out", "Only 2.00 BRL are left, so the campaign cannot pay its full"},
 		"one huge cart":       {50_00, `"percent":10`, []int{100_00, 100_00, 100_00, 9000_00}, "open", ""},
-		"the first cart":      {5_00, `"percent":10`, []int{100_00}, "open", "at least one was refused for lack of funds"},
+		"the first cart":      {5_00, `"percent":10`, []int{100_00}, "sold out", "Only 5.00 BRL are left, so the campaign cannot pay its full"},
+		"a smaller second":    {5_00, `"percent":10`, []int{100_00, 10_00}, "open", ""},
 		"a fixed amount":      {26_25, `"amount_minor":1500`, []int{100_00}, "sold out", "is no more than that still gets it"},
 		"a tier out of reach": {45_00, tiers, []int{200_00}, "open", "reaches the tier of 30.00 BRL off gets no discount"},
 		"a refused tier":      {45_00, tiers, []int{200_00, 200_00}, "sold out", "Only 15.00 BRL are left"},
@@ -191,6 +192,7 @@ func TestCampaignIsSoldOutIfItRefusesAUsualCart(t *testing.T) {
 			t.Parallel()
 			o := newTimedOffice(t)
 			o.launchAutomatic(test.funds, test.terms)
+			o.Clock.Advance(time.Second)
 			for i, price := range test.carts {
 				o.holdCart(fmt.Sprint("o-", i), price)
 				o.pass(t, 2*time.Second, "marketing")
@@ -202,7 +204,9 @@ func TestCampaignIsSoldOutIfItRefusesAUsualCart(t *testing.T) {
 			p.lacks(t, "new orders do not get")
 
 			o.do("operator", `BudgetService/FundBudget {"budget":"SALE","currency":"BRL","amount_minor":1500,"idempotency_key":"more"}`)
-			b.open("budget?id=SALE").has(t, ">open<")
+			funded := b.open("budget?id=SALE")
+			funded.has(t, ">open<")
+			funded.lacks(t, "was refused")
 		})
 	}
 }
