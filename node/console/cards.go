@@ -12,39 +12,42 @@ import (
 
 // Card returns the current code of the gift card that a wallet is. It returns nil for any other wallet or campaign, and if
 // the codes cannot be read, so that the page falls back to the wallet's name.
-func (v *visit) Card(wallet string) *cofferv1.Coupon {
+func (v *visit) Card(wallet string) *cofferv1.Coupon { return v.lookUpCard(wallet).card }
+
+func (v *visit) lookUpCard(wallet string) *cardLookup {
 	cached, isStarted := v.cards.LoadOrStore(wallet, &cardLookup{done: make(chan struct{})})
 	lookup, _ := cached.(*cardLookup)
 	if !isStarted {
-		lookup.card = v.readCard(wallet)
+		lookup.card, lookup.wasReplaced = v.readCard(wallet)
 		close(lookup.done)
 	}
 
 	<-lookup.done
-	return lookup.card
+	return lookup
 }
 
 // cardLookup is the one read of a wallet's card that a page makes. Others wait for it on a channel, because the
 // simulation's clock stands still while a goroutine waits for a mutex, as in sync.Once.
 type cardLookup struct {
-	card *cofferv1.Coupon
-	done chan struct{}
+	card        *cofferv1.Coupon
+	wasReplaced bool
+	done        chan struct{}
 }
 
-func (v *visit) readCard(wallet string) *cofferv1.Coupon {
+func (v *visit) readCard(wallet string) (_ *cofferv1.Coupon, wasReplaced bool) {
 	// One code is enough to tell a campaign, which may have millions, from a gift card.
 	res, _ := v.coupons.ListCodes(v.ctx, &cofferv1.ListCodesRequest{Budget: wallet, PageSize: 1})
 	if len(res.GetCoupons()) == 0 || !isGiftCard(res.GetCoupons()[0]) {
-		return nil
+		return nil, false
 	}
 
 	if isOnlyCode := res.GetNextPageToken() == ""; isOnlyCode {
-		return res.GetCoupons()[0]
+		return res.GetCoupons()[0], false
 	}
 
 	w, _ := v.credits.GetWallet(v.ctx, &cofferv1.GetWalletRequest{Wallet: wallet})
 	current, _ := v.coupons.GetCode(v.ctx, &cofferv1.GetCodeRequest{CodeId: w.GetWallet().GetCard().GetCodeId()})
-	return cmp.Or(current.GetCoupon(), res.GetCoupons()[0])
+	return cmp.Or(current.GetCoupon(), res.GetCoupons()[0]), true
 }
 
 func isGiftCard(c *cofferv1.Coupon) bool { return c.GetKind() == cofferv1.CodeKind_CODE_KIND_GIFT_CARD }

@@ -40,6 +40,48 @@ func (v *visit) LabelUsed(budget, codeID string) string {
 	return budget
 }
 
+// cardOfCase returns the code of a wallet that a case is about, or nil if the wallet is no gift card. For a case about the
+// wallet as a whole, that is the current code.
+func (v *visit) cardOfCase(c *cofferv1.Case, wallet string) *cofferv1.Coupon {
+	if wallet == "" {
+		return nil
+	}
+	if lookup := v.lookUpCard(wallet); !lookup.wasReplaced {
+		return lookup.card
+	}
+
+	if c.GetKind() == "CARD_SOLD_TWICE" {
+		return v.usedCard(wallet, c.GetSubject())
+	}
+	return v.usedCard(wallet, v.lastCodeUsed(c, wallet))
+}
+
+// lastCodeUsed returns the ID of the last code by which a case's order had used a wallet when the case opened, or "".
+func (v *visit) lastCodeUsed(c *cofferv1.Case, wallet string) string {
+	if c.GetOrderId() == "" {
+		return ""
+	}
+	res, _ := v.ledger.ExplainOrder(v.ctx, &cofferv1.ExplainOrderRequest{OrderId: c.GetOrderId()})
+
+	var last *cofferv1.Reservation
+	for _, r := range res.GetReservations() {
+		held := r.GetCreateTime().AsTime()
+		mayBeSubject := r.GetBudget() == wallet && r.GetCodeId() != "" && !held.After(c.GetOpenTime().AsTime())
+		if mayBeSubject && !held.Before(last.GetCreateTime().AsTime()) {
+			last = r
+		}
+	}
+	return last.GetCodeId()
+}
+
+// LabelOfCase is like [visit.Label] for the campaign or wallet of a case.
+func (v *visit) LabelOfCase(c *cofferv1.Case) string {
+	if card := v.cardOfCase(c, c.GetBudget()); card != nil {
+		return capitalize(cardName(card))
+	}
+	return c.GetBudget()
+}
+
 // keepOldCards finds the cards of which uses has only replaced codes, and returns their wallets. The rest of the page calls
 // each by the first such code.
 func (v *visit) keepOldCards(uses []cardUse) (replaced []string) {

@@ -167,10 +167,10 @@ func (v *visit) caseRecords(token string) (rows []caseRecord, next string, err e
 	rows, err = mapConcurrently(res.GetCases(), func(c *cofferv1.Case) (caseRecord, error) {
 		row := caseRecord{
 			c.GetCaseId(), caseLabel(c.GetKind()), enumLabel(c.GetSeverity()), c.GetOrderId(), c.GetBudget(), c.GetCurrency(), decimals(c.GetCurrency()), c.GetAmountMinor(),
-			v.Plain(c.GetEvidence()), v.Plain(c.GetResolution()), millis(c.GetOpenTime()), millis(c.GetCloseTime()), "", "",
+			v.PlainOfCase(c, c.GetEvidence()), v.PlainOfCase(c, c.GetResolution()), millis(c.GetOpenTime()), millis(c.GetCloseTime()), "", "",
 		}
 		if id := c.GetBudget(); id != "" {
-			row.Name, row.Customer = v.Label(id), v.Card(id).GetCustomer()
+			row.Name, row.Customer = v.LabelOfCase(c), v.Card(id).GetCustomer()
 		}
 		return row, nil
 	})

@@ -105,6 +105,40 @@ func TestCasesFileNamesTheCardAndItsCustomer(t *testing.T) {
 	s.as(t, "operator").open("download?list=cases").has(t, ",name,customer", "Gift card …K7PA,c-7")
 }
 
+func TestCaseNamesTheCodeThatItIsAbout(t *testing.T) {
+	t.Parallel()
+	s, _ := openTill(t)
+	const wallet = "card-0123456789abcdef"
+	old, err := s.api.SellGiftCard(t.Context(), &cofferv1.SellGiftCardRequest{
+		Wallet: wallet, Code: printedCard, Customer: "c-7", AmountMinor: 4000, Currency: "BRL", IdempotencyKey: "card",
+	})
+	s.must(nil, err)
+	s.spendCard(t, "stolen", printedCard, 4000)
+
+	s.Clock.Advance(time.Minute)
+	s.must(s.api.ReplaceGiftCard(t.Context(), &cofferv1.ReplaceGiftCardRequest{Wallet: wallet, IdempotencyKey: "r", Code: "GIFT-7H2M-4Q9X-B6TD"}))
+	s.Clock.Advance(time.Minute)
+
+	for _, test := range []struct {
+		kind                 casefile.Kind
+		order, subject, want string
+	}{
+		{casefile.HeldTwice, "stolen", "stolen/card", "…K7PA"},
+		{casefile.CardSoldTwice, "", old.GetCodeId(), "…K7PA"},
+		{casefile.WalletHistory, "", wallet, "…B6TD"},
+	} {
+		c := casefile.Case{
+			Tenant: tenant, Kind: test.kind, Order: test.order, Subject: test.subject, Budget: storetest.Budget(wallet), Evidence: "it is about wallet " + wallet,
+		}
+		s.Tamper(func(tx kv.Tx) { s.must(nil, s.Cases.Change(tx, s.Now(), nil, []casefile.Case{c}, "")) })
+
+		b, evidence := s.as(t, "operator"), "is about gift card "+test.want
+		b.open("download?list=cases&kind="+c.Kind.String()).has(t, evidence, "Gift card "+test.want+",c-7")
+		b.open("cases?kind="+c.Kind.String()).has(t, evidence)
+		b.open("case?id="+c.ID()).has(t, evidence, "Gift card "+test.want)
+	}
+}
+
 func TestReturnToAnExpiredCardSaysHowLongItLasts(t *testing.T) {
 	t.Parallel()
 	s := openInvoiceTill(t)

@@ -1,6 +1,10 @@
 package console
 
-import "regexp"
+import (
+	"regexp"
+
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+)
 
 var (
 	// commandHint matches the parenthesis in which a sentence of the API names a command.
@@ -12,12 +16,19 @@ var (
 )
 
 // Plain returns a sentence of the API for staff: without its command lines, and with the names that pages give gift cards.
-func (v *visit) Plain(text string) string {
+func (v *visit) Plain(text string) string { return plainText(text, v.Card) }
+
+// PlainOfCase is like Plain for a sentence of a case.
+func (v *visit) PlainOfCase(c *cofferv1.Case, text string) string {
+	return plainText(text, func(wallet string) *cofferv1.Coupon { return v.cardOfCase(c, wallet) })
+}
+
+func plainText(text string, cardOf func(wallet string) *cofferv1.Coupon) string {
 	text = commandHint.ReplaceAllString(text, "")
 	text = paidRevision.ReplaceAllString(text, "the cart$1")
 
 	return generatedCard.ReplaceAllStringFunc(text, func(match string) string {
-		if card := v.Card(generatedCard.FindStringSubmatch(match)[1]); card != nil {
+		if card := cardOf(generatedCard.FindStringSubmatch(match)[1]); card != nil {
 			return cardName(card)
 		}
 		return match
