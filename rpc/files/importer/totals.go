@@ -274,7 +274,7 @@ func (t *totalFinder) noteAmount(c *candidate) {
 	}
 }
 
-// weighRichest compares the largest amount of each currency with all other rows, wherever in the file it is.
+// weighRichest compares the largest amount of each currency with all other rows.
 func (t *totalFinder) weighRichest() {
 	if t.funded <= fewestOthers {
 		return
@@ -284,7 +284,9 @@ func (t *totalFinder) weighRichest() {
 		others := maps.Clone(t.all)
 		others.add(c.currency, tally{sum: c.amount, rows: 1}, -1)
 
-		c.equalsRest = others.match(c) >= fewestOthers
+		// A total is above or below its rows. One that a sort has moved among them still has its label.
+		isExposed := c.sums > 0 || c.look() > usualRow
+		c.equalsRest = isExposed && others.match(c) >= fewestOthers
 		c.nearRest = c.atEdge && others.isNear(c) && others[c.currency].rows >= fewestOthers
 		t.note(c)
 	}

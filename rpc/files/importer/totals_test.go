@@ -161,6 +161,7 @@ func TestRowThatHoldsAsMuchAsTheRestStopsTheImport(t *testing.T) {
 		{true, cards + "GC-4,40", "balanceMinor:4000 & it is imported"},
 		{true, cards + "BIRTHDAY,38", "balanceMinor:3800 & it is imported"},
 		{true, handles + "total,3", "wallet:total"},
+		{false, "code,balance¶GC-1,10¶GC-4,40¶GC-2,5¶GC-3,25", "balanceMinor:4000 & !warning"},
 		{false, cards + "GC-4,38", "balanceMinor:3800 & !warning"},
 		{false, cards + "BIRTHDAY,500", "balanceMinor:50000"},
 		{false, names + "Di Park,38,EUR", "balanceMinor:3800 & !warning"},
