@@ -6,7 +6,7 @@ kubectl config set-context --current --namespace $NAMESPACE >/dev/null
 define_operator_kinds
 
 follow "On FoundationDB"
-prints "wait: true" kubectl get configmap coffer -o yaml
+prints "store: fdb:" kubectl get configmap coffer -o yaml
 if [ -n "${FDB_OPERATOR:-}" ]; then
   sed s/agentCount/agents/ deploy/fdb/kubernetes.yaml | refused "unknown field" kubectl apply --dry-run=server -f -
   echo "$NAMESPACE: passes the operator's schemas"
