@@ -162,6 +162,11 @@ func impairHelper(a *agent) {
 		impairment{loss: 25}, impairment{lostRows: true}, impairment{distance: 300 * time.Millisecond},
 	)
 
+	// A node that cannot commit while it starts is right to exit, and the simulation has no supervisor to start it again.
+	if !victim.ready.Load() {
+		return
+	}
+
 	a.counts["bad machines"]++
 	a.tell("", "a helper's network fails: %+v", fault)
 	a.home.impair(victim, fault)

@@ -222,6 +222,7 @@ type process struct {
 	meter    *meter
 	stop     context.CancelFunc
 	done     chan struct{}
+	ready    atomic.Bool
 	crashed  atomic.Bool
 	listener atomic.Pointer[listener]
 	impaired atomic.Pointer[impairment]
@@ -284,6 +285,7 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(&s.wallError),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
+		OnReady:     func(string) { p.ready.Store(true) },
 		Listen: func(_ context.Context, address string) (net.Listener, error) {
 			p.listener.Store(s.net.listenTLS(address, clientTLS))
 			return p.listener.Load(), nil
