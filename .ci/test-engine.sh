@@ -80,7 +80,7 @@ main_paths() {
   tests -timeout 30m -run "^TestScripts\$/./^(${scripts[*]})\$" ./cmd/coffer/internal/scripts || failed=1
 }
 
-releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa 0.8.0:1f25ecba 0.9.0:be1b67b7)
+releases=(0.1.0:48c65cb 0.2.0:d73c912 0.3.0:45cbeb51 0.4.0:e9f6db70 0.5.0:a9fe46d8 0.6.0:97f67689 0.7.0:e89e13fa 0.8.0:1f25ecba 0.9.0:be1b67b7 0.10.0:d9cc964d)
 
 # upgrade_from VERSION:COMMIT… builds these releases from the repository's history, and runs the upgrade drill from each.
 upgrade_from() {

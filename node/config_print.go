@@ -185,7 +185,7 @@ var settingDocs = map[string]string{
 	"cluster.dead_after":      "Time without a heartbeat before a node receives no more commands and its id can be reused; a killed node waits this long on restart (duration).",
 	"cluster.forward_timeout": "Timeout for forwarding commands to another node, after which they run locally (duration).",
 	"cluster.busy_timeout":    "Longer timeout for forwarding to a node that is slow but still answers probes; 0 leaves only forward_timeout (duration).",
-	"cluster.max_format":      "Highest format that the store may be raised to while this node runs; 9 keeps a rollback to 0.9.0 possible. 0: raise it once all nodes support it.",
+	"cluster.max_format":      "Highest format that the store may be raised to while this node runs; 10 keeps a rollback to 0.10.0 possible. 0: raise it once all nodes support it.",
 
 	"debug.pprof": "Serve /debug/pprof/, only on a loopback address.",
 }

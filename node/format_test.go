@@ -17,7 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
-// upgrade is a format 9 store with nodes of this version. A 0.9.0 node is simulated by its heartbeat.
+// upgrade is a format 10 store with nodes of this version. A 0.10.0 node is simulated by its heartbeat.
 type upgrade struct {
 	*testing.T
 	store  *storetest.Store
@@ -26,7 +26,7 @@ type upgrade struct {
 
 func newUpgrade(t *testing.T) *upgrade {
 	t.Helper()
-	return &upgrade{T: t, store: storetest.NewAtFormat(t, schema.Format9)}
+	return &upgrade{T: t, store: storetest.NewAtFormat(t, schema.MaxFormat-1)}
 }
 
 // node returns a node that shares the store, or has it to itself if kind is embeddedKind.
@@ -65,7 +65,7 @@ const legacyRun = 41
 func (u *upgrade) startLegacy(id string) {
 	u.store.Tamper(func(tx kv.Tx) {
 		tx.Set(u.store.Keys.Member(schema.MemberRows, id), schema.EncodeMember(&schema.Member{Run: legacyRun, Beat: 1, Sees: []string{id}}))
-		tx.Set(u.store.Keys.Member(schema.MemberFormat, id), schema.EncodeNodeFormat(schema.NodeFormat{Run: legacyRun, Reads: 9, Allows: 9}))
+		tx.Set(u.store.Keys.Member(schema.MemberFormat, id), schema.EncodeNodeFormat(schema.NodeFormat{Run: legacyRun, Reads: 10, Allows: 10}))
 	})
 }
 
@@ -87,8 +87,8 @@ func (u *upgrade) expect(r *running, format uint32, steps string) {
 	if err := reserve(u.Context(), c, fmt.Sprint("o", u.orders), time.Hour); err != nil {
 		u.Fatal(err)
 	}
-	err := u.store.Cluster.Require(u.Context(), schema.Format10, "a feature")
-	if refused := errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}); refused != (format < 10) || (!refused && err != nil) {
+	err := u.store.Cluster.Require(u.Context(), schema.Format11, "a feature")
+	if refused := errors.Is(err, &ledger.Rejection{Code: ledger.UpgradeRequired}); refused != (format < 11) || (!refused && err != nil) {
 		u.Fatalf("a new feature at format %d: %v", format, err)
 	}
 }
@@ -99,11 +99,11 @@ func TestRollingUpgrade(t *testing.T) {
 	u.startLegacy("n2")
 	u.startLegacy("n3")
 	n1 := u.start("n1", 0)
-	u.expect(n1, 9, "upgrade these nodes: n2, n3")
+	u.expect(n1, 10, "upgrade these nodes: n2, n3")
 
 	u.stopLegacy("n2")
 	n2 := u.start("n2", 0)
-	u.expect(n2, 9, "upgrade these nodes: n3")
+	u.expect(n2, 10, "upgrade these nodes: n3")
 	c := client.New(n1.url, client.WithAttemptTimeout(waitTimeout))
 	defer c.Close()
 	until(t, "the status to give each node's format", func() bool {
@@ -112,28 +112,28 @@ func TestRollingUpgrade(t *testing.T) {
 		for _, n := range st.GetNodes() {
 			formats += fmt.Sprintf("%s:%d ", n.GetNodeId(), n.GetFormat())
 		}
-		return formats == "n1:10 n2:10 n3:9 "
+		return formats == "n1:11 n2:11 n3:10 "
 	})
 
 	u.stop(n2) // roll back
 	u.startLegacy("n2")
-	u.expect(n1, 9, "upgrade these nodes: n2, n3")
+	u.expect(n1, 10, "upgrade these nodes: n2, n3")
 
 	u.stopLegacy("n2")
-	n2 = u.start("n2", 9)
+	n2 = u.start("n2", 10)
 	u.stopLegacy("n3")
-	u.expect(n1, 9, "remove cluster.max_format from these nodes: n2")
+	u.expect(n1, 10, "remove cluster.max_format from these nodes: n2")
 
-	n3 := u.start("n3", 9)
-	u.expect(n1, 9, "remove cluster.max_format from these nodes: n2, n3")
+	n3 := u.start("n3", 10)
+	u.expect(n1, 10, "remove cluster.max_format from these nodes: n2, n3")
 	u.stop(n2)
-	u.expect(n1, 9, "remove cluster.max_format from these nodes: n3")
+	u.expect(n1, 10, "remove cluster.max_format from these nodes: n3")
 
 	u.stop(n3)
-	u.expect(n1, 10, "")
-	u.expect(u.start("n2", 9), 10, "") // the setting never lowers the format
+	u.expect(n1, 11, "")
+	u.expect(u.start("n2", 10), 11, "") // the setting never lowers the format
 
-	// A node of 0.9.0 that wakes up loses its id, which makes it exit.
+	// A node of 0.10.0 that wakes up loses its id, which makes it exit.
 	u.startLegacy("n3")
 	until(t, "the outdated node to be evicted", func() bool {
 		all, _, err := u.store.Cluster.Members(t.Context())
@@ -146,10 +146,10 @@ func TestEmbeddedFormatIsRaisedAtStart(t *testing.T) {
 	t.Parallel()
 	u := newUpgrade(t)
 	u.startLegacy("killed")
-	held := start(t, u.node("n1", embeddedKind, 9), nil)
-	u.expect(held, 9, "remove cluster.max_format from this node")
+	held := start(t, u.node("n1", embeddedKind, 10), nil)
+	u.expect(held, 10, "remove cluster.max_format from this node")
 	u.stop(held)
-	u.expect(start(t, u.node("n1", embeddedKind, 0), nil), 10, "")
+	u.expect(start(t, u.node("n1", embeddedKind, 0), nil), 11, "")
 }
 
 func TestHigherFormatIsRefused(t *testing.T) {
@@ -157,11 +157,11 @@ func TestHigherFormatIsRefused(t *testing.T) {
 	u := newUpgrade(t)
 	everything := kv.PrefixRange(u.store.Keys.Prefix)
 	u.store.Tamper(func(tx kv.Tx) {
-		tx.Set(u.store.Keys.Meta(schema.MetaFormat), schema.EncodeFormat(11))
-		tx.Set(u.store.Keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, 11))
+		tx.Set(u.store.Keys.Meta(schema.MetaFormat), schema.EncodeFormat(12))
+		tx.Set(u.store.Keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, 12))
 	})
 	before := fmt.Sprint(u.store.Rows(everything))
-	const want = "it has format 11, this version reads 10"
+	const want = "it has format 12, this version reads 11"
 	if err := u.node("n1", "shared", 0).Run(t.Context()); !errors.Is(err, schema.ErrFormat) || !strings.Contains(err.Error(), want) {
 		t.Errorf("start: %v, want %q", err, want)
 	}
@@ -177,10 +177,10 @@ func TestHigherFormatIsRefused(t *testing.T) {
 
 func TestMaxFormatSetting(t *testing.T) {
 	t.Parallel()
-	for _, format := range []int{-1, 8, 11} {
+	for _, format := range []int{-1, 8, 12} {
 		cfg := testConfig()
 		cfg.Cluster.MaxFormat = format
-		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 9 to 10, or 0 for the newest)") {
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 9 to 11, or 0 for the newest)") {
 			t.Errorf("cluster.max_format %d: %v", format, err)
 		}
 	}

@@ -6,7 +6,7 @@ set -euo pipefail
 unset "${!COFFER_@}" {http,https}_proxy {HTTP,HTTPS}_PROXY
 repository=$PWD
 # shellcheck disable=SC2034
-release_0_7_0=e89e13fa release_0_9_0=be1b67b7
+release_0_7_0=e89e13fa release_0_10_0=d9cc964d
 tmp=$(mktemp -d)
 chmod a+x "$tmp" # servers run as other users
 trap '[ $? = 0 ] || tail -n 8 "$tmp"/*.log >&2' EXIT

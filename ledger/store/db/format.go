@@ -17,7 +17,7 @@ import (
 // Until then, existing operations must keep their behavior. Issue the check together with the transaction's other
 // reads:
 //
-//	gate, row := s.db.AtLeast(tx, schema.Format10), tx.Get(key)
+//	gate, row := s.db.AtLeast(tx, schema.Format11), tx.Get(key)
 //	raised, err := gate.Wait()
 //
 // New features call [DB.Require] instead. Command batches learn the format from the incarnation row, and code outside

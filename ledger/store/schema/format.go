@@ -12,10 +12,12 @@ const (
 	Format9 = 9
 	// Format10 is the format of release 0.10.0.
 	Format10 = 10
+	// Format11 is the format of release 0.11.0.
+	Format11 = 11
 	// OldestFormat is the lowest format that this binary serves. An older store is migrated to it.
 	OldestFormat = Format9
 	// MaxFormat is the highest format that this binary reads.
-	MaxFormat = Format10
+	MaxFormat = Format11
 )
 
 // labelledFormat is the first format that the metadata states by its own number. Formats 1 and 2 are both stored as 1, and

@@ -3,7 +3,7 @@ package app
 import "runtime/debug"
 
 // Release is the version of this source tree. deploy/release reads this line.
-const Release = "0.10.0"
+const Release = "0.11.0"
 
 // buildCommit returns the commit that this binary was built from, or "" if the build did not record it.
 func buildCommit() string {

@@ -11,7 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-var holdFormat = []string{"COFFER_CLUSTER_MAX_FORMAT=9"}
+var holdFormat = []string{"COFFER_CLUSTER_MAX_FORMAT=10"}
 
 // Only a node raises the format: tools and restored copies keep it, so that a rollback still works.
 func TestToolsKeepTheFormat(t *testing.T) {
@@ -19,7 +19,7 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	dir, restored := t.TempDir(), filepath.Join(t.TempDir(), "restored")
 	s := serveEnv(t, dir, holdFormat)
 	s.cli(t, "campaign", "create", "B", "--currency", "BRL")
-	contains(t, s.cli(t, "cluster", "status"), "format   9; to raise it, remove cluster.max_format from this node\n")
+	contains(t, s.cli(t, "cluster", "status"), "format   10; to raise it, remove cluster.max_format from this node\n")
 	s.end(t)
 
 	must(t, "store", "recount", "--store", dir)
@@ -28,21 +28,21 @@ func TestToolsKeepTheFormat(t *testing.T) {
 	snapshot, _, _ := strings.Cut(must(t, "store", "snapshot", "--store", dir, "--to", t.TempDir()), "\n")
 	must(t, "store", "restore", snapshot, restored)
 	for _, store := range []string{dir, restored} {
-		contains(t, must(t, "store", "check", "--store", store, "--timeout", patience.String()), "format       9\n")
+		contains(t, must(t, "store", "check", "--store", store, "--timeout", patience.String()), "format       10\n")
 	}
 
 	s = serve(t, restored)
-	contains(t, s.cli(t, "cluster", "status"), "format   10\n", "the store is a copy")
+	contains(t, s.cli(t, "cluster", "status"), "format   11\n", "the store is a copy")
 	s.end(t)
 	must(t, "store", "incarnation", "--next", "--store", restored)
-	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       10\n")
+	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       11\n")
 }
 
 func TestToolsRefuseAHigherFormat(t *testing.T) {
 	t.Parallel()
 	dir, restored := newLedger(t), filepath.Join(t.TempDir(), "restored")
 	keys := schema.Keys{Prefix: []byte("coffer")}
-	put(t, dir, map[string]string{string(keys.Meta(schema.MetaFormat)): string(schema.EncodeFormat(11))})
+	put(t, dir, map[string]string{string(keys.Meta(schema.MetaFormat)): string(schema.EncodeFormat(12))})
 	engine, err := storage.Location{Kind: "embedded", Path: dir}.Open(t.Context(), false)
 	if err != nil {
 		t.Fatal(err)
@@ -61,7 +61,7 @@ func TestToolsRefuseAHigherFormat(t *testing.T) {
 		{"store", "snapshot", "--store", dir, "--to", t.TempDir()},
 		{"store", "restore", snapshot, restored},
 	} {
-		fails(t, exitFailed, "it has format 11, this version reads 10", args...)
+		fails(t, exitFailed, "it has format 12, this version reads 11", args...)
 	}
 	if _, err := os.Stat(restored); !os.IsNotExist(err) {
 		t.Errorf("the refused restore made its directory: %v", err)

@@ -120,9 +120,9 @@ func TestStoreCheckReadsAll(t *testing.T) {
 func TestStoreCheck(t *testing.T) {
 	t.Parallel()
 	dir := newLedger(t)
-	contains(t, must(t, "store", "check", "--store", dir, "--timeout", patience.String()), "embedded", "format       10\n", "incarnation  1\n", "checksums    valid for all ", " ms\n", "\nstore: ok\n")
+	contains(t, must(t, "store", "check", "--store", dir, "--timeout", patience.String()), "embedded", "format       11\n", "incarnation  1\n", "checksums    valid for all ", " ms\n", "\nstore: ok\n")
 	got := decode[checked](t, must(t, "store", "check", "--store", "embedded:"+dir, "--json", "--timeout", patience.String()))
-	if !got.OK || got.Engine != "embedded" || got.Format != 10 || got.Incarnation != 1 || got.VerifiedBytes == nil || *got.VerifiedBytes <= 0 || got.WriteMS <= 0 || got.ReadMS < 0 || got.Problem != "" {
+	if !got.OK || got.Engine != "embedded" || got.Format != 11 || got.Incarnation != 1 || got.VerifiedBytes == nil || *got.VerifiedBytes <= 0 || got.WriteMS <= 0 || got.ReadMS < 0 || got.Problem != "" {
 		t.Errorf("check --json: %+v", got)
 	}
 	checkAudit(t, must(t, "audit", "--store", dir))
@@ -177,9 +177,9 @@ func TestStoreCheckExplains(t *testing.T) {
 			put(t, dir, map[string]string{"other": "data"})
 			return dir
 		}},
-		{"FORMAT", "format 11, this version reads 10", "use the version of coffer that wrote it", func(t *testing.T) string {
+		{"FORMAT", "format 12, this version reads 11", "use the version of coffer that wrote it", func(t *testing.T) string {
 			dir := t.TempDir()
-			put(t, dir, map[string]string{"coffer\x02M\x00\x02format\x00": "\x00\x00\x00\x00\x00\x00\x00\x0b"})
+			put(t, dir, map[string]string{"coffer\x02M\x00\x02format\x00": "\x00\x00\x00\x00\x00\x00\x00\x0c"})
 			return dir
 		}},
 		{"FORMAT", "format 7, this build supports up to 1", "use the version that wrote it", func(t *testing.T) string {

@@ -51,6 +51,8 @@ var (
 	release070 = oldRelease{"0.7.0", 7, 7}
 	release080 = oldRelease{"0.8.0", 8, 8}
 	release090 = oldRelease{"0.9.0", 9, 9}
+
+	release0100 = oldRelease{"0.10.0", 10, 10}
 )
 
 // drill is a cluster of three nodes whose binaries are replaced under load.
@@ -67,10 +69,10 @@ type drill struct {
 // TestUpgradeDrill upgrades a cluster under load from each earlier release. ".ci/run drills" builds the old binaries.
 func TestUpgradeDrill(t *testing.T) {
 	t.Run(release020.name, func(t *testing.T) { runMigration(t, release020, release010) })
-	for _, from := range []oldRelease{release030, release040, release050, release060, release070, release080} {
+	for _, from := range []oldRelease{release030, release040, release050, release060, release070, release080, release090} {
 		t.Run(from.name, func(t *testing.T) { runMigration(t, from) })
 	}
-	t.Run(release090.name, func(t *testing.T) { runRollingUpgrade(t, release090) })
+	t.Run(release0100.name, func(t *testing.T) { runRollingUpgrade(t, release0100) })
 }
 
 // startDrill returns a cluster of an old release that is under load, and has work in flight.

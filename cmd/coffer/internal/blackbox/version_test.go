@@ -10,8 +10,8 @@ import (
 
 func TestVersionNamesTheRelease(t *testing.T) {
 	t.Parallel()
-	contains(t, must(t, "version"), "coffer 0.10.0 (", "store format 10")
-	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.10.0" || v["format"] != "10" {
+	contains(t, must(t, "version"), "coffer 0.11.0 (", "store format 11")
+	if v := decode[map[string]string](t, must(t, "version", "--json")); v["version"] != "0.11.0" || v["format"] != "11" {
 		t.Errorf("version --json: %v", v)
 	}
 	changelog, err := os.ReadFile(repoRoot + "/CHANGELOG.md")

@@ -57,7 +57,7 @@ func TestIncarnation(t *testing.T) {
 			t.Errorf("incarnation %d: %v, want %q", n, err, want)
 		}
 	}
-	if in, err := b.Cluster.Info(t.Context()); err != nil || in != (cluster.Info{Format: 10, Incarnation: 7, Quiet: true}) {
+	if in, err := b.Cluster.Info(t.Context()); err != nil || in != (cluster.Info{Format: 11, Incarnation: 7, Quiet: true}) {
 		t.Errorf("info %+v, %v", in, err)
 	}
 	for _, want := range []bool{true, false} {
@@ -134,8 +134,8 @@ func TestOpenSaysWhatIsNotALedger(t *testing.T) {
 	if _, err := store.Open(t.Context(), b.Engine, store.Options{Prefix: []byte("elsewhere"), ReadOnly: true}); !errors.Is(err, schema.ErrNoLedger) {
 		t.Errorf("empty prefix: %v", err)
 	}
-	b.Tamper(func(tx kv.Tx) { tx.Set(b.Keys.Meta(schema.MetaFormat), []byte{0, 0, 0, 0, 0, 0, 0, 11}) })
-	if _, err := store.Open(t.Context(), b.Engine, store.Options{Prefix: b.Keys.Prefix}); !errors.Is(err, schema.ErrFormat) || !strings.Contains(err.Error(), "format 11, this version reads 10") {
+	b.Tamper(func(tx kv.Tx) { tx.Set(b.Keys.Meta(schema.MetaFormat), []byte{0, 0, 0, 0, 0, 0, 0, 12}) })
+	if _, err := store.Open(t.Context(), b.Engine, store.Options{Prefix: b.Keys.Prefix}); !errors.Is(err, schema.ErrFormat) || !strings.Contains(err.Error(), "format 12, this version reads 11") {
 		t.Errorf("newer format: %v", err)
 	}
 	b.Tamper(func(tx kv.Tx) { tx.Set(b.Keys.Meta(schema.MetaFormat), []byte("odd")) })
