@@ -68,7 +68,7 @@ main_paths() {
     AbandonedCartIsDeleted CampaignKnowsWhatItHasSold ErasureReachesOrdersWithoutABenefit \
     EachOrderSaysWhyItsCodeWasRefused CodeFollowsItsCampaignAtOnceOnEveryNode RacingLaunchesStopAtTheMaximum \
     TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants ViewsPriceLikeHolds ViewLeavesNoOrder HoldIsExactAfterAView \
-    HeldCardDoesNotLookSpent NewTermsWaitForTheRaise SalesByCodeCoverBucketsFundersAndTheArchive StoredTotalsCountEachSettlementForItsModel
+    HeldCardDoesNotLookSpent SalesByCodeCoverBucketsFundersAndTheArchive StoredTotalsCountEachSettlementForItsModel
 
   # The rules of carts, promotions, collections, metered calls and subscriptions.
   local scripts=(

@@ -143,7 +143,7 @@ type Budget struct {
 	// Final is the latest cutoff time at which balances were read. New entries get a later timestamp, so the balances
 	// at that cutoff never change.
 	Final time.Time
-	// BecameCard is set for a wallet that had a history of its own when it got its first code, from store format 6 on.
+	// BecameCard is set for a wallet that had a history of its own when it got its first code.
 	// Any other wallet with a code counts as a gift card from its creation.
 	BecameCard *CardStart
 	// Definition is the canonical form of the Create command, kept to make Create idempotent.

@@ -16,7 +16,7 @@ type Policy struct {
 	// Risk selects the cases that freeze the budget.
 	Risk Risk
 	// SettleIntoDebt treats a settlement above its hold as delivered work, which DebtCap limits instead of Overdraft. A
-	// late settlement may then exceed its hold too. From store format 10 on, that is the default.
+	// late settlement may then exceed its hold too. That is the default.
 	SettleIntoDebt bool
 	// Zeros marks those of DebtCap, OverCommit and SettleIntoDebt whose zero value does not mean the default.
 	Zeros StatedZeros

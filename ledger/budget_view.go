@@ -5,8 +5,6 @@ import "time"
 // BudgetView is the state that DecideBudget reads.
 type BudgetView struct {
 	Now time.Time
-	// HasFormat10 is set if the store has format 10 or a later one.
-	HasFormat10 bool
 	// Budget is the target budget, and Sink is the reversal sink that the command's policy names. Each is nil if
 	// absent.
 	Budget, Sink *Budget
@@ -55,15 +53,15 @@ type BudgetReceipt struct {
 	// Voided is set on the receipt of a FUND once its grant is voided.
 	Removed int64
 	Voided  bool
-	// Expired is the part of Removed that has changed the breakage and no balance (store format 6). It is negative if an
+	// Expired is the part of Removed that has changed the breakage and no balance. It is negative if an
 	// undo has restored expired credits.
 	Expired int64
-	// Forfeited counts the forfeited credits that a void or its undo has reached. They are not in Removed (store format 8).
+	// Forfeited counts the forfeited credits that a void or its undo has reached. They are not in Removed.
 	Forfeited int64
 	Voids     GrantVoids
 	Refunds   GrantRefunds
 	Returns   CardReturns
-	// Effects is that of the original response (store format 10).
+	// Effects is that of the original response.
 	Effects *GrantEffects
 	// Actor is the sender of the command; see [Entry.Actor].
 	Actor string

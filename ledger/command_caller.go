@@ -22,7 +22,7 @@ const (
 	OpLimit         Op = iota + 64 // create, update or delete a limit
 	OpChannel                      // set or remove the settings of a payment channel
 	OpSettlePayment                // set the outcome of a payment manually
-	OpWaive                        // write off what an order has to collect, or accept its shortfall (store format 10)
+	OpWaive                        // write off what an order has to collect, or accept its shortfall
 )
 
 // Administrative reports whether o is an administrative operation, which runs outside the ledger, rather than a

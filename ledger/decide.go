@@ -20,7 +20,7 @@ func Decide(v *View, c *Command) Decision {
 	}
 
 	if c.Usage != nil && d.accepted() {
-		if text := c.usageWarning(v, cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt))); text != "" {
+		if text := c.usageWarning(cmp.Or(d.Attempt, v.Row.Attempt(c.Attempt))); text != "" {
 			d.Result.Warning = &text
 		}
 	}

@@ -12,8 +12,6 @@ type View struct {
 	Now time.Time
 	// BackupEnd is set only for a resent command in a restored store that is not live yet; see [View.Excuses].
 	BackupEnd time.Time
-	// HasFormat10 is set if the store has format 10 or a later one.
-	HasFormat10 bool
 	// Budget is the reservation's budget, or the budget that a Reserve names. It is nil if absent.
 	Budget *Budget
 	// Bucket is the reservation's bucket, or nil if not yet known.

@@ -152,6 +152,6 @@ type Block struct {
 	Wallet WalletTotals
 	// Flows is how the transaction has changed the wallet's books. Only its last block has them.
 	Flows lots.Flows
-	// Ended says when the credits of that breakage ended (store format 8).
+	// Ended says when the credits of that breakage ended.
 	Ended lots.Endings
 }

@@ -50,7 +50,7 @@ func accept(v *View, c *Command, ch change) Decision {
 		State: a.State, Amount: ch.amount, Held: a.Leg.Held, Committed: a.Leg.Committed, Reversed: a.Leg.Reversed,
 		Expires: a.Expires, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID, Late: ch.late,
 	}}
-	rc.Delivered, rc.Usage = c.Delivered, c.usageToRecord(v, a)
+	rc.Delivered, rc.Usage = c.Delivered, c.usageToRecord(a)
 
 	d := Decision{Attempt: a, Counts: counts, Entry: &scratch.entry}
 	if r := v.pay(c, &d, &rc); r != nil {
@@ -70,37 +70,21 @@ func accept(v *View, c *Command, ch change) Decision {
 
 // checkAddedUsage rejects a command that takes the attempt a beyond a limit. counts is the result of [limitDeltas].
 func checkAddedUsage(v *View, c *Command, a *Attempt, counts []int64) *Rejection {
-	// A new attempt has passed checkLimits, and a reclaim collects the price of delivered work, even above its hold.
-	if c.Op.Opens() || v.reclaiming {
+	// A new attempt has passed checkLimits.
+	if c.Op.Opens() || c.PassesLimits() {
 		return nil
 	}
 
-	stored, checked := v.Row.Attempt(a.Number), slices.Clone(counts)
-	for i := range checked {
-		if v.PassesLimit(c, &a.Uses[i]) {
-			checked[i] = 0
-		}
-	}
-
-	r := checkUsage(v.Limits, checked, a.Attributes, v.Now)
+	r := checkUsage(v.Limits, counts, a.Attributes, v.Now)
 	if r != nil {
-		r.State, r.Attempt = stored.State.String(), a.Number
+		r.State, r.Attempt = v.Row.Attempt(a.Number).State.String(), a.Number
 		r.Instead = "request less, or retry the command once the limit has room"
 	}
 	return r
 }
 
-// PassesLimit reports whether c counts against the limit of u even if that is exhausted. Limits stop only new work. Before
-// store format 10, they also reject a settlement above its hold.
-func (v *View) PassesLimit(c *Command, u *Use) bool {
-	if c.Op != OpSettle {
-		return c.Op == OpReclaimCharge
-	}
-
-	a := v.Row.Attempt(c.Attempt)
-	withinHold := c.Amount <= a.Leg.Held+a.Returned()
-	return v.HasFormat10 || withinHold || !u.Money
-}
+// PassesLimits reports whether c counts against its limits even if they are exhausted. Limits stop only new work.
+func (c *Command) PassesLimits() bool { return c.Op == OpSettle || c.Op == OpReclaimCharge }
 
 // pay gives the entry of d its Seq and balances. For a wallet, it also decides which credits pay or return.
 func (v *View) pay(c *Command, d *Decision, rc *Receipt) (r *Rejection) {
@@ -167,7 +151,7 @@ func checkReceiptLimit(v *View, c *Command, a *Attempt) *Rejection {
 	}
 
 	inAttempt, inRow := len(a.Receipts), v.Row.receipts()
-	if v.HasFormat10 && v.Row.InCart {
+	if v.Row.InCart {
 		if c.Op.movesRefund() {
 			return checkRefundReceipts(v.Row, c, a)
 		}

@@ -65,7 +65,7 @@ func commitHeld(v *View, c *Command, a *Attempt) Decision {
 	}
 
 	// A stream holds 200. Its first part of 900 is rejected, and its second uses up the hold. The 900 are still owed.
-	if usesUpHold := c.Op == OpSettle && c.Partial && next.Leg.Held == 0; usesUpHold && v.HasFormat10 {
+	if usesUpHold := c.Op == OpSettle && c.Partial && next.Leg.Held == 0; usesUpHold {
 		isOther := func(s UnpaidSettlement) bool { return s.ID != c.ID }
 		next.CaseOpened = a.CaseOpened || slices.ContainsFunc(a.undecidedSettlements(), isOther)
 	}
@@ -123,7 +123,7 @@ func settlesReleasedHold(v *View, c *Command, a *Attempt) bool {
 // A stream holds 200, and settles a part of 250. It is not over yet, so its last 30 must be billed too.
 func (v *View) followsParts(c *Command, a *Attempt) bool {
 	usedUp := a.State.spent() && a.Returned() == 0
-	return usedUp && v.HasFormat10 && v.settlesIntoDebt(c) && a.lacksFinalPrice()
+	return usedUp && v.settlesIntoDebt(c) && a.lacksFinalPrice()
 }
 
 // exact reports whether the amount of a Commit is literal even if it is zero.

@@ -68,19 +68,19 @@ type Attempt struct {
 	// CommitSeq is the Seq of the last COMMIT or RECLAIM entry, to which
 	// refunds refer.
 	CommitSeq uint64
-	// Overdrawn is the part of the held and spent amounts that took a wallet into debt (since store format 4).
+	// Overdrawn is the part of the held and spent amounts that took a wallet into debt.
 	Overdrawn int64
-	// Unpaid is the last of [Attempt.RejectedSettlements], or nil (since store format 5).
+	// Unpaid is the last of [Attempt.RejectedSettlements], or nil.
 	Unpaid *UnpaidSettlement
-	// UnpaidParts holds the partial settlements before Unpaid (since store format 6).
+	// UnpaidParts holds the partial settlements before Unpaid.
 	UnpaidParts []UnpaidSettlement
-	// RejectedCommits lists the late commits that its case is about, oldest first (since store format 6).
+	// RejectedCommits lists the late commits that its case is about, oldest first.
 	RejectedCommits []RejectedCommit
-	// Charge records which of a wallet's credits pay for the attempt, or is nil (since store format 5).
+	// Charge records which of a wallet's credits pay for the attempt, or is nil.
 	Charge *lots.Charge
-	// BeforeLots divides what a hold took before its wallet had lots; see [CountOldHold]. It requires store format 10.
+	// BeforeLots divides what a hold took before its wallet had lots; see [CountOldHold].
 	BeforeLots lots.Portions
-	// Grant is the grant that a redemption has paid for, or has abandoned, or nil (since store format 6).
+	// Grant is the grant that a redemption has paid for, or has abandoned, or nil.
 	Grant       *RedeemedGrant
 	Correlation string
 	// Attributes and Uses determine how the attempt counts against limits.
@@ -181,7 +181,7 @@ type Receipt struct {
 	Op Op
 	// Void is set if Resolve voided the command, so that it can never take effect. See also [Receipt.IsWithdrawal].
 	Void bool
-	// Delivered is that of a Charge (since store format 9).
+	// Delivered is that of a Charge.
 	Delivered bool
 	// ID is the payment, refund or operation ID.
 	ID string
@@ -201,16 +201,16 @@ type Receipt struct {
 	Sink *BucketID
 	// Grants lists the amount that each grant paid or got back.
 	Grants []Grant
-	// Overdrawn is by how much the command has raised its wallet's debt (since store format 5).
+	// Overdrawn is by how much the command has raised its wallet's debt.
 	Overdrawn int64
 	// Voided is how much of what an order's commit has spent was taken back while it was held, and is a debt of the
-	// wallet (since store format 6).
+	// wallet.
 	Voided int64
 	// Adjustment is set on the receipt of an Adjust.
 	Adjustment *Adjustment
-	// Sale is set on the Commit that first spends a campaign in an order with a total (since store format 8).
+	// Sale is set on the Commit that first spends a campaign in an order with a total.
 	Sale *OrderTotal
-	// Usage is that of the command, or nil (since store format 9).
+	// Usage is that of the command, or nil.
 	Usage *ModelUsage
 }
 
@@ -218,7 +218,7 @@ type Receipt struct {
 type OrderTotal struct {
 	Amount   int64
 	Currency string
-	// Shared is set if another campaign has counted the order first (since store format 9).
+	// Shared is set if another campaign has counted the order first.
 	Shared bool
 }
 
@@ -236,8 +236,7 @@ type Outcome struct {
 	// Bucket and Seq identify the entry that the command wrote. Seq is 0 if there is none.
 	Bucket BucketID
 	Seq    uint64
-	// Expired is the part of what returned to a wallet that had expired, and is therefore not in its balance (since
-	// store format 5).
+	// Expired is the part of what returned to a wallet that had expired, and is therefore not in its balance.
 	Expired int64
 }
 

@@ -30,7 +30,7 @@ const (
 	// MaxRowReceipts bounds the total number of receipts in all attempts of one benefit, and thereby the size of the
 	// benefit's row.
 	MaxRowReceipts = 3 * MaxReceipts
-	// MaxRefundReceipts bounds the refunds and reinstatements of a benefit of a whole order. From store format 10 on, they
+	// MaxRefundReceipts bounds the refunds and reinstatements of a benefit of a whole order. They
 	// do not count toward the limits above, because each of the order's lines can come back on its own.
 	MaxRefundReceipts = 768
 	// MaxEarlierBytes is the approximate row size above which no new attempt is accepted. It ensures that the row

@@ -46,8 +46,8 @@ type Limit struct {
 	MoreExceptions bool
 	// AlertPercents holds the percentages of its maximum at which a subject causes an event, in ascending order.
 	AlertPercents []int
-	// AlertOnHold lets a hold cause those events, and not only a command that spends (store format 10). AlertOnSpend is set
-	// if the opposite was stated. Before the raise, a limit without it alerts on holds.
+	// AlertOnHold lets a hold cause those events, and not only a command that spends. AlertOnSpend is set if the
+	// opposite, which is the default, was stated.
 	AlertOnHold, AlertOnSpend bool
 
 	Per Period

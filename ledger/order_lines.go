@@ -12,9 +12,9 @@ type PricedLine struct {
 	// Price is that of all units together, before the cart's benefits.
 	Quantity, Price int64
 	Shipping        bool
-	// GiftCard marks a gift card that is being bought. Orders remember it from store format 9 on.
+	// GiftCard marks a gift card that is being bought.
 	GiftCard bool
-	// Tax is the part of Price that is tax, for receipts. Orders remember it from store format 9 on.
+	// Tax is the part of Price that is tax, for receipts.
 	Tax int64
 }
 

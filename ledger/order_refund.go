@@ -101,7 +101,7 @@ func (r *RefundRequest) values() []string {
 	}
 }
 
-// addedValues returns the canonical fields that store formats 6 to 10 add, or nil.
+// addedValues returns the canonical fields that later releases have added, or nil.
 func (r *RefundRequest) addedValues() []string {
 	if r.PaymentAmount == nil && !r.Reversal && r.Fee+r.Goodwill == 0 && !r.Cards.IsStated() {
 		return nil
@@ -200,7 +200,7 @@ func (c *Command) validateOrderRefund() *Rejection {
 }
 
 // PriceRefund returns the amount that the Reverse step c would refund of a paid attempt, or the reason why it would be
-// rejected. v needs only Row, HasFormat10 and, with a quote, Allocation. returned is the refund's breakdown by line.
+// rejected. v needs only Row and, with a quote, Allocation. returned is the refund's breakdown by line.
 func (v *View) PriceRefund(c *Command) (amount int64, returned []QuoteLine, _ *Rejection) {
 	next, allocation := *v.Row.Attempt(c.Attempt), v.Allocation
 	if rejection := next.checkRefundable(c.Amount); rejection != nil {

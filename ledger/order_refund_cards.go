@@ -10,7 +10,7 @@ import (
 // MaxReturnedCards is the maximum number of gift cards that one return names.
 const MaxReturnedCards = 50
 
-// ReturnedCards says what has become of the gift cards that a return's lines have bought. It requires store format 10.
+// ReturnedCards says what has become of the gift cards that a return's lines have bought.
 type ReturnedCards struct {
 	// Wallets names the cards.
 	Wallets []string
@@ -56,7 +56,7 @@ func (r *RefundRequest) checkCards(tenant string) *Rejection {
 	return nil
 }
 
-// CardReturns is what the receipt of a gift card's sale records of the returns that stand, of all orders (store format 10).
+// CardReturns is what the receipt of a gift card's sale records of the returns that stand, of all orders.
 type CardReturns struct {
 	// Value is the part of the card that they have taken back, and Price what their lines had paid for it.
 	Value, Price int64
@@ -72,13 +72,5 @@ func (r *BudgetReceipt) Sale(wallet *Budget, currency string) (amount, price int
 		return amount, amount
 	default:
 		return amount, 0
-	}
-}
-
-// CardsNeedUpgrade returns the rejection of [ReturnedCards] in a store of an older format.
-func CardsNeedUpgrade() *Rejection {
-	return &Rejection{
-		Code: UpgradeRequired, Field: "gift_card_wallets", Message: "and the other gift card fields require store format 10",
-		Instead: "void the card's sale (coffer wallet void) and omit these fields, or raise the store's format",
 	}
 }

@@ -213,7 +213,7 @@ func (w *walletTx) pooledStakes(named *namedGrant) ([]lots.Stake, *Rejection) {
 	o := named.wallet
 	if named.receipt == nil {
 		if len(w.lots.Named(o.name, named.name)) > 0 {
-			return nil, grantStateRejection(named.name, "came from another wallet, or from a plan before store format 5", takePartAdvice)
+			return nil, grantStateRejection(named.name, "came from another wallet, or from a plan under an older release", takePartAdvice)
 		}
 		return nil, grantMissing(w.home.budget, named.name)
 	}

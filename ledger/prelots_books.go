@@ -14,8 +14,7 @@ import (
 //   - Its blocks do not say what it owed, so reports have estimated that. A debt of 5.00 beside a grant of 10.00 for some
 //     kinds of work looks like 5.00 of credits.
 
-// CorrelationRestated marks the note with [CauseRevenueMoved] in a block that changes the opening of a wallet's books. It
-// requires store format 10.
+// CorrelationRestated marks the note with [CauseRevenueMoved] in a block that changes the opening of a wallet's books.
 const CorrelationRestated = "restated"
 
 // OldHold is an attempt that held credits when its wallet got its lots.
@@ -29,7 +28,7 @@ type OldHold struct {
 
 // RestateBooks makes a wallet's books open with the figure that reports had, and books the difference now. What the wallet
 // defers stays as it is, and so do closed months. holds lists the old holds, unless a block between the conversion and the
-// books has shown them to reports as bought. It requires store format 10.
+// books has shown them to reports as bought.
 //
 // A wallet had 10.00 bought, and 3.00 of free credits on hold. Reports had 10.00, and the books opened with 13.00. The hold
 // has earned 3.00 since, so reports defer 7.00. The books now open with 10.00, and take back 3.00 of revenue.

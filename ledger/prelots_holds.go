@@ -15,7 +15,7 @@ func (b *Bucket) OmitsHold(a *Attempt) bool {
 }
 
 // CountOldHold adds an open hold that the wallet omits to its totals and books, and sets a.BeforeLots. It returns nil if
-// the hold stays omitted. It requires store format 10.
+// the hold stays omitted.
 //
 // A wallet has 10.00 bought, and 3.00 of free credits on hold. Its books have opened with 13.00, and now open with 10.00.
 func CountOldHold(budget *Budget, b *Bucket, key OrderKey, a *Attempt) *WalletChanges {

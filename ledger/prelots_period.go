@@ -9,7 +9,9 @@ const (
 	// keptPeriods is the number of plan periods that a wallet remembers for refunds.
 	keptPeriods = 64
 	// MaxPlanPeriods is the number that it remembers while it has a hold. It covers a daily plan for MaxLifetimeLimit.
-	MaxPlanPeriods = 400 + maxPlansBeforeFormat10
+	MaxPlanPeriods = 400 + maxPlansWithoutLots
+	// maxPlansWithoutLots is the number of plans that a wallet could have before it had lots.
+	maxPlansWithoutLots = 16
 )
 
 // PlanPeriod records what happened to the credits of one period of a plan, so that credits which a hold or refund

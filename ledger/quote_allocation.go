@@ -91,7 +91,7 @@ type Allocation struct {
 	// Earlier is set if the quote has replaced another after a refund. It holds what was refunded of each line until then.
 	// Quote then includes those units and amounts.
 	Earlier []LineAllocation
-	// Former lists the funders that have paid under earlier quotes, oldest first (since store format 4).
+	// Former lists the funders that have paid under earlier quotes, oldest first.
 	Former []FormerFunders
 	// legacyGrowth makes resize behave as in older releases, which spread an increase in proportion to the cells' paid
 	// amounts.

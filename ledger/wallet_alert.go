@@ -10,10 +10,10 @@ import (
 // CauseLowBalance starts the cause of a wallet's alert, which no command writes and which so has no receipt.
 const CauseLowBalance = KeyThreshold + "balance:"
 
-// causeRefusal is the cause of the alert on a refused hold or charge (store format 10).
+// causeRefusal is the cause of the alert on a refused hold or charge.
 const causeRefusal = CauseLowBalance + "refusal"
 
-// MoreAlerts holds a wallet's further thresholds, the highest first, and then zeros (store format 10). A value is never
+// MoreAlerts holds a wallet's further thresholds, the highest first, and then zeros. A value is never
 // modified. Its methods accept nil, which stands for none.
 type MoreAlerts [3]int64
 
@@ -82,7 +82,7 @@ func (p *Policy) thresholds() []int64 {
 type Alerted struct {
 	// Spending is for Policy.AlertBelow. Holds keeps release 0.9.0 from alerting on a hold.
 	Holds, Spending bool
-	// More has an element for each of Policy.MoreAlerts. It and Refusal require store format 10.
+	// More has an element for each of Policy.MoreAlerts.
 	More    [len(MoreAlerts{})]bool
 	Refusal bool
 }

@@ -44,7 +44,7 @@ func checkDelivered(v *View, c *Command, a *Attempt) (d Decision, done bool) {
 		r := short.Rejection
 		unpaid.Receipts = append(slices.Clip(unpaid.Receipts), Receipt{
 			Op: c.Op, ID: unpaidChargeID, Request: c.Canonical(), Rejection: r.Code, Requested: r.Requested, Available: r.Available,
-			Delivered: true, Usage: c.usageToRecord(v, &unpaid),
+			Delivered: true, Usage: c.usageToRecord(&unpaid),
 			Outcome: Outcome{State: StateRejected, At: Later(v.Now, v.Bucket.Time), Bucket: v.Bucket.ID},
 		})
 		short.Attempt = &unpaid

@@ -82,7 +82,7 @@ func recordUnpaid(v *View, c *Command, a *Attempt, d Decision) Decision {
 	}
 
 	next := *a
-	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: c.usageToRecord(v, &next)})
+	added := next.addUnpaid(UnpaidSettlement{ID: c.ID, Amount: c.Amount, Partial: c.Partial, Usage: c.usageToRecord(&next)})
 	next.CaseOpened = a.CaseOpened || holdEnded
 	if added || next.CaseOpened != a.CaseOpened {
 		d.Attempt = &next

@@ -17,7 +17,7 @@ type ModelUsage struct {
 }
 
 // Tokens counts the tokens of one call or of many. CostMicros is what the provider has charged for them, in millionths of
-// the seller's currency (since store format 10).
+// the seller's currency.
 type Tokens struct{ Input, Output, CacheRead, CacheWrite, CostMicros int64 }
 
 // Plus returns the sum of t and other.
@@ -52,16 +52,13 @@ func (u *ModelUsage) check() *Rejection {
 
 // usageToRecord returns the usage of c on the attempt a, or nil if it has none that can be stored. Tokens without a model get
 // that of the attribute, so that they keep it when an erasure removes the attributes.
-func (c *Command) usageToRecord(v *View, a *Attempt) *ModelUsage {
+func (c *Command) usageToRecord(a *Attempt) *ModelUsage {
 	if c.Usage == nil || c.Usage.check() != nil {
 		return nil
 	}
 
 	u := *c.Usage
 	u.Model = cmp.Or(u.Model, AttributeValue(a.Attributes, ModelAttribute))
-	if !v.HasFormat10 {
-		u.CostMicros = 0
-	}
 	return &u
 }
 
@@ -77,7 +74,7 @@ func (u *ModelUsage) repeats(recorded *ModelUsage) bool {
 }
 
 // usageWarning says what the accepted command c has stated in vain, or returns "". a is its attempt afterwards.
-func (c *Command) usageWarning(v *View, a *Attempt) string {
+func (c *Command) usageWarning(a *Attempt) string {
 	recorded := a.receipt(c.Op, c.ID).Usage
 
 	switch invalid := c.Usage.check(); {
@@ -87,8 +84,6 @@ func (c *Command) usageWarning(v *View, a *Attempt) string {
 		return "the usage is not recorded, because the first request with this id stands"
 	case c.Usage.CostMicros == recorded.CostMicros:
 		return ""
-	case !v.HasFormat10:
-		return "the cost is not recorded, because that requires store format 10"
 	}
 	return "the cost is not recorded, because the first request with this id stands"
 }

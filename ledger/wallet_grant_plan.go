@@ -10,9 +10,6 @@ import (
 // MaxPlans is the maximum number of recurring and scheduled grants in a wallet.
 const MaxPlans = 32
 
-// maxPlansBeforeFormat10 is the most that release 0.9.0 reads.
-const maxPlansBeforeFormat10 = 16
-
 // Plan is a recurring grant, or a single grant that starts in the future.
 type Plan struct {
 	// Name is the plan's name, or the key of a single grant. Key is the idempotency key of the last command that
@@ -29,7 +26,7 @@ type Plan struct {
 	Ends time.Time
 	// Next is when the next period starts, or the first period if none has started yet.
 	Next time.Time
-	// NextEnd is the end of the period that starts at Next, if a change of the time zone has set it (store format 6).
+	// NextEnd is the end of the period that starts at Next, if a change of the time zone has set it.
 	NextEnd time.Time
 	// Current is the grant of the current period. Only its Seq, Key and initial Amount are set. It is zero before the
 	// first period, except that a single grant already has its Seq and Key.
@@ -40,7 +37,7 @@ type Plan struct {
 	Notice time.Duration
 	// Price is that of each grant.
 	Price Price
-	// Sold is set if the wallet's books have had the price of a single grant since it was recorded (store format 8).
+	// Sold is set if the wallet's books have had the price of a single grant since it was recorded.
 	Sold bool
 	// Overage is the Terms.Overage of a single grant.
 	Overage bool
@@ -111,15 +108,10 @@ func (p *Plan) reschedule(c *Command) *Rejection {
 }
 
 // addPlan adds a plan. b must own its state.
-func (b *Bucket) addPlan(v *BudgetView, p Plan) *Rejection {
-	limit := maxPlansBeforeFormat10
-	if v.HasFormat10 {
-		limit = MaxPlans
-	}
-
-	if len(b.Wallet.Plans) >= limit {
+func (b *Bucket) addPlan(p Plan) *Rejection {
+	if len(b.Wallet.Plans) >= MaxPlans {
 		return &Rejection{
-			Code: GrantLimit, Field: "wallet", Value: b.ID.Budget.String(), Limit: fmt.Sprintf("%d at once", limit),
+			Code: GrantLimit, Field: "wallet", Value: b.ID.Budget.String(), Limit: fmt.Sprintf("%d at once", MaxPlans),
 			Message: "has the maximum number of plans and scheduled grants", Instead: "end a plan or void a scheduled grant first (coffer wallet get)",
 		}
 	}
@@ -135,7 +127,7 @@ func scheduleGrant(v *BudgetView, c *Command, expires time.Time) BudgetDecision 
 		Next: c.Terms.Starts, Ends: expires, Notice: c.Terms.Notice, Current: Grant{Seq: b.Seq + 1, Key: c.ID}, Overage: c.Terms.Overage,
 	}
 	_, overflow := apply(b, Balances{Funded: c.Amount, Available: c.Amount}, v.Budget.Policy.Floor())
-	if r := cmp.Or(overflow, b.addPlan(v, p)); r != nil {
+	if r := cmp.Or(overflow, b.addPlan(p)); r != nil {
 		return BudgetDecision{Rejection: r}
 	}
 
@@ -150,7 +142,7 @@ func (b *Bucket) planNamed(v *BudgetView, name string) (*Plan, *Rejection) {
 	i := findPlan(b.Wallet.Plans, name, true)
 	if i < 0 {
 		i = len(b.Wallet.Plans)
-		if r := b.addPlan(v, Plan{Name: name, Cycle: Cycle{Anchor: v.Now}}); r != nil {
+		if r := b.addPlan(Plan{Name: name, Cycle: Cycle{Anchor: v.Now}}); r != nil {
 			return nil, r
 		}
 	}

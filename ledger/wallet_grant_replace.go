@@ -11,7 +11,7 @@ import (
 // MaxReplaced is the maximum number of grants that one renewal replaces.
 const MaxReplaced = 16
 
-// Renewal says which grants a new one ends (store format 10).
+// Renewal says which grants a new one ends.
 type Renewal struct {
 	// Replaces holds their names, sorted.
 	Replaces []string

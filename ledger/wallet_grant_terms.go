@@ -30,14 +30,14 @@ type Terms struct {
 	KeepSpent bool
 	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
 	IntoDebt bool
-	// Forgive makes a void reach what IntoDebt does, without a debt (store format 10).
+	// Forgive makes a void reach what IntoDebt does, without a debt.
 	// An undo states Forgive or IntoDebt to say which void it means.
 	Forgive bool
 	// UpTo makes the amount of a void with IntoDebt or Forgive, or of an undo, a maximum.
 	UpTo bool
-	// Total, if not 0, is how much of its grant a void leaves gone in all, and replaces the amount (store format 10).
+	// Total, if not 0, is how much of its grant a void leaves gone in all, and replaces the amount.
 	Total int64
-	// Overage makes the amount of a grant a maximum, of which it grants what the wallet owes (store format 10).
+	// Overage makes the amount of a grant a maximum, of which it grants what the wallet owes.
 	Overage bool
 	// Renewal is set for a grant that ends others.
 	Renewal *Renewal
@@ -57,8 +57,7 @@ type Terms struct {
 	Order string
 	// Forfeit books what a defund takes from a wallet as breakage.
 	Forfeit bool
-	// Amends makes a SetPlan keep the plan's terms for which it has the zero value, except for those in Cleared. It requires
-	// store format 10.
+	// Amends makes a SetPlan keep the plan's terms for which it has the zero value, except for those in Cleared.
 	Amends  bool
 	Cleared PlanTerms
 }
@@ -69,21 +68,6 @@ func (c *Command) terms() Terms {
 		return Terms{}
 	}
 	return *c.Terms
-}
-
-// Format10Feature names what the command uses of store format 10, or returns "".
-func (c *Command) Format10Feature() string {
-	switch t := c.terms(); {
-	case t.Renewal != nil:
-		return "a grant that replaces others"
-	case t.Overage:
-		return "an overage grant"
-	case t.Forgive || t.Total != 0:
-		return "a void that forgives or states a total"
-	case c.Policy.MoreAlerts != nil:
-		return "a second alert"
-	}
-	return ""
 }
 
 // Renewal returns what a Fund says of the grants that it replaces, or nil.

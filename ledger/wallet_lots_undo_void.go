@@ -6,7 +6,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/lots"
 )
 
-// GrantVoids is what the receipt of a FUND records of its grant's voids, from store format 6 on.
+// GrantVoids is what the receipt of a FUND records of its grant's voids.
 type GrantVoids struct {
 	// Reduced is what partial voids have taken, less what undos have given back.
 	Reduced int64
@@ -96,7 +96,7 @@ func (w *walletTx) undoWhole(v *BudgetView, g *namedGrant, c *Command) (value in
 	}
 	family = slices.DeleteFunc(family, func(l *lots.Lot) bool { return l.Claims().VoidedAt == 0 })
 	if len(family) == 0 {
-		return 0, grantStateRejection(c.Terms.Name, "was voided by an import or before store format 6, which cannot be undone", grantAgainAdvice)
+		return 0, grantStateRejection(c.Terms.Name, "was voided by an import or under an older release, which cannot be undone", grantAgainAdvice)
 	}
 
 	for _, l := range family {
@@ -139,7 +139,7 @@ func (w *walletTx) scheduleAgain(v *BudgetView, g *namedGrant, p Plan) *Rejectio
 
 	g.seq = p.Current.Seq
 	w.home.state()
-	return w.home.addPlan(v, p)
+	return w.home.addPlan(p)
 }
 
 // undoAmount gives back an amount of what partial voids have taken of a grant.
@@ -201,7 +201,7 @@ func (w *walletTx) unrecordedLoss(g *namedGrant) (lost int64) {
 // exceedsVoids rejects the undo of an amount of which only the given part can return.
 func exceedsVoids(c *Command, given, unrecorded int64) *Rejection {
 	if c.Amount-given <= unrecorded {
-		return grantStateRejection(c.Terms.Name, "lost that amount to a defund, or to a void before store format 6, which cannot be undone", grantAgainAdvice)
+		return grantStateRejection(c.Terms.Name, "lost that amount to a defund, or to a void under an older release, which cannot be undone", grantAgainAdvice)
 	}
 
 	return &Rejection{

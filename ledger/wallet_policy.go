@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// From store format 10 on, a wallet refuses finished work only where its policy says so. Earlier releases have stored a 0
-// or false for each setting that was left out, so those values mean the default, and a stated one has a mark.
+// A wallet refuses finished work only where its policy says so. A setting that was left out is stored as 0 or false, so
+// those values mean the default, and a stated one has a mark.
 
-// StatedZeros is a set of a wallet's settings that were stated as 0 or false (store format 10).
+// StatedZeros is a set of a wallet's settings that were stated as 0 or false.
 type StatedZeros uint8
 
 // The settings whose zero value differs from their default. The bits are stored.
@@ -52,27 +52,18 @@ func (f budgetField) withZero(setting StatedZeros) budgetField {
 	return budgetField{f.name, text, copyBoth}
 }
 
-// WithoutMarks returns the command as release 0.9.0 records it: without stated zeros, and without the removal of further
-// alerts, which that release has none of. It returns c itself if that is the same.
-func (c *Command) WithoutMarks() *Command {
-	removesMoreAlerts := c.Changes&ChangeMoreAlerts != 0 && c.Policy.MoreAlerts == nil
-	if c.Policy.Zeros == 0 && !removesMoreAlerts {
-		return c
-	}
-
+// asRecorded returns c, or c without its marks if that is the recorded request. Older receipts have neither stated zeros
+// nor the removal of further alerts, and a program that has created its wallets with a debt cap of 0 must still be able to
+// repeat that.
+func (c *Command) asRecorded(request []byte) *Command {
 	unmarked := *c
 	unmarked.Policy.Zeros = 0
-	if removesMoreAlerts {
+	if c.Policy.MoreAlerts == nil {
 		unmarked.Changes &^= ChangeMoreAlerts
 	}
-	return &unmarked
-}
 
-// asRecorded returns c, or c without its marks if that is the recorded request. A program that has created its wallets with
-// a debt cap of 0 before the raise must still be able to repeat that.
-func (c *Command) asRecorded(request []byte) *Command {
-	if unmarked := c.WithoutMarks(); unmarked != c && bytes.Equal(unmarked.Canonical(), request) {
-		return unmarked
+	if bytes.Equal(unmarked.Canonical(), request) {
+		return &unmarked
 	}
 	return c
 }
@@ -113,7 +104,7 @@ func (b *Budget) FirstZeros() (zeros StatedZeros) {
 }
 
 // hasNoDebtCap reports whether finished work may take the command's wallet into any debt.
-func (v *View) hasNoDebtCap() bool { return v.HasFormat10 && !v.Budget.CapsDebt() }
+func (v *View) hasNoDebtCap() bool { return !v.Budget.CapsDebt() }
 
 // debtCap returns the most that the command's wallet may owe for finished work.
 func (v *View) debtCap() int64 {
@@ -125,7 +116,7 @@ func (v *View) debtCap() int64 {
 
 // overCommitLimit returns by how much a commit or settlement may exceed the hold of its attempt.
 func (v *View) overCommitLimit(c *Command, a *Attempt) int64 {
-	if c.Op == OpSettle && v.HasFormat10 && !v.Budget.Policy.BoundsSettlements() {
+	if c.Op == OpSettle && !v.Budget.Policy.BoundsSettlements() {
 		return MaxSum
 	}
 	return v.Budget.Policy.OverCommit.Limit(a.Leg.Amount)
@@ -133,7 +124,7 @@ func (v *View) overCommitLimit(c *Command, a *Attempt) int64 {
 
 func (v *View) settlesIntoDebt(c *Command) bool {
 	p := &v.Budget.Policy
-	return c.Op == OpSettle && (p.SettleIntoDebt || v.HasFormat10 && p.SettlesIntoDebt())
+	return c.Op == OpSettle && (p.SettleIntoDebt || p.SettlesIntoDebt())
 }
 
 // billsFinishedWork reports whether the command takes credits for work that is done.

@@ -2,7 +2,7 @@ package ledger
 
 import "slices"
 
-// WalletTotals is what reports need to know of a wallet beyond its balances. From store format 5 on, the last block of each
+// WalletTotals is what reports need to know of a wallet beyond its balances. The last block of each
 // transaction records it, so it is known at every cutoff.
 type WalletTotals struct {
 	// Known is false for other budgets, and until the first entry that a wallet writes with lots.

@@ -199,12 +199,9 @@ func TestFollowersDeliverWithinATickOnABusyCluster(t *testing.T) {
 	})
 }
 
-func TestFollowersNeedFewSignalsAfterTheRaise(t *testing.T) {
+func TestFollowersNeedFewSignals(t *testing.T) {
 	long.Test(t)
-	onFlashSaleAt(t, schema.OldestFormat, 50, func(s *flashSale) {
-		s.cfg.Cluster.MaxFormat = schema.OldestFormat
-		s.startNode("old")
-		s.cfg.Cluster.MaxFormat = 0
+	onFlashSale(t, 50, func(s *flashSale) {
 		s.startCluster()
 
 		earlier, held := s.distinctEvents(), 0
@@ -215,14 +212,8 @@ func TestFollowersNeedFewSignalsAfterTheRaise(t *testing.T) {
 			return s.signals() - before
 		}
 
-		s.want("signals for the nodes of the last release", signalsOf(100), 100)
-
-		s.nodes[0].stop()
-		for s.till.ledger.DB().KnownFormat() < schema.Format10 && held < 5000 {
-			signalsOf(10)
-		}
-		signalsOf(50)
-		s.want("signals in two seconds after the raise", signalsOf(100), 4)
+		signalsOf(100) // uses up the burst
+		s.want("signals in two seconds", signalsOf(100), 4)
 
 		s.settle()
 		s.want("distinct events", s.distinctEvents()-earlier, held)
@@ -231,7 +222,7 @@ func TestFollowersNeedFewSignalsAfterTheRaise(t *testing.T) {
 	})
 }
 
-// The signal is only a hint. The last release does not write it for a narrow batch, and a restore sets it back.
+// The signal is only a hint. A busy node leaves it out, and a restore sets it back.
 func TestFollowersMissNothingWithoutTheSignal(t *testing.T) {
 	long.Test(t)
 	onFlashSale(t, 50, func(s *flashSale) {

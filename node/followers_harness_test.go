@@ -46,17 +46,12 @@ type flashSale struct {
 }
 
 func onFlashSale(t *testing.T, wallets int, run func(*flashSale)) {
-	onFlashSaleAt(t, schema.MaxFormat, wallets, run)
-}
-
-// onFlashSaleAt begins with a store of the given format.
-func onFlashSaleAt(t *testing.T, format uint64, wallets int, run func(*flashSale)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		counter := kvtest.Counting(testengine.Embedded(t, vfs.NewMem(), nil))
 		s := &flashSale{T: t, cfg: DefaultConfig(), engine: counter, counts: counter.Counts, wallets: wallets, events: map[event.Position]bool{}}
 		s.cfg.Reconcile.Grace = 5 * time.Second
-		s.store = storetest.Open(t, counter, store.Options{Now: time.Now, MaxFormat: format})
+		s.store = storetest.Open(t, counter, store.Options{Now: time.Now})
 
 		_, s.till = s.assemble("till", counter)
 		defer s.till.exec.Drain(context.Background())

@@ -26,7 +26,7 @@ type upgrade struct {
 
 func newUpgrade(t *testing.T) *upgrade {
 	t.Helper()
-	return &upgrade{T: t, store: storetest.NewAtFormat(t, schema.MaxFormat-1)}
+	return &upgrade{T: t, store: storetest.NewAtFormat(t, schema.OldestFormat)}
 }
 
 // node returns a node that shares the store, or has it to itself if kind is embeddedKind.
@@ -177,10 +177,10 @@ func TestHigherFormatIsRefused(t *testing.T) {
 
 func TestMaxFormatSetting(t *testing.T) {
 	t.Parallel()
-	for _, format := range []int{-1, 8, 12} {
+	for _, format := range []int{-1, 9, 12} {
 		cfg := testConfig()
 		cfg.Cluster.MaxFormat = format
-		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 9 to 11, or 0 for the newest)") {
+		if err := cfg.Validate(); err == nil || !strings.Contains(err.Error(), "(allowed: 10 to 11, or 0 for the newest)") {
 			t.Errorf("cluster.max_format %d: %v", format, err)
 		}
 	}

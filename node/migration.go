@@ -74,7 +74,7 @@ func formatToUpgrade(ctx context.Context, engine kv.Store, options store.Options
 	return format, format < st.DB().AllowedFormat()
 }
 
-// finishMigration takes the steps that the store's raise has allowed, before the node serves. Commands do not depend on
+// finishMigration takes the steps that the store's format allows, before the node serves. Commands do not depend on
 // them, so a failure, such as a missing archive file, leaves them to the leader.
 func (n *Node) finishMigration(ctx context.Context, p *components) {
 	err := p.ledger.Migration.Run(ctx, p.ledger.DB().KnownFormat(), logMigration(n.log))
@@ -83,22 +83,24 @@ func (n *Node) finishMigration(ctx context.Context, p *components) {
 	}
 }
 
-// migrateAfterRaise takes those steps on the leader, once the format has risen.
-func (p *components) migrateAfterRaise(ctx context.Context, log zerolog.Logger) {
-	for p.ledger.DB().KnownFormat() < schema.MaxFormat {
-		if !pause.For(ctx, time.Second) {
-			return
-		}
-	}
+// migrateWhileServing takes those steps on the leader, and further ones once the format has risen.
+func (p *components) migrateWhileServing(ctx context.Context, log zerolog.Logger) {
+	var finished uint64 // the format up to which no step remains
 
-	for {
-		err := p.ledger.Migration.Run(ctx, schema.MaxFormat, logMigration(log))
-		if err == nil || ctx.Err() != nil {
-			return
+	for finished < schema.MaxFormat && ctx.Err() == nil {
+		format := p.ledger.DB().KnownFormat()
+		if format == finished {
+			pause.For(ctx, time.Second)
+			continue
 		}
 
-		log.Warn().Err(err).Msg(migrationInterrupted)
-		pause.For(ctx, time.Minute)
+		err := p.ledger.Migration.Run(ctx, format, logMigration(log))
+		if err == nil {
+			finished = format
+		} else if ctx.Err() == nil {
+			log.Warn().Err(err).Msg(migrationInterrupted)
+			pause.For(ctx, time.Minute)
+		}
 	}
 }
 

@@ -106,7 +106,7 @@ func (p *components) lead(ctx context.Context, log zerolog.Logger) error {
 
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		p.migrateAfterRaise(ctx, log)
+		p.migrateWhileServing(ctx, log)
 		return nil
 	})
 	for _, s := range p.scanners() {

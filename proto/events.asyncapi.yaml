@@ -258,7 +258,7 @@ components:
         - $ref: '#/components/schemas/Milestone'
 
     Milestone:
-      description: What has happened to a whole order, a payment or a limit. It requires store format 4.
+      description: What has happened to a whole order, a payment or a limit.
       type: object
       required: [tenant, order_id, sequence, revision, benefits]
       properties:
@@ -285,7 +285,7 @@ components:
           $ref: '#/components/schemas/LimitAlert'
 
     LimitAlert:
-      description: The usage of a subject that has reached a percentage of its maximum. It requires store format 6.
+      description: The usage of a subject that has reached a percentage of its maximum.
       type: object
       required: [limit, percent, used, max]
       properties:

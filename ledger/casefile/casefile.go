@@ -280,7 +280,7 @@ type Case struct {
 	// reopened when the same problem is found again.
 	Resolution string
 	Dismissed  bool
-	// Earlier is nil or has the earlier closings, from format 10 on. It is a pointer so that cases are comparable.
+	// Earlier is nil or has the earlier closings. It is a pointer so that cases are comparable.
 	Earlier *[]Closing
 }
 

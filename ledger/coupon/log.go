@@ -2,7 +2,7 @@ package coupon
 
 import "time"
 
-// Act is something that was done to a code or to a whole batch. It is stored from format 10 on.
+// Act is something that was done to a code or to a whole batch.
 type Act struct {
 	Tenant string
 	// Code is the code's ID, or the result of [BatchLog].

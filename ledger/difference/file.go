@@ -19,7 +19,7 @@ type Line struct {
 	// Benefits lists the order's benefits with their amounts. A single unnamed element is the total of all benefits.
 	Benefits []fact.Line
 
-	// The remaining fields apply to orders with a total, and are stored from format 7 on.
+	// The remaining fields apply to orders with a total.
 
 	// IncludesWallets is set if Paid and Refunded include gift cards and store credit.
 	IncludesWallets bool

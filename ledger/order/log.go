@@ -11,7 +11,7 @@ import (
 // An order stores only its present state. Each transaction that changes an order after its first payment therefore adds an
 // entry to a log, which is never rewritten. The log says who has done what, and what the order's account was at any time.
 
-// LogEntry is one change of a paid order with a total. It is stored from format 10 on.
+// LogEntry is one change of a paid order with a total.
 type LogEntry struct {
 	Tenant, Order string
 	Time          time.Time

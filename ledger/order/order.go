@@ -53,8 +53,6 @@ type Order struct {
 	Milestones []event.Milestone
 	// Resent is set once a resent command has run on the order in this transaction.
 	Resent bool
-	// HasFormat10 is set if the store has format 10 or a later one.
-	HasFormat10 bool
 
 	// folded is set once the current Run has folded the commands on single benefits into History.
 	folded bool

@@ -130,10 +130,6 @@ func (f refundIntake) recordRefund(c *ledger.Command) error {
 		return f.undoCollection(c, &r)
 	}
 
-	if r.Request.Cards.IsStated() && !f.HasFormat10 {
-		return ledger.CardsNeedUpgrade()
-	}
-
 	if c.RepairsOrder() {
 		r.Repair = revision.NewRepair(f.standing().Money, r.Request.Payment)
 	}

@@ -18,9 +18,9 @@ func (d *division) planCards() error {
 	rejection := d.before.Lines().PlanCards(d.goods, &r.Request, sold)
 
 	// The 200 for a card have gone back already, so a refusal would only keep them out of the books. The order gets a case
-	// instead, as it does while older nodes forward returns that cannot name a card.
+	// instead.
 	hasHappened := r.Request.Payment != "" || r.Resent
-	if rejection == nil || hasHappened || !d.HasFormat10 {
+	if rejection == nil || hasHappened {
 		return nil
 	}
 	return rejection
@@ -38,7 +38,7 @@ func (f refunder) moveCards(c *ledger.Command, goods *revision.Return) error {
 // the customer would have both.
 func (c cart) checkCardsKept() *ledger.Rejection {
 	paid := c.order.paidLines()
-	if paid == nil || !c.order.HasFormat10 || c.Command.By.Resent {
+	if paid == nil || c.Command.By.Resent {
 		return nil
 	}
 

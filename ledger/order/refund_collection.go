@@ -9,13 +9,6 @@ import (
 
 // undoCollection records the reversal r of a payment that was never received. Unlike a provider's report, it never waits.
 func (f refundIntake) undoCollection(c *ledger.Command, r *revision.Refund) error {
-	if !f.HasFormat10 {
-		return &ledger.Rejection{
-			Code: ledger.UpgradeRequired, Field: "never_received", Message: "requires store format 10",
-			Instead: "raise the store's format first",
-		}
-	}
-
 	s := f.standing()
 	if rejection := revision.CheckUndoCollection(s, r.Request.Payment); rejection != nil {
 		return rejection

@@ -204,7 +204,7 @@ func errEditFirst(message string) *ledger.Rejection {
 // add prices a share and adds it, or its rejection.
 func (d *division) add(res *ledger.Reservation, s revision.Share, allocation *ledger.Allocation) (amount int64, fits bool) {
 	step := ledger.Command{Op: ledger.OpReverse, Attempt: s.Attempt, Amount: s.Amount, Lines: s.Lines.Of(d.refund.Request.Lines)}
-	view := ledger.View{Row: res, Allocation: allocation, HasFormat10: d.HasFormat10}
+	view := ledger.View{Row: res, Allocation: allocation}
 	amount, returned, rejection := view.PriceRefund(&step)
 	if rejection != nil {
 		d.refusals.add(s.Benefit, rejection)

@@ -7,9 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/revision"
 )
 
-// maxRefundsInFormat9 is the number of refund IDs, of all kinds, among which a node of the last release can find a return.
-const maxRefundsInFormat9 = 128
-
 // refundKind says toward which limit a refund ID counts.
 type refundKind uint8
 
@@ -55,19 +52,17 @@ func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 		return f.checkReports(request, used, MaxPayouts, "payouts", "pay out all that the order owes at once")
 	case kind == kindReversal:
 		return f.checkReports(request, used, MaxReversals, "reversals", "reverse the whole payment")
-	case f.HasFormat10:
-		return f.checkRefunds(request, used, MaxRefunds, "refund everything, or single benefits")
 	default:
-		return f.checkRefunds(request, len(f.History.Refunds), maxRefundsInFormat9, "refund everything, or raise the store's format")
+		return f.checkRefunds(request, used)
 	}
 }
 
-func (f refundIntake) checkRefunds(request *ledger.RefundRequest, used, limit int, advice string) *ledger.Rejection {
-	free := limit - used
+func (f refundIntake) checkRefunds(request *ledger.RefundRequest, used int) *ledger.Rejection {
+	free := MaxRefunds - used
 	if free > 1 || free == 1 && request.Everything {
 		return nil
 	}
-	return f.errTooMany(limit, "refunds", advice)
+	return f.errTooMany(MaxRefunds, "refunds", "refund everything, or single benefits")
 }
 
 func (f refundIntake) checkReports(request *ledger.RefundRequest, used, limit int, noun, advice string) *ledger.Rejection {

@@ -75,7 +75,7 @@ type batch struct {
 func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
 	b := &batch{s: s, tx: tx, now: now}
 	b.books = books.New(tx, s.keys, now, s.writer)
-	b.rows = rows.New(tx, s.keys, now, s.db.KnownFormat())
+	b.rows = rows.New(tx, s.keys, now)
 	b.usage = usage.New(tx, s.keys, now)
 	b.codes = redeem.New(tx, s.keys, now, &s.guesses, &b.usage)
 	b.review = review.New(tx, now, s.db, s.Approvals, s.Cases, &b.rows)
@@ -166,9 +166,6 @@ func (b *batch) dispatch(c *ledger.Command, out *Applied) error {
 		return b.runBenefit(c, out)
 	}
 }
-
-// hasFormat10 reports whether the store has that format, which the batch has read with the incarnation.
-func (b *batch) hasFormat10() bool { return b.s.db.KnownFormat() >= schema.Format10 }
 
 // isPartlyApplied reports whether the overlay has only a part of the current command, so that it must not be flushed.
 func (b *batch) isPartlyApplied() bool { return b.applying || b.owesGrant }

@@ -104,7 +104,7 @@ func (b *batch) decide(c *ledger.Command, row *rows.Row, fence uint64, out *Appl
 // resetView returns the batch's view, with only the reservation of a new command in it.
 func (b *batch) resetView(c *ledger.Command, row *rows.Row, fence uint64) (v *ledger.View, err error) {
 	v = &b.decideView
-	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch, HasFormat10: b.hasFormat10()}
+	*v = ledger.View{Now: b.now, Row: &row.Value, Scratch: &b.scratch}
 
 	v.BackupEnd, err = b.backupEnd(c)
 	if err != nil {
@@ -330,7 +330,7 @@ func (b *batch) write(c *ledger.Command, target *benefitRows, d *ledger.Decision
 		before := target.reservation.Value.Attempt(d.Attempt.Number)
 		target.bucket.Value.CountHeld(before, d.Attempt)
 	}
-	if d.RefusesWork(c) && b.hasFormat10() {
+	if d.RefusesWork(c) {
 		b.books.AlertRefusal(target.bucket)
 	}
 

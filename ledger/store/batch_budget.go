@@ -5,17 +5,10 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/rows"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // runBudget decides and applies a command on a budget itself, such as one that creates or funds it.
 func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
-	if feature := c.Format10Feature(); feature != "" {
-		if err := b.s.db.Require(b.tx, schema.Format10, feature); err != nil {
-			return err
-		}
-	}
-
 	v := ledger.BudgetView{Now: b.now}
 	if err := b.loadBudgetView(c, &v); err != nil {
 		return err
@@ -44,7 +37,6 @@ func (b *batch) runBudget(c *ledger.Command, out *Applied) error {
 // loadBudgetView loads the state that the decision on a budget command reads into v.
 func (b *batch) loadBudgetView(c *ledger.Command, v *ledger.BudgetView) (err error) {
 	tenant := c.Budget.Tenant
-	v.HasFormat10 = b.hasFormat10()
 
 	v.Budget, err = b.books.Budget(c.Budget)
 	if err != nil {

@@ -50,12 +50,6 @@ func (b *batch) limitViews(budget *ledger.Budget, c *ledger.Command, row *rows.R
 	}
 
 	views, r := active.Views(c.Attributes)
-	if !b.hasFormat10() { // until the raise, a limit cannot state that it alerts on holds
-		for i := range views {
-			views[i].Use.AlertOnSpend = views[i].Use.AlertOnSpend && views[i].Limit.AlertOnSpend
-		}
-	}
-
 	row.Limits = rows.LimitViews{Budget: budget, Attributes: c.Attributes, Views: views}
 	return views, r, nil
 }
@@ -76,7 +70,7 @@ func (b *batch) loadReacquiredLimits(c *ledger.Command, counts []int64, v *ledge
 		if view.Use.CodeID() != "" {
 			err = b.codes.Reacquire(c, a, view)
 		} else {
-			err = b.usage.Reacquire(c, a, view, counts[i], v.PassesLimit(c, &view.Use))
+			err = b.usage.Reacquire(c, a, view, counts[i])
 		}
 		if err != nil {
 			return err

@@ -94,7 +94,6 @@ func (b *batch) openOrder(c *ledger.Command) (*rows.Order, error) {
 	}
 
 	o.Resent = o.Resent || c.By.Resent
-	o.HasFormat10 = b.hasFormat10()
 	o.Attribute(c)
 	return o, nil
 }

@@ -53,9 +53,7 @@ func wholeResult(hold *ledger.Command) ledger.Result {
 func (s *Store) newQuickTrial(tx sharingTx, hold *ledger.Command, shared *recalled) *quickTrial {
 	tx.reads.assumeAbsent(s.keys.TenantCutoff(hold.Key.Tenant)) // it only dates blocks
 	t := &quickTrial{batch: s.newDryBatch(tx, s.db.Now(), ""), hold: hold}
-
-	// Nodes of release 0.9.0 mark no locks.
-	t.codes.Unlocked = t.hasFormat10() && !t.codes.MayBeLocked(hold, shared.locks)
+	t.codes.Unlocked = !t.codes.MayBeLocked(hold, shared.locks)
 
 	for i, m := range shared.campaigns {
 		reserve := new(hold.Order.Benefits[i].Reserve(hold))

@@ -88,7 +88,7 @@ type Store struct {
 	Reconciler *reconciler.Reconciler
 	// Privacy exports and erases personal data.
 	Privacy *privacy.Store
-	// Migration has the steps that wait for a raise of the format. Open has taken the others.
+	// Migration has the steps that run while nodes serve. Open has taken the others.
 	Migration *migrate.Migration
 
 	vault *vault.Vault

@@ -21,7 +21,7 @@
 //
 // # Attribute files
 //
-// From store format 4, an archive file holds anonymized orders. Their originals are in an attribute file beside it,
+// An archive file holds anonymized orders. Their originals are in an attribute file beside it,
 // which has the same columns and no entries. No digest covers that file, so an erasure can rewrite it. Readers take an
 // original only if it differs from the verified order in nothing but attributes.
 //

@@ -4,9 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -53,17 +50,4 @@ func TestUndoneCollectionKeepsTheAgeOfItsOrder(t *testing.T) {
 	s.must(s.api.ReversePayment(t.Context(), &cofferv1.ReversePaymentRequest{OrderId: "invoice", ReversalId: "oops", PaymentId: "r-1", NeverReceived: true}))
 	s.as(t, "operator").open("to-collect").has(t, `"Age">5 days`)
 	s.Audit()
-}
-
-func TestUndoOfACollectionNeedsFormat10(t *testing.T) {
-	t.Parallel()
-	w := &world{Store: storetest.NewAtFormat(t, schema.Format9), tokens: map[string]string{}}
-	s := newTill(w, serve(t, w.node(t)))
-	s.sellOnCredit()
-	s.collect("r-1", 9000)
-
-	undo := &cofferv1.ReversePaymentRequest{OrderId: "invoice", ReversalId: "oops", PaymentId: "r-1", NeverReceived: true}
-	_, err := s.api.ReversePayment(t.Context(), undo)
-	wantReason(t, ledger.UpgradeRequired, err)
-	newBrowser(t, s.at).open(invoicePage).has(t, "Paid</dt><dd>90.00")
 }

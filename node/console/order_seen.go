@@ -37,11 +37,9 @@ func (v *visit) checkSeenOrder(s orderSummary) error {
 }
 
 // refundSeenOrder sends m, on the condition that the order still owes what it does in s. That stops a colleague's form which
-// has passed checkSeenOrder at the same instant. A node of the last release would refuse the condition.
+// has passed checkSeenOrder at the same instant.
 func (v *visit) refundSeenOrder(s orderSummary, m *cofferv1.RefundOrderRequest) error {
-	if v.server.HasFormat10() {
-		m.ExpectedOwedMinor = new(s.GetOrder().GetOwedMinor())
-	}
+	m.ExpectedOwedMinor = new(s.GetOrder().GetOwedMinor())
 
 	_, err := v.reservations.RefundOrder(v.ctx, m)
 	if detailOf(err).GetField() == "expected_owed_minor" {

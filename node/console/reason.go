@@ -17,9 +17,6 @@ import (
 const (
 	// keyLength is the length of a form's key, and of a reason's ID.
 	keyLength = 13
-	// erasableMark begins each form's key. Without it, a node of release 0.9.0 that receives the form during a rolling
-	// upgrade would write the reason into the ledger, where it cannot be erased.
-	erasableMark = "8"
 	// maxBudgetBytes is the maximum length of "funder/key".
 	maxBudgetBytes = 2*maxIDBytes + 1
 )

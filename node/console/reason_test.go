@@ -250,7 +250,7 @@ func TestErasureListsOldDataOnlyInOldStores(t *testing.T) {
 		"migrated": {open: oldDesk, want: true},
 	} {
 		remaining := strings.Join(c.open(t).eraseAna().Remaining, "\n")
-		for _, old := range []string{"before release 0.4.0", "before store format 5"} {
+		for _, old := range []string{"before release 0.4.0", "before release 0.5.0"} {
 			if got := strings.Contains(remaining, old); got != c.want {
 				t.Errorf("the %s store lists %q: %t, want %t", name, old, got, c.want)
 			}

@@ -6,10 +6,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
-	"github.com/coffer-ledger/coffer/ledger/store/storetest"
-	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
@@ -69,45 +65,4 @@ func TestOnlyAServiceHasACampaignPayForAGrant(t *testing.T) {
 		o.refused(ledger.PermissionDenied, role, `ReservationService/Preview {"grant":`+reward+`}`)
 	}
 	o.do("service", `CreditService/Grant `+reward)
-}
-
-// A node of the last release would misread each of these.
-func TestRewardsAndFurtherWalletsWaitForTheRaise(t *testing.T) {
-	t.Parallel()
-	d := deskOf(t, storetest.NewAtFormat(t, schema.OldestFormat))
-	ctx := t.Context()
-	d.must(d.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "ann", Currency: "BRL", OfCustomer: true}))
-	d.must(d.api.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "BACK", Currency: "BRL"}))
-	d.must(d.api.FundBudget(ctx, &cofferv1.FundBudgetRequest{Budget: "BACK", Currency: "BRL", AmountMinor: 900, IdempotencyKey: "BACK"}))
-	wallet := d.wallet("ann").GetWallet()
-
-	calls := map[string]func() error{
-		"a reward": func() error {
-			_, err := d.api.Grant(ctx, &cofferv1.GrantRequest{Wallet: wallet, Currency: "BRL", AmountMinor: 500, IdempotencyKey: "o-1", Campaign: "BACK"})
-			return err
-		},
-		"a second currency": func() error {
-			_, err := d.api.CreateWallet(ctx, &cofferv1.CreateWalletRequest{Wallet: "ann", Currency: "EUR", OfCustomer: true})
-			return err
-		},
-		"an exception with *": func() error {
-			ofTeam := &cofferv1.LimitException{Attributes: map[string]string{"team": "acme", "member": "*"}, Max: new(int64(3))}
-			_, err := d.api.CreateLimit(ctx, &cofferv1.Limit{
-				Limit: "cap", By: []string{"member", "team"}, Max: new(int64(5)), Exceptions: []*cofferv1.LimitException{ofTeam},
-			})
-			return err
-		},
-	}
-	for name, call := range calls {
-		if err := call(); client.ReasonOf(err) != ledger.UpgradeRequired {
-			t.Errorf("%s before the raise: got %v, want UPGRADE_REQUIRED", name, err)
-		}
-	}
-
-	d.RaiseFormat()
-	for name, call := range calls {
-		if err := call(); err != nil {
-			t.Errorf("%s after the raise: %v", name, err)
-		}
-	}
 }

@@ -109,7 +109,7 @@ func (v *visit) UserName() string { return v.person.Name }
 func (v *visit) AnyTenant() bool { return v.person.Tenant == "" }
 
 // newKey returns a random idempotency key.
-func newKey() string { return (erasableMark + rand.Text())[:keyLength] }
+func newKey() string { return rand.Text()[:keyLength] }
 
 // FormToken returns the CSRF token of the page's form.
 func (v *visit) FormToken() string { return formToken(v.secret, v.key) }

@@ -37,7 +37,6 @@ type stored struct {
 	Requires     []string `json:"requires,omitempty"`
 	Combines     bool     `json:"combines,omitempty"`
 
-	// These terms require store format 10.
 	Tiers    []storedTier `json:"tiers,omitempty"`
 	GiftTags []string     `json:"gift_tags,omitempty"`
 	PerUnit  bool         `json:"per_unit,omitempty"`
@@ -57,11 +56,6 @@ func IsBundle(d *cofferv1.Discount) bool { return d.GetBuy() > 0 || d.GetGet() >
 
 // IsGift reports whether d is a bundle that lowers other goods than those which earn it.
 func IsGift(d *cofferv1.Discount) bool { return len(d.GetGiftTags()) > 0 }
-
-// NeedsFormat10 reports whether d has a term for which a node of release 0.9.0 would drop the whole discount.
-func NeedsFormat10(d *cofferv1.Discount) bool {
-	return len(d.GetTiers()) > 0 || IsGift(d) || d.GetPerUnit()
-}
 
 // Tiers returns the steps of a discount, of which its own terms are the first.
 func Tiers(d *cofferv1.Discount) []*cofferv1.DiscountTier {

@@ -43,9 +43,6 @@ func TestTiersGiftsAndUnitsAreStoredAndDescribed(t *testing.T) {
 		if got := Payload(d); got != "" {
 			t.Errorf("%s has the payload %s, want none", text, got)
 		}
-		if !NeedsFormat10(d) {
-			t.Errorf("%s may be stored before the raise", text)
-		}
 	}
 }
 

@@ -6,10 +6,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -50,9 +48,6 @@ func (s *budgetService) CreateBudget(ctx context.Context, m *cofferv1.CreateBudg
 	c, r := convert.CreateOf(tenantOf(ctx), m)
 	if r != nil {
 		return nil, r
-	}
-	if err := gateDiscount(ctx, s.store, m.GetDiscount()); err != nil {
-		return nil, err
 	}
 	if m.GetPolicy().GetLateCommit() == cofferv1.LateCommit_LATE_COMMIT_UNSPECIFIED {
 		if err := defaultLateCommit(ctx, s.store, &c); err != nil {
@@ -173,9 +168,6 @@ func (s *budgetService) UpdateBudget(ctx context.Context, m *cofferv1.UpdateBudg
 	if r != nil {
 		return nil, r
 	}
-	if err := gateDiscount(ctx, s.store, m.GetDiscount()); err != nil {
-		return nil, err
-	}
 
 	b, replayed, err := s.runExternal(ctx, c)
 	if err != nil {
@@ -198,12 +190,4 @@ func (s *budgetService) ListBudgetChanges(ctx context.Context, m *cofferv1.ListB
 		res.Changes[i] = convert.ChangeOf(&changes[i])
 	}
 	return res, nil
-}
-
-// gateDiscount rejects the terms for which a node of the last release would drop a campaign's whole discount. d may be nil.
-func gateDiscount(ctx context.Context, st *store.Store, d *cofferv1.Discount) error {
-	if !discount.NeedsFormat10(d) {
-		return nil
-	}
-	return st.Cluster.Require(ctx, schema.Format10, "a discount with tiers, a gift or an amount for each unit")
 }

@@ -65,7 +65,7 @@ type cartHolder interface {
 func (s *cartService) admitCart(
 	ctx context.Context, kind shedding.Kind, m *cofferv1.HoldCartRequest, holder cartHolder,
 ) (res *cofferv1.HoldCartResponse, err error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 

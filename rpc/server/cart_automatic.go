@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
+	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 )
 
@@ -33,20 +34,9 @@ type offer struct {
 
 func (o *offer) isShort() bool { return o.Shortage.Ceiling != 0 }
 
-// takesOffers reports whether automatic campaigns apply to a cart.
-//
-// Clients of release 0.9.0 drop a stated false, and may run until the store has format 10. A sale of 20 % would leave the
-// order overpaid with which such a client records a payment of the full 100.00.
-func (s *cartService) takesOffers(m *cofferv1.HoldCartRequest) bool {
-	if m.Automatic != nil {
-		return m.GetAutomatic()
-	}
-	return hasFormat10Defaults(s.store)
-}
-
 // findOffers returns the automatic campaigns that a cart may get.
 func (s *cartService) findOffers(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) ([]offer, error) {
-	if !s.takesOffers(m) {
+	if convert.IsFalse(m.Automatic) {
 		return nil, nil
 	}
 

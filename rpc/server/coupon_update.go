@@ -12,7 +12,7 @@ import (
 )
 
 func (s *couponService) UpdateCode(ctx context.Context, m *cofferv1.UpdateCodeRequest) (*cofferv1.UpdateCodeResponse, error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 

@@ -38,10 +38,6 @@ func (s *creditService) runChargeCommand(ctx context.Context, c ledger.Command) 
 
 // runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
 func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
-	if err := gatePolicy(ctx, s.store, &c); err != nil {
-		return nil, ledger.Result{}, err
-	}
-
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, res, err
@@ -50,12 +46,12 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 		return nil, res, &ledger.Rejection{Code: ledger.Internal, Message: "the command returned no wallet"}
 	}
 	current := res.WalletAt(s.store.Now())
-	wallet := convert.WalletOf(res.Definition, current.Balances, current.Grants, hasFormat10Defaults(s.store))
+	wallet := convert.WalletOf(res.Definition, current.Balances, current.Grants)
 	return convert.WithPlans(wallet, current), res, nil
 }
 
-func walletOf(st *store.Store, v *views.Budget) *cofferv1.Wallet {
-	m := convert.WalletOf(&v.Budget, v.Total, v.Grants, hasFormat10Defaults(st))
+func walletOf(v *views.Budget) *cofferv1.Wallet {
+	m := convert.WalletOf(&v.Budget, v.Total, v.Grants)
 	if len(v.Buckets) == 0 {
 		return m
 	}
@@ -135,7 +131,7 @@ func (s *creditService) ListWallets(ctx context.Context, m *cofferv1.ListWallets
 
 func (s *creditService) Charge(ctx context.Context, m *cofferv1.ChargeRequest) (*cofferv1.ChargeResponse, error) {
 	c := convert.ChargeOf(tenantOf(ctx), m)
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {
@@ -178,7 +174,7 @@ func (s *creditService) Hold(ctx context.Context, m *cofferv1.HoldRequest) (*cof
 
 func (s *creditService) Settle(ctx context.Context, m *cofferv1.SettleRequest) (*cofferv1.SettleResponse, error) {
 	c := convert.SettleOf(tenantOf(ctx), m)
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	o, err := s.runChargeCommand(ctx, c)
 	if err != nil {

@@ -41,7 +41,7 @@ func (s *creditService) tryCustomerWallet(ctx context.Context, customer string, 
 		name, err = s.store.Privacy.AssignWallet(ctx, tenant, customer)
 	case err != nil:
 	case existing.Currency == create.Currency:
-		return &cofferv1.CreateWalletResponse{Wallet: walletOf(s.store, existing), Replayed: true}, nil
+		return &cofferv1.CreateWalletResponse{Wallet: walletOf(existing), Replayed: true}, nil
 	default:
 		name, err = s.store.Privacy.AssignWalletIn(ctx, tenant, customer, create.Currency)
 	}

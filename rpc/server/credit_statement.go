@@ -31,7 +31,7 @@ func (s *creditService) Statement(ctx context.Context, m *cofferv1.StatementRequ
 	}
 
 	// 300 of the 350 credits that a model has cost may be archived, and a sum of 50 would look complete.
-	if m.IncludeArchive == nil && hasFormat10Defaults(s.store) {
+	if m.IncludeArchive == nil {
 		req.WithArchive = true
 	}
 

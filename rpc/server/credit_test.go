@@ -125,7 +125,7 @@ func TestCreateWallet(t *testing.T) {
 
 func TestWalletViews(t *testing.T) {
 	b := &ledger.Budget{ID: ledger.BudgetID{Tenant: "t", Key: "acme"}, Kind: ledger.KindWallet, Currency: "CREDIT", State: ledger.BudgetOpen, Policy: ledger.Policy{Overdraft: 5, DebtCap: 50}}
-	got := convert.WalletOf(b, ledger.Balances{Funded: 100, Available: -20, Reserved: 30, Committed: 120, Reversed: 30}, nil, true)
+	got := convert.WalletOf(b, ledger.Balances{Funded: 100, Available: -20, Reserved: 30, Committed: 120, Reversed: 30}, nil)
 	if got.GetBalanceMinor() != -20 || got.GetDebtMinor() != 20 || got.GetSpendableMinor() != 0 || got.GetHeldMinor() != 30 || got.GetSpentMinor() != 90 || got.GetGrantedMinor() != 100 {
 		t.Errorf("%v", got)
 	}

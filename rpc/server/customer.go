@@ -56,7 +56,7 @@ func (s *customerService) describe(ctx context.Context, r privacy.Record) (*coff
 		if err != nil {
 			return nil, err
 		}
-		res.Wallet = walletOf(s.store, v)
+		res.Wallet = walletOf(v)
 	}
 	return res, nil
 }
@@ -110,9 +110,6 @@ func erasureMessage(task *schema.Erasure) *cofferv1.Erasure {
 	}
 	return m
 }
-
-// HasFormat10 reports whether the store has format 10, so that no node of the last release can get a call.
-func (s *Server) HasFormat10() bool { return hasFormat10Defaults(s.store) }
 
 // Privacy returns the part of the store in which the console keeps what must stay out of the ledger. It checks no
 // permissions.

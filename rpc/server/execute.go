@@ -71,7 +71,7 @@ func (s *reservationService) acceptCommands(
 
 		r := by.readCommand(request, c)
 		if r == nil {
-			markOmittedInCommand(ctx, s.store, request, c)
+			markOmittedInCommand(ctx, request, c)
 			r = checkDuplicate(seen, c, position)
 		}
 		if r == nil {

@@ -22,7 +22,7 @@ func (s *reservationService) ExecuteBulk(ctx context.Context, m *cofferv1.Execut
 	if r != nil {
 		return nil, convert.Within("template", r)
 	}
-	markOmittedInCommand(ctx, s.store, m.GetTemplate(), &template)
+	markOmittedInCommand(ctx, m.GetTemplate(), &template)
 
 	rows := len(m.GetOrderIds())
 	s.metrics.batch.Observe(float64(rows))

@@ -41,7 +41,7 @@ func factIDOf(ctx context.Context, m interface {
 }
 
 func (s *factService) SubmitFacts(ctx context.Context, m *cofferv1.SubmitFactsRequest) (*cofferv1.SubmitFactsResponse, error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 

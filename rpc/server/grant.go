@@ -26,8 +26,6 @@ func changeWallet[M any](ctx context.Context, s *creditService, m M, commandOf f
 	if err := s.checkIsWallet(ctx, c.Budget); err != nil {
 		return nil, ledger.Result{}, err
 	}
-
-	gateAmendment(s.store, &c)
 	return s.runWalletCommand(ctx, c)
 }
 
@@ -76,7 +74,7 @@ func priceWarning(ignored bool) string {
 }
 
 func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequest) (*cofferv1.VoidGrantResponse, error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 
@@ -91,7 +89,7 @@ func (s *creditService) VoidGrant(ctx context.Context, m *cofferv1.VoidGrantRequ
 }
 
 func (s *creditService) UndoVoid(ctx context.Context, m *cofferv1.UndoVoidRequest) (*cofferv1.UndoVoidResponse, error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 
@@ -182,5 +180,5 @@ func (s *creditService) walletAfter(ctx context.Context, id ledger.BudgetID) (*c
 	if err != nil {
 		return nil, &ledger.Rejection{Code: ledger.OutcomeUnknown, Message: "the changed wallet could not be read", Cause: err}
 	}
-	return walletOf(s.store, v), nil
+	return walletOf(v), nil
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -72,9 +71,7 @@ func rewardOf(ctx context.Context, st *store.Store, m *cofferv1.GrantRequest) (n
 	if r != nil {
 		return none, r
 	}
-
-	// A node of the last release would drop the price of a command that is forwarded to it.
-	return reward, st.Cluster.Require(ctx, schema.Format10, "a grant that a campaign pays for")
+	return reward, nil
 }
 
 func checkRewardTerms(m *cofferv1.GrantRequest) *ledger.Rejection {

@@ -23,10 +23,10 @@ func (s *importService) ImportRecords(ctx context.Context, m *cofferv1.ImportRec
 		record, r := convert.ImportRecordOf(req.Tenant, message)
 		if r == nil && message.GetCode() != nil {
 			r = checkBudget(record.Code.Budget)
-			defaultClaimsOfRecord(s.store, record.Code, m.GetClaimable())
+			defaultClaimsOfRecord(record.Code, m.GetClaimable())
 		}
 		if r == nil {
-			r = checkAmounts(ctx, s.store, message.GetBalance())
+			r = checkAmounts(ctx, message.GetBalance())
 		}
 		if r != nil {
 			res.Results[i] = convert.ImportResultMessage(&store.Imported{Rejection: r})

@@ -3,22 +3,24 @@ package server
 import (
 	"testing"
 
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// An import from before the raise keeps its codes in the stock, and stays a repeat afterwards.
-func TestImportsAreWithheldFromClaimsAfterTheRaise(t *testing.T) {
+// Codes that are in the stock stay there if their import is repeated without claimable, as an older program does.
+func TestImportsAreWithheldFromClaims(t *testing.T) {
 	t.Parallel()
-	w, st := withWork(t, schema.Format10-1)
+	w, _ := withWork(t)
 	ctx, c := t.Context(), w.client(t)
 	if _, err := c.CreateBudget(ctx, &cofferv1.CreateBudgetRequest{Budget: "B", Currency: "BRL"}); err != nil {
 		t.Fatal(err)
 	}
 
+	claimable := true
 	upload := func(name string, wantWithheld, wantRepeat bool) {
 		t.Helper()
-		res, err := c.ImportCodes(ctx, &cofferv1.ImportCodesRequest{Budget: "B", BatchId: name, Rows: []*cofferv1.CodeRow{{Code: "LIST-" + name}}})
+		res, err := c.ImportCodes(ctx, &cofferv1.ImportCodesRequest{
+			Budget: "B", BatchId: name, Claimable: claimable, Rows: []*cofferv1.CodeRow{{Code: "LIST-" + name}},
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -32,7 +34,7 @@ func TestImportsAreWithheldFromClaimsAfterTheRaise(t *testing.T) {
 	record := func(name string, wantState cofferv1.CodeState, wantOutcome cofferv1.ImportOutcome) {
 		t.Helper()
 		code := &cofferv1.ImportRecord_Code{Code: &cofferv1.CodeRecord{Budget: "B", Code: "RECORD-" + name}}
-		res, err := c.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Records: []*cofferv1.ImportRecord{{Record: code}}})
+		res, err := c.ImportRecords(ctx, &cofferv1.ImportRecordsRequest{Claimable: claimable, Records: []*cofferv1.ImportRecord{{Record: code}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +49,7 @@ func TestImportsAreWithheldFromClaimsAfterTheRaise(t *testing.T) {
 	upload("OLD", false, false)
 	record("OLD", cofferv1.CodeState_CODE_STATE_IN_STOCK, cofferv1.ImportOutcome_IMPORT_OUTCOME_CREATED)
 
-	st.RaiseFormat()
+	claimable = false
 	upload("OLD", false, true)
 	record("OLD", cofferv1.CodeState_CODE_STATE_IN_STOCK, cofferv1.ImportOutcome_IMPORT_OUTCOME_UNCHANGED)
 

@@ -17,18 +17,13 @@ type limitService struct {
 }
 
 func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitRequest) (*cofferv1.CreateLimitResponse, error) {
-	if r := checkAmounts(ctx, s.store, m.GetLimit()); r != nil {
+	if r := checkAmounts(ctx, m.GetLimit()); r != nil {
 		return nil, r
 	}
 
 	l, r := convert.LimitOf(tenantOf(ctx), m.GetLimit())
 	if r != nil {
 		return nil, r
-	}
-
-	var err error
-	if l.AlertOnHold, err = isStorable(ctx, s.store, l.AlertOnHold); err != nil {
-		return nil, err
 	}
 
 	l, replayed, err := s.limits.Create(ctx, l, callerFrom(ctx).Caller)
@@ -39,7 +34,7 @@ func (s *limitService) CreateLimit(ctx context.Context, m *cofferv1.CreateLimitR
 }
 
 func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitRequest) (*cofferv1.UpdateLimitResponse, error) {
-	if r := checkAmounts(ctx, s.store, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 
@@ -60,11 +55,6 @@ func (s *limitService) UpdateLimit(ctx context.Context, m *cofferv1.UpdateLimitR
 			return nil, r
 		}
 		c.Ends = &t
-	}
-
-	var err error
-	if c.AlertOnHold, err = isStorable(ctx, s.store, convert.IsFalse(m.AlertOnSpend)); err != nil {
-		return nil, err
 	}
 
 	l, err := s.limits.Update(ctx, tenantOf(ctx), m.GetLimit(), c, callerFrom(ctx).Caller)

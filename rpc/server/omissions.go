@@ -9,47 +9,42 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// Some fields have no safe default. Only the node that gets a call looks for them, so a command that an older node forwards
-// keeps its meaning. So does a call that is resent after a restore, because it has been accepted once. An absent amount
-// differs from 0 only from store format 10 on.
+// Some fields have no safe default. A call that is resent after a restore may leave them out, because it has been accepted
+// once.
 
 // markOmitted sets c.Omitted for the request m, from which c was converted. The ledger then refuses c, unless it is a repeat.
-func markOmitted(ctx context.Context, st *store.Store, m proto.Message, c *ledger.Command) {
+func markOmitted(ctx context.Context, m proto.Message, c *ledger.Command) {
 	if callerFrom(ctx).Resent || c.RepairsOrder() {
 		return
 	}
 
-	c.Omitted = omittedField(m, c)
-	if c.Omitted == "" && hasFormat10Defaults(st) {
-		c.Omitted = cmp.Or(omittedAmount(m), omittedOfBenefit(m))
-	}
+	c.Omitted = cmp.Or(omittedField(m, c), omittedAmount(m), omittedOfBenefit(m))
 }
 
 // markOmittedInCommand is markOmitted for an item of a batch.
-func markOmittedInCommand(ctx context.Context, st *store.Store, m *cofferv1.Command, c *ledger.Command) {
+func markOmittedInCommand(ctx context.Context, m *cofferv1.Command, c *ledger.Command) {
 	switch m := m.GetCommand().(type) {
 	case *cofferv1.Command_CommitOrder:
-		markOmitted(ctx, st, m.CommitOrder, c)
+		markOmitted(ctx, m.CommitOrder, c)
 	case *cofferv1.Command_HoldOrder:
-		markOmitted(ctx, st, m.HoldOrder, c)
+		markOmitted(ctx, m.HoldOrder, c)
 	case *cofferv1.Command_Settle:
-		markOmitted(ctx, st, m.Settle, c)
+		markOmitted(ctx, m.Settle, c)
 	case *cofferv1.Command_Charge:
-		markOmitted(ctx, st, m.Charge, c)
+		markOmitted(ctx, m.Charge, c)
 	case *cofferv1.Command_Reserve:
-		markOmitted(ctx, st, m.Reserve, c)
+		markOmitted(ctx, m.Reserve, c)
 	case *cofferv1.Command_Commit:
-		markOmitted(ctx, st, m.Commit, c)
+		markOmitted(ctx, m.Commit, c)
 	case *cofferv1.Command_Reclaim:
-		markOmitted(ctx, st, m.Reclaim, c)
+		markOmitted(ctx, m.Reclaim, c)
 	}
 }
 
-// omittedField returns the first field that a request lacks, of those that every client can state.
+// omittedField returns the first field that a request lacks, other than an amount.
 func omittedField(m proto.Message, c *ledger.Command) string {
 	switch m := m.(type) {
 	case *cofferv1.CommitOrderRequest:
@@ -65,7 +60,7 @@ func omittedField(m proto.Message, c *ledger.Command) string {
 	return ""
 }
 
-// omittedAmount returns the first amount that a request lacks, of those that a client of release 0.9.0 drops if they are 0.
+// omittedAmount returns the first amount that a request lacks.
 func omittedAmount(m proto.Message) string {
 	var cost *int64
 	switch m := m.(type) {
@@ -85,7 +80,7 @@ func omittedAmount(m proto.Message) string {
 	return ""
 }
 
-// omittedOfBenefit returns what a request on one benefit leaves open. A client of release 0.9.0 cannot state that.
+// omittedOfBenefit returns what a request on one benefit leaves open.
 func omittedOfBenefit(m proto.Message) string {
 	switch m := m.(type) {
 	case *cofferv1.ReserveRequest:
@@ -115,8 +110,8 @@ func omittedOfCommit(amount *int64) string {
 func isZero(amount *int64) bool { return amount != nil && *amount == 0 }
 
 // checkAmounts rejects a request that is no command on an order or a charge, if it confuses an absent amount with 0.
-func checkAmounts(ctx context.Context, st *store.Store, m proto.Message) *ledger.Rejection {
-	if callerFrom(ctx).Resent || !hasFormat10Defaults(st) {
+func checkAmounts(ctx context.Context, m proto.Message) *ledger.Rejection {
+	if callerFrom(ctx).Resent {
 		return nil
 	}
 

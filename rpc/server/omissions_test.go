@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
@@ -18,10 +17,10 @@ import (
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// withWork returns a server in the given format. Its wallet w has the grant "pack" of 100, and holds 50 for the job j.
-func withWork(t *testing.T, format uint64) (*testEnv, *storetest.Store) {
+// withWork returns a server. Its wallet w has the grant "pack" of 100, and holds 50 for the job j.
+func withWork(t *testing.T) (*testEnv, *storetest.Store) {
 	t.Helper()
-	st := storetest.NewAtFormat(t, format)
+	st := storetest.New(t)
 	exec, err := shard.New(shard.DefaultConfig(), st.Store)
 	if err != nil {
 		t.Fatal(err)
@@ -119,7 +118,7 @@ func TestAbsentAmountIsNotZero(t *testing.T) {
 	for name, call := range callsWithAmount {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w, _ := withWork(t, schema.Format10)
+			w, _ := withWork(t)
 
 			wantFieldRefused(t, call.send(t.Context(), w.client(t), nil), call.field)
 			if err := call.send(t.Context(), w.client(t), new(int64(0))); err != nil {
@@ -129,18 +128,12 @@ func TestAbsentAmountIsNotZero(t *testing.T) {
 	}
 }
 
-// A client of release 0.9.0 drops a stated 0.
-func TestAbsentAmountIsZeroBeforeTheRaiseAndIfResent(t *testing.T) {
+func TestAbsentAmountIsZeroIfResent(t *testing.T) {
 	t.Parallel()
 	for name, call := range callsWithAmount {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			old, _ := withWork(t, schema.Format10-1)
-			if err := call.send(t.Context(), old.client(t), nil); err != nil {
-				t.Errorf("before the raise: %v", err)
-			}
-
-			restored, _ := withWork(t, schema.Format10)
+			restored, _ := withWork(t)
 			if err := call.send(t.Context(), restored.client(t, client.WithResent()), nil); err != nil {
 				t.Errorf("resent: %v", err)
 			}
@@ -148,19 +141,13 @@ func TestAbsentAmountIsZeroBeforeTheRaiseAndIfResent(t *testing.T) {
 	}
 }
 
-func TestAnsweredCommandIsRepeatedAfterTheRaise(t *testing.T) {
+func TestAnsweredCommandIsRepeatedWithoutItsAmount(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"HoldOrder", "Settle", "Charge"} {
-		w, st := withWork(t, schema.Format10-1)
-		send := func() error { return callsWithAmount[name].send(t.Context(), w.client(t), nil) }
+		w, _ := withWork(t)
+		send := func(amount *int64) error { return callsWithAmount[name].send(t.Context(), w.client(t), amount) }
 
-		first := send()
-		st.RaiseFormat()
-		if raised, err := st.Cluster.AtLeast(t.Context(), schema.Format10); !raised {
-			t.Fatalf("the server has not seen the raise: %v", err)
-		}
-
-		if err := errors.Join(first, send()); err != nil {
+		if err := errors.Join(send(new(int64(0))), send(nil)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -168,7 +155,7 @@ func TestAnsweredCommandIsRepeatedAfterTheRaise(t *testing.T) {
 
 func TestVoidOfZeroIsNotTheWholeGrant(t *testing.T) {
 	t.Parallel()
-	w, _ := withWork(t, schema.Format10)
+	w, _ := withWork(t)
 	ctx, c, zero := t.Context(), w.client(t), new(int64(0))
 
 	_, err := c.VoidGrant(ctx, &cofferv1.VoidGrantRequest{Wallet: "w", Grant: "pack", IdempotencyKey: "void", AmountMinor: zero})
@@ -180,7 +167,7 @@ func TestVoidOfZeroIsNotTheWholeGrant(t *testing.T) {
 
 func TestZeroIsNotTheWholeHoldOrPayment(t *testing.T) {
 	t.Parallel()
-	w, _ := withWork(t, schema.Format10)
+	w, _ := withWork(t)
 	ctx, c, zero := t.Context(), w.client(t), new(int64(0))
 
 	reserve := func(order string, amount int64) error {
@@ -230,7 +217,7 @@ func TestZeroIsNotTheWholeHoldOrPayment(t *testing.T) {
 	}
 }
 
-// A node of release 0.9.0 forwards no 0, and marks no omission.
+// Nodes of all releases must encode a command alike, and a 0 that is forwarded is no omission.
 func TestForwardedZeroIsAbsent(t *testing.T) {
 	t.Parallel()
 	key := ledger.OrderKey{Tenant: "shop", Order: "o"}

@@ -23,7 +23,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 	if r := callerFrom(ctx).checkFromCart(&c); r != nil {
 		return nil, r
 	}
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *reservationService) HoldOrder(ctx context.Context, m *cofferv1.HoldOrde
 // CommitOrder spends the holds of a revision, and returns the order with its verdict. It never waits at the gate.
 func (s *reservationService) CommitOrder(ctx context.Context, m *cofferv1.CommitOrderRequest) (*cofferv1.CommitOrderResponse, error) {
 	c := convert.CommitOrderOf(tenantOf(ctx), m)
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	o, err := s.runOrderCommand(ctx, c)
 	if err != nil {
@@ -109,17 +109,9 @@ func (s *reservationService) checkReturnedCards(ctx context.Context, c *ledger.C
 		return nil
 	}
 
-	// The command may be forwarded to a node of the last release, which would drop these fields.
-	raised, err := s.store.Cluster.AtLeast(ctx, schema.Format10)
-	if err != nil {
-		return convert.RejectionOf(err)
-	}
-
 	const people = supportRole | proposerRole
 	hasReason := strings.TrimSpace(reason) != "" || strings.HasPrefix(c.Correlation, schema.ReasonPrefix) // as from the console
 	switch overrides := c.Order.Refund.Cards.Override; {
-	case !raised:
-		return ledger.CardsNeedUpgrade()
 	case overrides && !hasRoleOrIsOperator(ctx, people):
 		return roleDenied(ctx, "may not set gift_card_override, which is a person's decision", people|access.Operator)
 	case overrides && !hasReason:

@@ -68,7 +68,7 @@ func (s *paymentService) ReportPayment(ctx context.Context, m *cofferv1.ReportPa
 }
 
 func (s *paymentService) RefundPayment(ctx context.Context, m *cofferv1.RefundPaymentRequest) (*cofferv1.RefundPaymentResponse, error) {
-	if r := checkAmounts(ctx, s.ledger, m); r != nil {
+	if r := checkAmounts(ctx, m); r != nil {
 		return nil, r
 	}
 

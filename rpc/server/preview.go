@@ -22,7 +22,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	}
 
 	s.regions.redirectPreview(ctx, c, &preview)
-	res := convert.PreviewResponseOf(c.Op, &preview, hasFormat10Defaults(s.store))
+	res := convert.PreviewResponseOf(c.Op, &preview)
 
 	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
 	readsBudgets := hasRoleOrIsOperator(ctx, readerRoles|staffRoles)
@@ -76,13 +76,9 @@ func (s *reservationService) commandToPreview(ctx context.Context, m *cofferv1.P
 			return c, r
 		}
 	}
-	if err := gateDiscount(ctx, s.store, m.GetUpdate().GetDiscount()); err != nil {
-		return c, err
-	}
-	gateAmendment(s.store, &c)
-	markOmittedInCommand(ctx, s.store, m.GetCommand(), &c)
+	markOmittedInCommand(ctx, m.GetCommand(), &c)
 
-	r = cmp.Or(by.checkFromCart(&c), checkAmounts(ctx, s.store, m.GetVoidGrant()), checkAmounts(ctx, s.store, m.GetUndoVoid()))
+	r = cmp.Or(by.checkFromCart(&c), checkAmounts(ctx, m.GetVoidGrant()), checkAmounts(ctx, m.GetUndoVoid()))
 	if r != nil {
 		return c, r
 	}

@@ -45,7 +45,7 @@ func (s *reservationService) Reserve(ctx context.Context, m *cofferv1.ReserveReq
 	if r != nil {
 		return nil, r
 	}
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	outcome, err := s.runBenefitCommand(ctx, c)
 	if err != nil {
@@ -57,7 +57,7 @@ func (s *reservationService) Reserve(ctx context.Context, m *cofferv1.ReserveReq
 // Commit spends a hold.
 func (s *reservationService) Commit(ctx context.Context, m *cofferv1.CommitRequest) (*cofferv1.CommitResponse, error) {
 	c := convert.CommitOf(tenantOf(ctx), m)
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	outcome, err := s.runBenefitCommand(ctx, c)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *reservationService) Release(ctx context.Context, m *cofferv1.ReleaseReq
 // Reclaim spends the money of a hold that has already ended.
 func (s *reservationService) Reclaim(ctx context.Context, m *cofferv1.ReclaimRequest) (*cofferv1.ReclaimResponse, error) {
 	c := convert.ReclaimOf(tenantOf(ctx), m)
-	markOmitted(ctx, s.store, m, &c)
+	markOmitted(ctx, m, &c)
 
 	outcome, err := s.runBenefitCommand(ctx, c)
 	if err != nil {

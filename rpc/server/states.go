@@ -89,7 +89,7 @@ func (s states) wallets(ctx context.Context, wallets ...*views.Budget) ([]*coffe
 func (s states) walletsOf(standings []store.Standing) []*cofferv1.Wallet {
 	messages := make([]*cofferv1.Wallet, len(standings))
 	for i := range standings {
-		m := walletOf(s.store, standings[i].Budget)
+		m := walletOf(standings[i].Budget)
 		m.Availability = availability.OfWallet(&standings[i], s.store.Now())
 		if card := standings[i].Card; card != nil {
 			m.Card = &cofferv1.WalletCard{CodeId: card.ID, MaskedCode: card.Masked(), Customer: card.Holder}

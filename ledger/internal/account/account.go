@@ -2,7 +2,7 @@ package account
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// Price is the total that a revision states. It is stored from format 6 on.
+// Price is the total that a revision states.
 type Price struct {
 	Total    int64
 	Currency string

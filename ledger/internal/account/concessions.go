@@ -1,7 +1,7 @@
 package account
 
 // Concessions is what has lowered the total of priced lines, apart from returns and goodwill that stand. The order stores
-// the value that its account has after each command. It is stored from format 7 on.
+// the value that its account has after each command.
 type Concessions struct {
 	// Waived adds up the shortfalls that a person has accepted. An accepted excess is negative.
 	Waived int64

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Row is a booking of a channel's statement. It is stored from format 7 on.
+// Row is a booking of a channel's statement.
 type Row struct {
 	Payment string
 	// Refund is the shop's ID of a refund, and Reference the channel's ID of the booking. Both may be empty.

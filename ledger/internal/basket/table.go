@@ -38,7 +38,6 @@ type Line struct {
 	ID       string
 	Quantity int64
 	Shipping bool
-	// GiftCard is stored from format 9 on.
 	GiftCard bool
 	Shares   []int64
 }

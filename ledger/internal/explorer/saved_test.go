@@ -57,7 +57,7 @@ var readSavedWalks = sync.OnceValues(func() (walks map[string]*savedWalk, _ erro
 	return walks, err
 })
 
-// eachSavedWalk runs a parallel subtest for each walk whose name has the prefix. Its store is migrated to format 9, and
+// eachSavedWalk runs a parallel subtest for each walk whose name has the prefix. Its store is migrated, and
 // its wallets must have what they had.
 func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 	t.Helper()
@@ -75,6 +75,7 @@ func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 			t.Parallel()
 			w := saved.resume(t, filepath.Join(savedWalksDir, name+".gz"))
 			w.wantHoldings("after the migration", saved.Holdings)
+			w.stateOldDefaults()
 			run(w, saved)
 		})
 	}
@@ -82,21 +83,19 @@ func eachSavedWalk(t *testing.T, prefix string, run func(*walk, *savedWalk)) {
 
 func (s *savedWalk) resume(t *testing.T, path string) *walk {
 	state := model.New(s.Policies[0], s.Policies[1])
-	state.InFormat4 = true
+	state.WithoutGrace = true
 	for _, e := range s.Before {
 		state, _ = state.Apply(e)
 	}
-	state.InFormat4 = false
+	state.WithoutGrace = false
 
 	st := storetest.LoadSaved(t, storetest.ReadSaved(t, path))
 	p := &product{Store: st, t: t, usesBoth: s.UsesBoth, keys: s.Keys, charges: slices.Clone(s.Charges)}
 	return &walk{product: p, state: state, random: rand.New(rand.NewPCG(uint64(s.Keys), walkStream))}
 }
 
-// raise raises the format, and states what was the default until then.
-func (w *walk) raise() {
-	w.RaiseFormat()
-
+// stateOldDefaults states the policy that was the default when the walk was saved.
+func (w *walk) stateOldDefaults() {
 	for i, id := range wallets {
 		stored, err := w.Definition(w.t.Context(), id)
 		if err != nil {
@@ -118,7 +117,7 @@ func (w *walk) departsFromSaved(e model.Event) bool {
 	}
 
 	old := *w.state
-	old.InFormat4 = true
+	old.WithoutGrace = true
 	then, _ := old.Apply(e)
 	now, _ := w.state.Apply(e)
 	return len(now.Lots) != len(then.Lots)
@@ -137,7 +136,7 @@ func (p *product) wantHoldings(when, want string) {
 func TestWalksContinueAfterTheRaise(t *testing.T) {
 	t.Parallel()
 	eachSavedWalk(t, "exact", func(w *walk, saved *savedWalk) {
-		w.raise()
+		w.RaiseFormat()
 
 		later := slices.DeleteFunc(slices.Clone(everything), func(e model.Event) bool { return e == extendCard || e == merge })
 		departed := false
@@ -161,7 +160,7 @@ func TestWalksContinueAfterTheRaise(t *testing.T) {
 }
 
 // Any other history of format 4 departs from the model, which has then only suggested the events. Each must have its
-// saved result, whether the store rises to format 10 at once or serves commands first.
+// saved result, whether the store finishes its migration at once or serves commands first.
 //
 // The walks 0 and 35 have a credit that format 4 restored although it had never expired. The first result of walk 35 is
 // that of a converted wallet: one without lots showed a bought credit that was about to roll over as free.
@@ -183,13 +182,13 @@ func (w *walk) repeat(saved *savedWalk, raisedAt int) {
 		}
 	}
 
-	w.state.InFormat4 = true // the saved events name its lots
+	w.state.WithoutGrace = true // the saved events name its lots
 	departed := false
 
 	for i, e := range saved.After {
 		if i == raisedAt {
 			audit("before the raise")
-			w.raise()
+			w.RaiseFormat()
 			audit("after the raise")
 		}
 
@@ -246,7 +245,7 @@ func TestRenewalBesideExpiredCreditsAndDebt(t *testing.T) {
 	for _, raised := range []bool{false, true} {
 		eachSavedWalk(t, "renewal", func(w *walk, _ *savedWalk) {
 			if raised {
-				w.raise()
+				w.RaiseFormat()
 			}
 			if err := cmp.Or(w.scan(), w.compareWallets(w.state), w.audit()); err != nil {
 				w.t.Errorf("raised %v: %v", raised, err)

@@ -56,7 +56,7 @@ type Lot struct {
 	// Amount is the sum of the five other amounts. Moved has gone to child lots.
 	Amount, Unspent, Allocated, Expired, Removed, Moved int64
 	// Forfeited is the part of Removed for which no money went back, and ForfeitsVoided what partial voids have
-	// taken out of that part since (store format 8).
+	// taken out of that part since.
 	Forfeited, ForfeitsVoided int64
 	// Voided lists the debts and pardons that stand in for allocated units that a void has taken back.
 	Voided []Allocation
@@ -75,9 +75,9 @@ type Lot struct {
 	Noticed bool
 	// Pooled is set if the lot's amounts are not those of one whole grant, so that a void must be told how much to take.
 	Pooled bool
-	// Pardon is set if the lot pays for what a void has forgiven (store format 10). It is no grant, and has no value.
+	// Pardon is set if the lot pays for what a void has forgiven. It is no grant, and has no value.
 	Pardon bool
-	// Carried is set if a renewal lists the credits, which another grant has brought (store format 10).
+	// Carried is set if a renewal lists the credits, which another grant has brought.
 	Carried bool
 
 	// OfPlan is set if a plan granted the lot, and Current while the period that it began lasts.

@@ -6,9 +6,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
-// fromFormat3 reconstructs the revisions of an order from store format 3, given the one that its reservations show. It
+// unrecordedRevisions reconstructs the revisions of an order from store format 3, given the one that its reservations show. It
 // also returns the payments that have bought the first of them.
-func fromFormat3(last Revision, benefits Benefits, released bool) (revisions []Revision, buyers []string) {
+func unrecordedRevisions(last Revision, benefits Benefits, released bool) (revisions []Revision, buyers []string) {
 	if released && !last.open(benefits) {
 		last.addReleased(benefits)
 	}

@@ -169,7 +169,7 @@ func (st Settlement) Adopt(released bool) {
 	var buyers []string
 	switch {
 	case st.Accepted > 0:
-		st.Revisions, buyers = fromFormat3(r, st.benefits, released)
+		st.Revisions, buyers = unrecordedRevisions(r, st.benefits, released)
 	case len(r.Costs) > 0:
 		st.Revisions, buyers = []Revision{r}, st.benefits.paymentIDs(anyCommit)
 	default:

@@ -37,7 +37,7 @@ type Bindings struct {
 	Cause Cause
 	Case  Case
 
-	// The remaining fields require an order with a total, and are stored from format 7 on.
+	// The remaining fields require an order with a total.
 
 	// Rows lists the bookings of statements, except those that a registered payment has matched.
 	Rows account.Rows
@@ -47,9 +47,8 @@ type Bindings struct {
 	Changed time.Time
 	Owing   Owing
 
-	// Collecting is stored from format 9 on.
 	Collecting Collecting
-	// Logged counts the entries of the order's log. It is stored from format 10 on.
+	// Logged counts the entries of the order's log.
 	Logged uint32
 }
 

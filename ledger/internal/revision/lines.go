@@ -8,10 +8,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// Basket holds the priced lines of a revision. It is stored from format 7 on.
+// Basket holds the priced lines of a revision.
 type Basket struct {
 	basket.Table
-	// Taxes has the tax of each line, or is nil. It moves no money, and is stored from format 9 on.
+	// Taxes has the tax of each line, or is nil. It moves no money.
 	Taxes []int64
 
 	// The remaining fields say what the table allows for, because it had happened when the revision was held.

@@ -8,8 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/internal/basket"
 )
 
-// Return is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines. It is
-// stored from format 7 on.
+// Return is the part of a [Refund] that only the return of priced lines has. Goodwill is a return without lines.
 type Return struct {
 	// Table has the units that came back, with what each payer has paid for them.
 	*basket.Table
@@ -20,10 +19,10 @@ type Return struct {
 	Fees []int64
 	// Owed and Unrelated are the results of [account.Account.OwedFor] and [account.Account.UnrelatedPayouts].
 	Owed, Unrelated int64
-	// Cards lists the gift cards that it has taken back. It is stored from format 10 on.
+	// Cards lists the gift cards that it has taken back.
 	Cards []TakenCard
 	// CardsRefused is set if what the request says about its gift cards would have been refused, had its money not moved
-	// already. It is stored from format 10 on.
+	// already.
 	CardsRefused bool
 }
 

@@ -34,16 +34,12 @@ type Payment struct {
 	Tracked, Reported bool
 	Amount            Amount
 
-	// The next fields are stored from format 5 on.
-
 	// LastHeld is the last revision that was accepted when the payment bought an earlier one, and otherwise 0.
 	LastHeld uint64
 	// Original is the purchase that a SecondPayment has paid for again.
 	Original uint64
 	// PaidBy is set if this is no payment of its own, but the purchase of an edit by the payment with that ID.
 	PaidBy string
-
-	// The remaining fields are stored from format 7 on.
 
 	// Provisional is set if only a repair or a reclaim says that the customer has paid, so that the real payment claims it.
 	Provisional bool
@@ -77,10 +73,10 @@ const (
 	VoidRevision
 	EarlierRevision
 	PaidTwice     // its own revision was paid; this has no critical case
-	SecondPayment // its purchase was paid, under this revision or another; stored from format 5 on
+	SecondPayment // its purchase was paid, under this revision or another
 )
 
-// Amount is what a payment's messages have said about its amount. It is stored from format 6 on.
+// Amount is what a payment's messages have said about its amount.
 type Amount struct {
 	// Stated is false if they have said nothing, and the order has not fixed the amount itself.
 	Stated bool

@@ -11,7 +11,7 @@ import (
 
 // A paid order with a total or a reversal has one case for all that keeps it from being shipped.
 
-// Case is the state of that case. It is stored from format 6 on.
+// Case is the state of that case.
 type Case struct {
 	// Reported is the gap that the latest fact reports, or zero once it has closed. Reports counts those facts.
 	Reported account.Gap

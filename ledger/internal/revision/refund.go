@@ -26,7 +26,7 @@ type Refund struct {
 	// By, Correlation and Resent attribute the entries of the refund or, once it is undone, of the undo.
 	By, Correlation string
 	Resent          bool
-	// At is the time of that call. After an undo, Made keeps the call of the refund. Both are stored from format 8 on.
+	// At is the time of that call. After an undo, Made keeps the call of the refund.
 	At   time.Time
 	Made *Act
 
@@ -51,7 +51,7 @@ type Refund struct {
 	Spare bool
 	Scope Scope
 
-	// The next fields are fixed with them, and are stored from format 6 on.
+	// The next fields are fixed with them.
 
 	// Reversal is nil unless only a payment has gone back.
 	Reversal *Reversal
@@ -66,8 +66,6 @@ type Refund struct {
 	Unquoted, Unusable []string
 	// Requotes lists the quotes that change with the shares. The undo replaces it.
 	Requotes []Requote
-
-	// The next fields are stored from format 7 on.
 
 	// Repair is nil unless the refund is the repair of a case.
 	Repair *Repair
@@ -106,7 +104,7 @@ func (r *Refund) IsRequested() bool {
 // the payment. The two parts end separately: the caller's undo makes the payment stand again, and the order spends the
 // shares again whenever its paid revision lacks them.
 
-// Reversal is the part of a [Refund] that only a reversal has. It is stored from format 6 on.
+// Reversal is the part of a [Refund] that only a reversal has.
 type Reversal struct {
 	// Cancelled is set by the caller's undo. Refund.Undone is set once the shares are to be spent again.
 	Cancelled bool
@@ -118,7 +116,7 @@ type Reversal struct {
 	LastHeld uint64
 }
 
-// Repair is the part of a [Refund] that only a repair has. It is stored from format 7 on.
+// Repair is the part of a [Refund] that only a repair has.
 type Repair struct {
 	// Amount is the money that it has given back.
 	Amount int64
@@ -129,7 +127,7 @@ type Repair struct {
 
 // A refund of everything states no amounts, so it records which payments it has given back.
 
-// Repaid is one of those payments. It is stored from format 6 on.
+// Repaid is one of those payments.
 type Repaid struct {
 	ID string
 	// Reversed is the part that had gone back already. The shop owes it again if that reversal or payout is undone.
@@ -139,12 +137,12 @@ type Repaid struct {
 // Scope is what a refund of everything returns.
 type Scope uint8
 
-// Scopes of refunds. Their numbers are stored, and all but the first are stored from format 5 on.
+// Scopes of refunds. Their numbers are stored.
 const (
 	WholeOrder  Scope = iota // all that is spent
 	OnePayment               // what one of several payments has bought
 	LastPayment              // all that is spent, because the other payments have gone back already
-	NoBenefit                // nothing, for a reversal; stored from format 6 on
+	NoBenefit                // nothing, for a reversal
 )
 
 // Share is one benefit's part of a refund.

@@ -9,7 +9,7 @@ import (
 // RegisteredRefunds lists what an order's registered payments have given back.
 type RegisteredRefunds []RegisteredRefund
 
-// RegisteredRefund is a successful refund or chargeback of a registered payment. It is stored from format 6 on.
+// RegisteredRefund is a successful refund or chargeback of a registered payment.
 type RegisteredRefund struct {
 	// Payment and ID are hashes, because an order can have two thousand of these.
 	Payment, ID uint64

@@ -30,14 +30,12 @@ type Revision struct {
 	// Price is nil if the revision states no total.
 	Price *account.Price
 
-	// The next fields are stored from format 7 on.
-
 	// Basket is nil if the revision has no priced lines.
 	Basket *Basket
 	// Expires is when the offer of an edit ends, even if it holds nothing. It is zero for the revisions of an unpaid order.
 	Expires time.Time
 
-	// FromCart is set if HoldCart has made the revision. It is stored from format 8 on.
+	// FromCart is set if HoldCart has made the revision.
 	FromCart bool
 	Deferral
 }
@@ -63,12 +61,9 @@ type Cost struct {
 	Amount, Refunded int64
 	// Quote takes effect when the cost is spent. It may be nil.
 	Quote *ledger.Quote
-	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts. It is stored
-	// from format 5 on.
+	// Gross is set if Quote includes the refunded lines. Otherwise it omits what Refunded counts.
 	Gross bool
 	State CostState
-
-	// The remaining fields are stored from format 6 on.
 
 	// Returned lists the order lines that Refunded counts, until the cost is spent.
 	Returned []ledger.QuoteLine

@@ -68,9 +68,7 @@ func (s *Cases) Change(tx kv.Tx, now time.Time, oldCases, newCases []casefile.Ca
 
 // put stores a case that replaces cur, which may be nil.
 func (s *Cases) put(tx kv.Tx, now time.Time, cur, next *casefile.Case) {
-	if s.db.KnownFormat() >= schema.Format10 {
-		next.KeepClosing(now, cur)
-	}
+	next.KeepClosing(now, cur)
 	schema.Cases.Put(s.keys, tx, cur, next)
 }
 

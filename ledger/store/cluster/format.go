@@ -6,7 +6,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -94,9 +93,6 @@ func (s *Cluster) RaiseFormat(ctx context.Context) (st FormatStatus, err error) 
 		}
 		st.Format = st.Allowed
 		s.SetFormat(tx, info.Incarnation, st.Format)
-
-		// Release 0.9.0 has totalled all settlements of a charge under the model of its first.
-		charges.ForgetAll(tx, s.keys)
 		return nil
 	})
 	if err != nil {

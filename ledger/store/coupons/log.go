@@ -13,11 +13,9 @@ import (
 // maxActs is the number of a code's latest acts that History returns.
 const maxActs = 100
 
-// Log stores an act, unless the store's format is too old for that.
+// Log stores an act.
 func (s *Store) Log(tx kv.Tx, a *coupon.Act) {
-	if s.db.KnownFormat() >= schema.Format10 {
-		schema.CodeLog.Put(s.keys, tx, nil, a)
-	}
+	schema.CodeLog.Put(s.keys, tx, nil, a)
 }
 
 // batchAct returns the next act on a batch.

@@ -19,9 +19,7 @@ const (
 // Signal wakes the readers of events. Call it in each transaction that writes to the outbox. The signal only shortens their
 // wait: they also poll the outbox itself, and so miss nothing without it.
 func (s *DB) Signal(tx kv.Tx) {
-	// The readers of the last release notice events only by their signal.
-	mayBeOmitted := s.KnownFormat() >= schema.Format10
-	if !mayBeOmitted || s.signals.allow(time.Now()) {
+	if s.signals.allow(time.Now()) {
 		tx.Add(s.Keys.SignalToAll(), schema.One)
 	}
 }

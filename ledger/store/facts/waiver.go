@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/history"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/review"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // A person who resolves the fact of an order's gap accepts that gap, and one who resolves the fact of its collection writes
@@ -55,7 +54,7 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 		request.Total = amount + standing.GivenUp() + review.MovedBefore(&request.Command, benefits, request.Currency)
 		request.Subject = ledger.Hash64(uint64(request.Total), strconv.FormatInt(amount, 10))
 
-		if waits, err := s.admitWaiver(tx, request, reason); waits != nil || err != nil {
+		if waits, err := s.approvals.Admit(tx, request, reason); waits != nil || err != nil {
 			return waits, err
 		}
 	}
@@ -63,16 +62,6 @@ func (s *Store) waive(tx kv.Tx, now time.Time, f *fact.Fact, person, reason stri
 	decide(standing)
 	o.Store(tx, now, false, order.Act{Kind: kind, By: person, Amount: amount, Currency: standing.Account.Price.Currency})
 	return nil, nil
-}
-
-func (s *Store) admitWaiver(tx kv.Tx, request *approval.Request, reason string) (waits *ledger.Rejection, err error) {
-	waits, err = s.approvals.Admit(tx, request, reason)
-	if waits == nil || err != nil {
-		return nil, err
-	}
-
-	// A node of the last release cannot read the request. The error discards it with the transaction.
-	return waits, s.db.Require(tx, schema.Format10, "the approval of a write-off or a shortfall")
 }
 
 // RedoWaiver repeats the ResolveFact call whose request has been approved.

@@ -10,7 +10,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/exceptions"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // ListExceptions returns one page of a limit's exceptions, ordered by subject. It includes those that have ended.
@@ -124,20 +123,6 @@ func (s *Limits) readMax(r kv.Reader, l *ledger.Limit, subject string, at time.T
 		}
 		return l.Max, nil
 	}
-}
-
-// checkAnyValues validates the use of [ledger.AnyValue] in the exceptions that a call sets. A node of the last release would
-// take it for a value like any other.
-func (s *Limits) checkAnyValues(r kv.Reader, changes []ledger.Exception) error {
-	if rejection := ledger.CheckAnyValues(changes); rejection != nil {
-		return rejection
-	}
-
-	setsAnyValue := func(e ledger.Exception) bool { return e.Max >= 0 && e.HasAnyValue() }
-	if !slices.ContainsFunc(changes, setsAnyValue) {
-		return nil
-	}
-	return s.db.Require(r, schema.Format10, "an exception with "+ledger.AnyValue)
 }
 
 // weighExceptions returns roughly how many bytes of rows a list has read for l beside its definition.

@@ -98,8 +98,8 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 			if r := ledger.CheckPortableZone(l.Zone); r != nil {
 				return nil, nil, r
 			}
-			if err := s.checkAnyValues(tx, l.Exceptions); err != nil && !l.Copied { // a copy follows its original
-				return nil, nil, err
+			if r := ledger.CheckAnyValues(l.Exceptions); r != nil && !l.Copied { // a copy follows its original
+				return nil, nil, r
 			}
 			return changeRequest(l.Tenant, l.Name, by, nil, &next), func() error {
 				wrote = true

@@ -22,8 +22,6 @@ type Change struct {
 	// AlertPercents replaces all alerts.
 	AlertPercents *[]int
 	AlertOnSpend  *bool
-	// AlertOnHold applies together with AlertOnSpend.
-	AlertOnHold bool
 }
 
 func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
@@ -43,7 +41,7 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 		l.AlertPercents = *c.AlertPercents
 	}
 	if c.AlertOnSpend != nil {
-		l.AlertOnSpend, l.AlertOnHold = *c.AlertOnSpend, c.AlertOnHold
+		l.AlertOnSpend, l.AlertOnHold = *c.AlertOnSpend, !*c.AlertOnSpend
 	}
 	return l.ChangeExceptions(c.Exceptions)
 }
@@ -90,8 +88,8 @@ func (s *Limits) update(
 		if bytes.Equal(schema.EncodeLimit(l), schema.EncodeLimit(&old)) {
 			return nil, nil, nil // no change
 		}
-		if err := s.checkAnyValues(tx, folded); err != nil {
-			return nil, nil, err
+		if r := ledger.CheckAnyValues(folded); r != nil {
+			return nil, nil, r
 		}
 		if err := s.checkBacklog(tx, sharedBudget, &old, l); err != nil {
 			return nil, nil, err

@@ -191,16 +191,16 @@ func TestOldHoldsAreBookedAsNewOnes(t *testing.T) {
 		// closingOnly is set if format 6, which kept no books, has run a part of the story.
 		closingOnly bool
 	}{
-		"raised at once":            {saved: "format-4", old: []action{raise, endHolds, topUpAll}, fresh: endFirst},
-		"repaid while held":         {saved: "format-4", old: []action{raise, topUpAll, endHolds}, fresh: topUpFirst},
-		"ended before the raise":    {saved: "format-4", old: []action{endHolds, topUpAll, auditWithReports, raise}, fresh: endFirst},
-		"ended before the steps":    {saved: "format-4", old: []action{raiseOnly, endHolds, auditWithReports, raise, topUpAll}, fresh: endFirst},
-		"open in 0.9.0":             {saved: "open-in-9", old: []action{raise, auditWithReports, endHolds}, fresh: topUpFirst},
-		"ended in 0.9.0":            {saved: "ended-in-9", old: []action{raise}, fresh: endFirst},
-		"ended in 0.9.0, restored":  {saved: "ended-in-9", old: []action{restore, raise}, fresh: endFirst},
-		"open in format 6":          {saved: "open-in-6", old: []action{raise, auditWithReports, endHolds}, fresh: topUpFirst, closingOnly: true},
-		"from format 6, ended in 9": {saved: "open-in-6", old: []action{endHolds, raise}, fresh: topUpFirst, closingOnly: true},
-		"ended in format 6":         {saved: "ended-in-6", old: []action{raise}, fresh: endFirst, closingOnly: true},
+		"raised at once":             {saved: "format-4", old: []action{raise, endHolds, topUpAll}, fresh: endFirst},
+		"repaid while held":          {saved: "format-4", old: []action{raise, topUpAll, endHolds}, fresh: topUpFirst},
+		"topped up before the steps": {saved: "format-4", old: []action{endHolds, topUpAll, auditWithReports, raise}, fresh: endFirst},
+		"ended before the steps":     {saved: "format-4", old: []action{raiseOnly, endHolds, auditWithReports, raise, topUpAll}, fresh: endFirst},
+		"open in 0.9.0":              {saved: "open-in-9", old: []action{raise, auditWithReports, endHolds}, fresh: topUpFirst},
+		"ended in 0.9.0":             {saved: "ended-in-9", old: []action{raise}, fresh: endFirst},
+		"ended in 0.9.0, restored":   {saved: "ended-in-9", old: []action{restore, raise}, fresh: endFirst},
+		"open in format 6":           {saved: "open-in-6", old: []action{raise, auditWithReports, endHolds}, fresh: topUpFirst, closingOnly: true},
+		"from format 6, ended first": {saved: "open-in-6", old: []action{endHolds, raise}, fresh: topUpFirst, closingOnly: true},
+		"ended in format 6":          {saved: "ended-in-6", old: []action{raise}, fresh: endFirst, closingOnly: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

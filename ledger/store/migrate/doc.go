@@ -11,8 +11,8 @@
 // Progress is tracked by step and not by format, because earlier releases raised a store first and converted its rows
 // later, or only when a command touched them.
 //
-// A step writes nothing above its own format, and may run beside nodes that serve that format. Those of the oldest
-// format finish before a node of this release serves. The others wait for the raise, and run while nodes serve.
+// A step may run beside nodes that serve the store's format. Those on which commands depend finish before a node of this
+// release serves. The others run while nodes serve, once the store has the format that they write.
 //
 // History stays as it is: no step rewrites a block, an archive file, or the payers of a charge, and a correction is a new
 // block. Indexes that "coffer store reindex" can drop are built in the background, and have no step.

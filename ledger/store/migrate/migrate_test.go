@@ -124,7 +124,7 @@ func wantError(t *testing.T, err, target error, words string) {
 
 func TestKilledMigrationResumes(t *testing.T) {
 	t.Parallel()
-	for release := 1; release <= 8; release++ {
+	for release := 1; release <= 9; release++ {
 		version := fmt.Sprintf("0.%d.0", release)
 		t.Run(version, func(t *testing.T) {
 			if release != 1 && release != 4 {
@@ -169,7 +169,7 @@ func resumesAfterEachCommit(t *testing.T, saved storetest.Saved) {
 
 func TestMigrationKeepsTheBlocks(t *testing.T) {
 	t.Parallel()
-	for release := 1; release <= 9; release++ {
+	for release := 1; release < schema.MaxFormat; release++ {
 		s := load(t, released(t, fmt.Sprintf("0.%d.0", release)), nil)
 		blocks := keys.Table(schema.TableBlock).All()
 		before := s.rows(blocks)
@@ -183,23 +183,23 @@ func TestMigrationKeepsTheBlocks(t *testing.T) {
 
 func TestOldStoreIsRefusedUnlessItsNodesHaveStopped(t *testing.T) {
 	t.Parallel()
-	s := load(t, released(t, "0.8.0"), nil)
+	s := load(t, released(t, "0.9.0"), nil)
 	before := s.allRows()
 
 	for _, opt := range []store.Options{{}, {ReadOnly: true}} {
 		_, err := s.open(t.Context(), opt)
-		wantError(t, err, schema.ErrUnmigrated, "it has format 8, and this version serves formats 9 and 10; stop all nodes, and run coffer store migrate")
+		wantError(t, err, schema.ErrUnmigrated, "it has format 9, and this version serves formats 10 and 11; stop all nodes, and run coffer store migrate")
 	}
 	s.wantRows("after the refusals", before)
 }
 
-// Release 0.9.0 has raised the store, and has left its rows for later.
+// A migration has raised the store, and was interrupted before its first step.
 func TestPendingStepsRunBesideOtherNodes(t *testing.T) {
 	t.Parallel()
 	s := load(t, released(t, "0.4.0"), nil)
 	(&storetest.Store{TB: t, Engine: s.engine}).Tamper(func(tx kv.Tx) {
-		tx.Set(keys.Meta(schema.MetaFormat), schema.EncodeFormat(schema.Format9))
-		tx.Set(keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, schema.Format9))
+		tx.Set(keys.Meta(schema.MetaFormat), schema.EncodeFormat(schema.OldestFormat))
+		tx.Set(keys.Meta(schema.MetaIncarnation), schema.EncodeIncarnation(1, schema.OldestFormat))
 		tx.Set(keys.Meta(schema.MetaRaised), nil)
 	})
 
@@ -211,16 +211,16 @@ func TestPendingStepsRunBesideOtherNodes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if format := st.DB().KnownFormat(); format != schema.Format9 {
-			t.Errorf("the store has format %d, want 9 for a rollback", format)
+		if format := st.DB().KnownFormat(); format != schema.OldestFormat {
+			t.Errorf("the store has format %d, want 10 for a rollback", format)
 		}
 	}
 }
 
-// A store that began in format 9 has nothing to migrate, so a node can open it without a write.
+// A store that began in the last release has nothing to migrate, so a node can open it without a write.
 func TestRecentStoreNeedsNoStep(t *testing.T) {
 	t.Parallel()
-	s := load(t, released(t, "0.9.0"), nil)
+	s := load(t, released(t, "0.10.0"), nil)
 	before := s.allRows()
 
 	for _, opt := range []store.Options{{ReadOnly: true}, {}} {
@@ -235,7 +235,7 @@ func TestRunningNodeStopsTheMigration(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const silence = 2 * time.Second
-		s := load(t, released(t, "0.8.0"), nil)
+		s := load(t, released(t, "0.9.0"), nil)
 		migrate := func() error {
 			_, err := s.open(t.Context(), store.Options{Migration: migrate.Options{Offline: true, Silence: silence}})
 			return err

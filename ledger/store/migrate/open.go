@@ -45,10 +45,10 @@ func (m *Migration) Prepare(ctx context.Context, opt Options) error {
 	}
 
 	if !m.db.ReadOnly {
-		return m.Run(ctx, schema.OldestFormat, opt.Report)
+		return m.Run(ctx, beforeServing, opt.Report)
 	}
 
-	pending, err := m.pending(ctx, schema.OldestFormat)
+	pending, err := m.pending(ctx, beforeServing)
 	if len(pending) > 0 {
 		return &RequiredError{Format: m.db.KnownFormat()}
 	}

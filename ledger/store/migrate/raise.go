@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/cluster"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/charges"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -49,6 +50,7 @@ func (m *Migration) raiseOldStore(ctx context.Context, silence time.Duration) er
 		}
 
 		m.recordOrigin(tx, info.Format)
+		charges.ForgetAll(tx, m.keys) // format 9 has totalled all settlements of a charge under the model of its first
 		nodes.SetFormat(tx, info.Incarnation, schema.OldestFormat)
 		return nil
 	})

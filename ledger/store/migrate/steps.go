@@ -12,7 +12,7 @@ import (
 type step struct {
 	// name is part of the cursor's key, and so never changes.
 	name string
-	// format is the store format that the step writes, and waits for.
+	// format is the store format that the step waits for, to run while nodes serve. Otherwise it is beforeServing.
 	format uint64
 	// needed reports whether a store of that origin can have rows to migrate. Other stores skip the step without a write.
 	needed func(origin) bool
@@ -21,6 +21,9 @@ type step struct {
 	// reads again what a command may have changed.
 	page func(tx kv.Tx, rows []kv.KeyValue) error
 }
+
+// beforeServing marks a step on which commands depend. It writes nothing above [schema.OldestFormat].
+const beforeServing = 0
 
 // preparation is the error by which a page asks for work that may take longer than a transaction. The page is tried again
 // after that work.
@@ -33,21 +36,22 @@ func (m *Migration) steps() []step {
 	table := func(name string) kv.Range { return m.keys.Table(name).All() }
 
 	return []step{
-		{"cases", schema.Format9, origin.lacksCases, table(schema.TableCase), m.migrateCases},
-		{"exceptions", schema.Format9, origin.lacksCases, table(schema.TableFact), m.openExceptionCases},
-		{"dead letters", schema.Format9, origin.lacksCases, table(schema.TableDead), m.openDeadLetterCases},
-		{"parked events", schema.Format9, origin.lacksCases, m.keys.AllParked(), m.openParkedCases},
-		{"changed orders", schema.Format9, origin.predatesLots, m.keys.UnspreadChangedOrders(), m.spreadChangedOrders},
-		{"wallets", schema.Format9, origin.predatesLots, table(schema.TableBucket), m.convertWallets},
+		{"cases", beforeServing, origin.lacksCases, table(schema.TableCase), m.migrateCases},
+		{"exceptions", beforeServing, origin.lacksCases, table(schema.TableFact), m.openExceptionCases},
+		{"dead letters", beforeServing, origin.lacksCases, table(schema.TableDead), m.openDeadLetterCases},
+		{"parked events", beforeServing, origin.lacksCases, m.keys.AllParked(), m.openParkedCases},
+		{"changed orders", beforeServing, origin.predatesLots, m.keys.UnspreadChangedOrders(), m.spreadChangedOrders},
+		{"wallets", beforeServing, origin.predatesLots, table(schema.TableBucket), m.convertWallets},
 
 		// An order's row only moves from a reservation to its own key, so none is missed in this sequence.
-		{"payments of carts", schema.Format9, origin.lacksPaymentKeys, table(schema.TableReservation), m.indexPayments},
-		{"payments of orders", schema.Format9, origin.lacksPaymentKeys, table(schema.TableOrder), m.indexPayments},
-		{"paid carts", schema.Format9, origin.lacksOrderKeys, table(schema.TableReservation), m.listOrders},
-		{"paid orders", schema.Format9, origin.lacksOrderKeys, table(schema.TableOrder), m.listOrders},
+		{"payments of carts", beforeServing, origin.lacksPaymentKeys, table(schema.TableReservation), m.indexPayments},
+		{"payments of orders", beforeServing, origin.lacksPaymentKeys, table(schema.TableOrder), m.indexPayments},
+		{"paid carts", beforeServing, origin.lacksOrderKeys, table(schema.TableReservation), m.listOrders},
+		{"paid orders", beforeServing, origin.lacksOrderKeys, table(schema.TableOrder), m.listOrders},
 
-		{"holds", schema.Format10, origin.predatesLots, table(schema.TableReservation), m.countHolds},
-		{schema.MigrationOfBooks, schema.Format10, origin.predatesLots, table(schema.TableBucket), m.newRestater().restateBooks},
+		// These correct only reports, and the second needs the archive. A missing file must not keep a node from serving.
+		{"holds", schema.OldestFormat, origin.predatesLots, table(schema.TableReservation), m.countHolds},
+		{schema.MigrationOfBooks, schema.OldestFormat, origin.predatesLots, table(schema.TableBucket), m.newRestater().restateBooks},
 	}
 }
 

@@ -237,7 +237,7 @@ func note(list *[]string, text string) {
 	}
 }
 
-// unreached lists where the subject's data may remain after an erasure. isOld is set if the store began before format 5.
+// unreached lists where the subject's data may remain after an erasure. isOld is set if the store began before 0.5.0.
 func (r *run) unreached(isOld bool) []string {
 	var shared []string
 	for _, v := range r.task.Values {
@@ -258,7 +258,7 @@ func (r *run) unreached(isOld bool) []string {
 	if isOld {
 		all = append(all,
 			"ledger entries from before release 0.4.0 that name a customer",
-			"reasons that were typed into the console before store format 5")
+			"reasons that were typed into the console before release 0.5.0")
 	}
 
 	return append(all,

@@ -26,18 +26,10 @@ func (s *Store) AssignWallet(ctx context.Context, tenant, customer string) (stri
 	return s.assignName(ctx, customer, s.keys.GoodwillWallet(tenant, customer))
 }
 
-// AssignWalletIn is like AssignWallet for a further wallet of the customer. It requires store format 10.
+// AssignWalletIn is like AssignWallet for a further wallet of the customer.
 func (s *Store) AssignWalletIn(ctx context.Context, tenant, customer, currency string) (string, error) {
 	if r := ledger.CheckUnit("currency", currency); r != nil {
 		return "", r
-	}
-
-	// A node of the last release would neither spend that wallet nor erase its link.
-	err := s.db.Read(ctx, func(r kv.Reader) error {
-		return s.db.Require(r, schema.Format10, "a customer's wallet in a second currency")
-	})
-	if err != nil {
-		return "", err
 	}
 	return s.assignName(ctx, customer, s.keys.GoodwillWalletIn(tenant, customer, currency))
 }

@@ -8,14 +8,10 @@ import (
 
 // The store formats that a node serves. Release 0.N.0 has format N.
 const (
-	// Format9 is the format of release 0.9.0.
-	Format9 = 9
-	// Format10 is the format of release 0.10.0.
-	Format10 = 10
+	// OldestFormat is the lowest format that this binary serves, that of the last release. An older store is migrated to it.
+	OldestFormat = 10
 	// Format11 is the format of release 0.11.0.
 	Format11 = 11
-	// OldestFormat is the lowest format that this binary serves. An older store is migrated to it.
-	OldestFormat = Format9
 	// MaxFormat is the highest format that this binary reads.
 	MaxFormat = Format11
 )

@@ -5,10 +5,8 @@ import (
 	"testing"
 
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 func TestEveryCartOfABurstSaysWhyItLostASale(t *testing.T) {
@@ -53,29 +51,6 @@ func TestNearMissesOfAGuestReadNothing(t *testing.T) {
 			t.Errorf("the near misses are %v (%v), want one of 4000", misses, err)
 		}
 	})
-}
-
-func TestNewTermsWaitForTheRaise(t *testing.T) {
-	t.Parallel()
-	w := newHelpDesk(t, storetest.NewAtFormat(t, schema.Format10-1))
-	w.launch("SALE", 100, &cofferv1.Discount{Percent: 20, Automatic: true})
-
-	for name, d := range map[string]*cofferv1.Discount{
-		"tiers":    {Percent: 10, Tiers: []*cofferv1.DiscountTier{{MinimumMinor: 1, Percent: 20}}},
-		"a gift":   {Get: 1, GiftTags: []string{"mug"}},
-		"per unit": {AmountMinor: 1, PerUnit: true},
-	} {
-		update := &cofferv1.UpdateBudgetRequest{Budget: "SALE", IdempotencyKey: name, Discount: d}
-		_, createErr := w.client.CreateBudget(w.Context(), &cofferv1.CreateBudgetRequest{Budget: "NEW", Currency: "BRL", Discount: d})
-		_, updateErr := w.client.UpdateBudget(w.Context(), update)
-		_, previewErr := w.client.Preview(w.Context(), &cofferv1.PreviewRequest{Of: &cofferv1.PreviewRequest_Update{Update: update}})
-
-		for call, err := range map[string]error{"CreateBudget": createErr, "UpdateBudget": updateErr, "Preview": previewErr} {
-			if code := client.ReasonOf(err); code != ledger.UpgradeRequired {
-				t.Errorf("%s with %s is answered with %q (%v), want UPGRADE_REQUIRED", call, name, code, err)
-			}
-		}
-	}
 }
 
 func TestHeldCartSaysWhichTermsItHasNotMet(t *testing.T) {

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
@@ -81,35 +84,21 @@ func TestStoredTotalsCountEachSettlementForItsModel(t *testing.T) {
 	w.expect("the filter reads in pages", filtered.pages > 1, true)
 }
 
-// Nodes of the last release cannot read a cost, and total a charge under its first model.
-func TestRaiseDiscardsTotalsAndAdmitsCosts(t *testing.T) {
+// Format 9 has totalled a charge under its first model. Later totals are right, and a raise keeps them.
+func TestMigrationDiscardsTotalsOfFormat9(t *testing.T) {
 	t.Parallel()
 	base := storetest.NewAtFormat(t, schema.OldestFormat)
 	w := newLargeTeam(t, base)
 	w.meter(300, time.Hour)
-
-	charge := func() (warning *string) {
-		c := w.newCall(ledger.OpCharge, 10)
-		c.Usage = &ledger.ModelUsage{Model: "priced", Tokens: ledger.Tokens{Input: 5, CostMicros: 700}}
-		reply := w.exec.DoAll(t.Context(), []ledger.Command{c})[0]
-		w.check(reply.Err)
-		return reply.Result.Warning
-	}
-	w.expect("the warning before the raise", *charge(), "the cost is not recorded, because that requires store format 10")
-
 	w.total()
-	w.expect("totals before the raise", len(w.spans()), 1)
-	base.RaiseFormat()
-	w.expect("totals after the raise", len(w.spans()), 0)
 
-	_, err := w.Cluster.AtLeast(t.Context(), schema.Format10)
-	w.check(err)
-	w.expect("a warning after the raise", charge() != nil, false)
+	base.RaiseFormat()
+	w.expect("totals after the raise", len(w.spans()), 1)
+
+	base.Tamper(func(tx kv.Tx) { base.Cluster.SetFormat(tx, 1, 9) })
+	base.OpenPeer(base.Engine, store.Options{Migration: migrate.Options{Offline: true}})
+	w.expect("totals after the migration", len(w.spans()), 0)
 
 	w.total()
 	w.expect("rebuilt totals", len(w.spans()), 1)
-
-	byModel := w.byMember()
-	byModel.attribute = ledger.ModelAttribute
-	w.expect("the usage", w.fromTotals(byModel).tokens["priced"], ledger.Tokens{Input: 10, CostMicros: 700})
 }

@@ -157,13 +157,13 @@ func PreviewOf(tenant string, m *cofferv1.PreviewRequest) (ledger.Command, *ledg
 }
 
 // PreviewResponseOf converts a preview's result to a response, without the budget before and after.
-func PreviewResponseOf(op ledger.Op, p *store.Preview, hasFormat10 bool) *cofferv1.PreviewResponse {
+func PreviewResponseOf(op ledger.Op, p *store.Preview) *cofferv1.PreviewResponse {
 	m := &cofferv1.PreviewResponse{ApprovalsRequired: uint32(p.Approvals)}
 	if p.Err != nil || !op.OnBudget() {
 		m.Result = ReplyOf(op, &p.Reply)
 	}
 	for _, w := range p.Wallets {
-		m.Wallets = append(m.Wallets, &cofferv1.WalletChange{Before: previewedWallet(w.Before, hasFormat10), After: previewedWallet(w.After, hasFormat10)})
+		m.Wallets = append(m.Wallets, &cofferv1.WalletChange{Before: previewedWallet(w.Before), After: previewedWallet(w.After)})
 	}
 	for i := range p.Limits {
 		l := &p.Limits[i]

@@ -96,13 +96,13 @@ func GrantOf(tenant string, m *cofferv1.GrantRequest) (ledger.Command, *ledger.R
 }
 
 // WalletOf converts a wallet and its balances to a message. grants must exclude expired grants.
-func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant, hasFormat10 bool) *cofferv1.Wallet {
+func WalletOf(b *ledger.Budget, total ledger.Balances, grants []ledger.Grant) *cofferv1.Wallet {
 	bucket := ledger.Bucket{Grants: grants}
 	// Grants that are restricted to certain kinds of charges cannot repay debt, so they are left out.
 	unrestricted := total.Available - bucket.Ineligible("")
 	m := &cofferv1.Wallet{
 		Wallet: b.ID.String(), Currency: b.Currency, State: budgetStates.To(b.State), CreateTime: Timestamp(b.Created),
-		Policy:       walletPolicyMessage(b, hasFormat10),
+		Policy:       walletPolicyMessage(b),
 		BalanceMinor: total.Available, DebtMinor: max(0, -unrestricted), SpendableMinor: max(0, unrestricted+b.Policy.Overdraft),
 		HeldMinor: total.Reserved, SpentMinor: total.Committed - total.Reversed, GrantedMinor: total.Funded, Limits: b.Limits,
 	}

@@ -39,7 +39,8 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	return m
 }
 
-// dropZeros unsets the prices and costs of 0, as release 0.9.0 does. A node could not otherwise reproduce its messages.
+// dropZeros unsets the prices and costs of 0. Between nodes, the field omitted tells an absent amount from 0, and a receiver
+// rejects a message that it does not encode in the same way.
 func dropZeros(m *cofferv1.Command) {
 	if settle := m.GetSettle(); settle != nil && settle.GetAmountMinor() == 0 {
 		settle.AmountMinor = nil

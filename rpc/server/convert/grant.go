@@ -202,11 +202,11 @@ func RefundOf(tenant string, m *cofferv1.RefundRequest) (ledger.Command, *ledger
 }
 
 // previewedWallet converts one side of a preview's change of a wallet, which may be nil.
-func previewedWallet(v *views.Budget, hasFormat10 bool) *cofferv1.Wallet {
+func previewedWallet(v *views.Budget) *cofferv1.Wallet {
 	if v == nil {
 		return nil
 	}
-	return WithPlans(WalletOf(&v.Budget, v.Total, v.Grants, hasFormat10), &v.Buckets[0])
+	return WithPlans(WalletOf(&v.Budget, v.Total, v.Grants), &v.Buckets[0])
 }
 
 // WithPlans adds the recurring and scheduled grants of a wallet's bucket to m, with its end and its successor.

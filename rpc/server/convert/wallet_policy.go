@@ -46,20 +46,19 @@ func walletPolicyOf(m *cofferv1.WalletPolicy) (ledger.Policy, *ledger.Rejection)
 	return p, cmp.Or(badGrace, badLifetime, badAlerts)
 }
 
-// walletPolicyMessage converts a wallet's policy. It leaves out the bounds that the wallet does not have. Before store
-// format 10, every wallet has them all.
-func walletPolicyMessage(b *ledger.Budget, hasFormat10 bool) *cofferv1.WalletPolicy {
+// walletPolicyMessage converts a wallet's policy. It leaves out the bounds that the wallet does not have.
+func walletPolicyMessage(b *ledger.Budget) *cofferv1.WalletPolicy {
 	p, common := &b.Policy, policyOf(&b.Policy)
 	m := &cofferv1.WalletPolicy{
-		OverdraftMinor: p.Overdraft, SettleIntoDebt: new(p.SettleIntoDebt || hasFormat10 && p.SettlesIntoDebt()),
+		OverdraftMinor: p.Overdraft, SettleIntoDebt: new(p.SettleIntoDebt || p.SettlesIntoDebt()),
 		LateSettle: common.GetLateCommit(), MaxLifetime: common.GetMaxLifetime(), RefundGrace: durationpb.New(p.RefundGrace),
 		AlertBelowMinor: p.AlertBelow, MoreAlertsBelowMinor: p.MoreAlerts.List(),
 	}
 
-	if b.CapsDebt() || !hasFormat10 {
+	if b.CapsDebt() {
 		m.DebtCapMinor = new(p.Debt())
 	}
-	if p.BoundsSettlements() || !hasFormat10 {
+	if p.BoundsSettlements() {
 		m.OverCommit = common.GetOverCommit()
 	}
 	return m

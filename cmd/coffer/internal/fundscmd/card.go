@@ -126,7 +126,7 @@ the card is shortened to that end. A top-up has its own expiry or none, and the 
 its last credits expire. A voided grant counts as ended.
 
 Expired credits return, and reduce what this month's report shows as expired. That excludes a
-card that was imported after its end, or ended below store format 4; grant its amount again.
+card that was imported after its end; grant its amount again.
 
 Example:
   coffer card extend card-1 --expires 2030-01-01T00:00:00Z`

@@ -38,7 +38,7 @@ debt, even beyond the debt cap. What had expired no longer counts as expired in 
 report. "coffer wallet undo-void" reverses a void.
 
 A void reaches a plan's earlier periods, and credits that have rolled over or moved to another
-wallet. Grants from before store format 5 are less well known, so try those with --dry-run.
+wallet.
 --keep-spent requires a grant that is free or has an expiry, a start, a priority or kinds.
 
 Examples:

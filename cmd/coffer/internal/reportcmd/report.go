@@ -39,8 +39,7 @@ Expired credits count as outstanding until they are written off.
 A wallet counts as a gift card from its first code on, and earlier months keep their
 figures. Its balance moves to the gift cards in the column funded. A wallet that gets its
 code within an hour of its creation is a gift card from the start, unless a report or a
-statement with a cutoff has already covered it. A first code from before store format 6 has
-also changed earlier months.
+statement with a cutoff has already covered it.
 
 Without --all-regions, a shared budget has only this region's share.
 

@@ -22,7 +22,7 @@ func printRevenue(c *cli.Context, res *cofferv1.GetReportResponse) {
 			c.Printf("%s in %s: redeemed with discounts of %s\n", m.GetKind(), m.GetMonth(), terminal.Money(n, m.GetCurrency()))
 		}
 		if n := m.GetUnrecordedMinor(); n != 0 {
-			c.Printf("%s in %s: imported includes %s, the net change before store format 7, which recorded no revenue\n",
+			c.Printf("%s in %s: imported includes %s, the net change under a release that recorded no revenue\n",
 				m.GetKind(), m.GetMonth(), terminal.Money(n, m.GetCurrency()))
 		}
 	}

@@ -63,7 +63,7 @@ func (n *node) readBalances() (map[string]balance, error) {
 
 	all := map[string]balance{}
 	for _, b := range append(campaigns, wallets...) {
-		debt := convert.WalletOf(&b.Budget, b.Total, b.Grants, true).GetDebtMinor()
+		debt := convert.WalletOf(&b.Budget, b.Total, b.Grants).GetDebtMinor()
 		all[b.ID.String()] = balance{
 			currency: b.Currency, available: b.Total.Available + debt, debt: debt,
 			held: b.Total.Reserved, spent: b.Total.Committed - b.Total.Reversed,

@@ -102,7 +102,7 @@ func (s *State) afterRefusal(e Event) *State {
 
 func (s *State) refund(e Event) bool {
 	c := &s.Charges[e.Charge]
-	r := s.giveBack(c, e.Amount, c.Order && !s.InFormat4 && !s.policyOf(c).InCredits)
+	r := s.giveBack(c, e.Amount, c.Order && !s.WithoutGrace && !s.policyOf(c).InCredits)
 	c.Refunds++
 	r.Refund = c.Refunds
 

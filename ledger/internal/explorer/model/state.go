@@ -23,8 +23,8 @@ type State struct {
 	Voids int
 	// SoldAhead is the price of all grants that were scheduled, and have not started.
 	SoldAhead int
-	// InFormat4 is set while the events of a saved store are replayed, for which the refund of an order was like any other.
-	InFormat4 bool
+	// WithoutGrace is set while the events of a saved store are replayed, for which the refund of an order was like any other.
+	WithoutGrace bool
 
 	// age is the Age of the lots that the current event adds.
 	age int

@@ -14,7 +14,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/queue"
 	"github.com/coffer-ledger/coffer/ledger/store/cases"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
 
@@ -169,33 +168,29 @@ func TestReopenedCaseKeepsItsClosings(t *testing.T) {
 	t.Parallel()
 	held := func(amount int64) []casefile.Case { return []casefile.Case{newCase(casefile.HeldTwice, "o", amount)} }
 
-	for format, want := range map[uint64][]string{
-		schema.Format9: {"7s was closed: it was refunded"},
-		schema.Format10: {
-			"2s was closed: it was released", "3s was reopened", "4s was closed: two gifts", "6s was reopened", "6s was closed: three gifts",
-			"7s was closed: it was refunded",
-		},
-	} {
-		s := storetest.NewAtFormat(t, format)
-		dismiss := func(reason string) {
-			if _, _, err := s.Cases.Dismiss(t.Context(), "t1", "HELD_TWICE/o", "", reason); err != nil {
-				t.Fatal(err)
-			}
+	s := storetest.New(t)
+	dismiss := func(reason string) {
+		if _, _, err := s.Cases.Dismiss(t.Context(), "t1", "HELD_TWICE/o", "", reason); err != nil {
+			t.Fatal(err)
 		}
+	}
 
-		changeCases(s, nil, held(30), "")
-		changeCases(s, held(30), nil, "it was released")
-		changeCases(s, nil, held(30), "")
-		changeCases(s, held(30), held(40), "")
-		dismiss("two gifts")
-		changeCases(s, nil, held(40), "")
-		changeCases(s, nil, held(50), "")
-		dismiss("three gifts")
-		changeCases(s, held(50), nil, "it was refunded")
+	changeCases(s, nil, held(30), "")
+	changeCases(s, held(30), nil, "it was released")
+	changeCases(s, nil, held(30), "")
+	changeCases(s, held(30), held(40), "")
+	dismiss("two gifts")
+	changeCases(s, nil, held(40), "")
+	changeCases(s, nil, held(50), "")
+	dismiss("three gifts")
+	changeCases(s, held(50), nil, "it was refunded")
 
-		if got := caseStory(t, s)[1:]; !slices.Equal(got, want) {
-			t.Errorf("format %d: after its opening, the case has %q, want %q", format, got, want)
-		}
+	want := []string{
+		"2s was closed: it was released", "3s was reopened", "4s was closed: two gifts", "6s was reopened", "6s was closed: three gifts",
+		"7s was closed: it was refunded",
+	}
+	if got := caseStory(t, s)[1:]; !slices.Equal(got, want) {
+		t.Errorf("after its opening, the case has %q, want %q", got, want)
 	}
 }
 

@@ -45,7 +45,7 @@ func TestFormatOfNewStore(t *testing.T) {
 
 func TestFormatIsRaisedWhenAllNodesAllowIt(t *testing.T) {
 	t.Parallel()
-	held := storetest.NewAtFormat(t, schema.MaxFormat-1)
+	held := storetest.NewAtFormat(t, schema.OldestFormat)
 	s := held.OpenPeer(held.Engine, store.Options{})
 	s.Must(create("spring", 1, ledger.Policy{}), onBudget(ledger.OpFund, "spring", "f1", 1000))
 	blocked := func(steps string) {

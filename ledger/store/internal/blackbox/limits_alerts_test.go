@@ -176,7 +176,7 @@ func TestLimitAlertsReachOnlyFiltersThatNameThem(t *testing.T) {
 func (w *alertWorld) alertOnSpend(on bool) {
 	w.Helper()
 
-	change := limits.Change{AlertOnSpend: &on, AlertOnHold: !on}
+	change := limits.Change{AlertOnSpend: &on}
 	if _, err := w.Limits.Update(context.Background(), "t1", "burst", change, ledger.Caller{}); err != nil {
 		w.Fatal(err)
 	}
@@ -253,9 +253,9 @@ func TestCostOfLimitAlertsThatWaitForSpending(t *testing.T) {
 	}
 }
 
-func TestLimitAlertsWaitForSpendingFromTheRaise(t *testing.T) {
+func TestLimitAlertsWaitForSpendingByDefault(t *testing.T) {
 	t.Parallel()
-	w := &alertWorld{limitsWorld: &limitsWorld{Store: storetest.NewAtFormat(t, schema.Format9)}}
+	w := &alertWorld{limitsWorld: &limitsWorld{Store: storetest.New(t)}}
 
 	limit := memberCap("burst")
 	limit.AlertPercents = []int{80}
@@ -265,12 +265,8 @@ func TestLimitAlertsWaitForSpendingFromTheRaise(t *testing.T) {
 	acme := wallet("acme", ledger.Policy{})
 	acme.Limits = []string{"burst"}
 
-	w.Must(acme, onBudget(ledger.OpFund, "acme", "pack", 1000), memberJob(ledger.OpHold, "before", "ann", 90))
-	w.wantAlerts("ann 80%: 90 of 100 by before")
-
-	w.RaiseFormat()
-	w.Must(memberJob(ledger.OpHold, "after", "bob", 90))
+	w.Must(acme, onBudget(ledger.OpFund, "acme", "pack", 1000), memberJob(ledger.OpHold, "call", "bob", 90))
 	w.wantAlerts()
-	w.Must(job(ledger.OpSettle, "after", 85))
-	w.wantAlerts("bob 80%: 85 of 100 by after")
+	w.Must(job(ledger.OpSettle, "call", 85))
+	w.wantAlerts("bob 80%: 85 of 100 by call")
 }

@@ -64,7 +64,7 @@ func TestSpendingWaitsAfterEachRestore(t *testing.T) {
 func TestLostRaiseOfTheFormatIsRepeated(t *testing.T) {
 	t.Parallel()
 	engine, prefix := testengine.Open(t)
-	storetest.Open(t, engine, store.Options{Prefix: prefix, MaxFormat: schema.Format9})
+	storetest.Open(t, engine, store.Options{Prefix: prefix, MaxFormat: schema.OldestFormat})
 	s := storetest.Open(t, engine, store.Options{Prefix: prefix})
 	s.DB().ObserveFormat(schema.MaxFormat) // from a commit that is lost
 

@@ -10,7 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
-// These marks precede the columns of a row whose lines have tokens, and also costs (format 10). No attribute has such a name.
+// These marks precede the columns of a row whose lines have tokens, and also costs. No attribute has such a name.
 const (
 	tokensMark = "+"
 	costsMark  = "$"

@@ -12,7 +12,7 @@ import (
 // ReadToChange is like [ReadOrder], and has [Order.Store] add what has changed to the order's log.
 func ReadToChange(d *db.DB, r kv.Reader, tenant, id string) *Order {
 	o := ReadOrder(&d.Keys, r, tenant, id)
-	o.keepsLog = d.KnownFormat() >= schema.Format10
+	o.keepsLog = true
 	return o
 }
 

@@ -115,7 +115,7 @@ func (s *Rows) prefetchCartsOfBenefits(cmds []*ledger.Command) {
 	for _, c := range cmds {
 		commits := c.Op == ledger.OpCommit && c.Omitted != ""
 		corrects := c.Op == ledger.OpReverse || c.Op == ledger.OpReinstate || c.Op == ledger.OpReclaim
-		isLogged := corrects && s.keepsLog && c.Step == nil
+		isLogged := corrects && c.Step == nil
 
 		if (commits || isLogged) && s.rows[c.Key].Value.InCart {
 			s.prefetchWholeOrder(ledger.OrderKey{Tenant: c.Key.Tenant, Order: c.Key.Order})
@@ -159,7 +159,7 @@ func (s *Rows) loadOrders(cmds []*ledger.Command) error {
 		}
 	}
 	for _, o := range s.sortedOrders {
-		if s.keepsLog && o.Unusable == nil {
+		if o.Unusable == nil {
 			o.found = o.Observe()
 		}
 	}

@@ -19,8 +19,6 @@ type Rows struct {
 	tx   kv.Tx
 	keys *schema.Keys
 	now  time.Time
-	// keepsLog is set if the store's format has the log of orders.
-	keepsLog bool
 
 	rows map[ledger.OrderKey]*Row
 	// sorted holds the values of rows in key order, in which the embedded engine reads and writes them faster.
@@ -38,9 +36,9 @@ type Rows struct {
 	hints []hint // see FlushHints
 }
 
-// New returns the Rows of tx. format is that of the store.
-func New(tx kv.Tx, keys *schema.Keys, now time.Time, format uint64) Rows {
-	return Rows{tx: tx, keys: keys, now: now, keepsLog: format >= schema.Format10}
+// New returns the Rows of tx.
+func New(tx kv.Tx, keys *schema.Keys, now time.Time) Rows {
+	return Rows{tx: tx, keys: keys, now: now}
 }
 
 // Row is a cached reservation. It has no attempts if none is stored.

@@ -12,7 +12,7 @@ import (
 )
 
 // endedKey is the key of the groups of wallets whose balance is the price of credits that have ended, but are not written
-// off yet. They have it as their breakage, and no other figure (store format 8).
+// off yet. They have it as their breakage, and no other figure.
 const endedKey = "$ended"
 
 func (g *group) ofEnded() bool { return g.ofWallets() && g.key == endedKey }

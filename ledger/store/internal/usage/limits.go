@@ -111,16 +111,15 @@ func (s *Counters) MarkAttached(c *ledger.Command) {
 }
 
 // Reacquire fills in the view of a limit for a command, such as a late commit, that takes back an amount of usage after
-// the attempt a has released it. The usage counts in the attempt's original period. passes is the result of
-// [ledger.View.PassesLimit].
-func (s *Counters) Reacquire(c *ledger.Command, a *ledger.Attempt, v *ledger.LimitView, amount int64, passes bool) (err error) {
+// the attempt a has released it. The usage counts in the attempt's original period.
+func (s *Counters) Reacquire(c *ledger.Command, a *ledger.Attempt, v *ledger.LimitView, amount int64) (err error) {
 	v.Limit, err = s.LimitOf(c.Key.Tenant, &v.Use)
 	if v.Limit == nil {
 		return err
 	}
 	v.Left, err = s.Remaining(v, Claim{
 		Step: c.Step, Attributes: a.Attributes, Bucket: a.Leg.Bucket, Amount: amount, UpTo: c.UpTo,
-		Force: passes || !v.Limit.Active(s.now), // the limit cannot reject this command
+		Force: c.PassesLimits() || !v.Limit.Active(s.now), // the limit cannot reject this command
 	})
 	return err
 }
