@@ -210,11 +210,12 @@ func (c *Command) addedValues(buf *[8]string) []string {
 	case OpSetPlan:
 		values = []string{flagValue(c.terms().Free), c.Price.canonical(), c.terms().Cleared.String()}
 	case OpVoidGrant:
-		values = []string{itoa(c.Amount), flagValue(c.terms().Replaced), flagValue(c.terms().IntoDebt), flagValue(c.terms().UpTo)}
-		values = append(values, flagValue(c.terms().Forgive), itoa(c.terms().Total))
+		t := c.terms()
+		values = []string{itoa(c.Amount), flagValue(t.Replaced), flagValue(t.Spent == OweSpent), flagValue(t.Size == UpTo)}
+		values = append(values, flagValue(t.Spent == ForgiveSpent), itoa(t.Total))
 	case OpUndoVoid:
-		// IntoDebt is left out, because an undo that is accepted without it has the same result.
-		values = []string{flagValue(c.terms().UpTo), flagValue(c.terms().Forgive)}
+		// OweSpent is left out, because an undo that is accepted without it has the same result.
+		values = []string{flagValue(c.terms().Size == UpTo), flagValue(c.terms().Spent == ForgiveSpent)}
 	case OpDefund:
 		values = []string{flagValue(c.terms().Forfeit)}
 	case OpClose:

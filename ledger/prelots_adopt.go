@@ -170,7 +170,7 @@ func (w *walletTx) declareUnrecordedLapse(g Grant, returnedExpired bool) {
 
 // voidPooled voids a grant that has no lot of its own, by the amount in its receipt or in the record of its period.
 func (w *walletTx) voidPooled(named *namedGrant, c *Command) *Rejection {
-	o, keepSpent := named.wallet, c.Terms.KeepSpent
+	o, keepSpent := named.wallet, c.Terms.Spent == KeepSpent
 	g, r := w.pooledGrant(named)
 	if r != nil {
 		return r

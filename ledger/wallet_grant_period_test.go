@@ -27,7 +27,11 @@ func (p *testWallet) nextDay() {
 
 func (p *testWallet) voidPeriod(keepSpent bool) {
 	p.t.Helper()
-	p.accepted(Command{Op: OpVoidGrant, ID: "void", Terms: &Terms{Name: p.bucket.Plans()[0].Current.Key, KeepSpent: keepSpent}})
+	terms := &Terms{Name: p.bucket.Plans()[0].Current.Key}
+	if keepSpent {
+		terms.Spent = KeepSpent
+	}
+	p.accepted(Command{Op: OpVoidGrant, ID: "void", Terms: terms})
 }
 
 // lower lowers an order's hold, as a revision of its cart does.

@@ -22,7 +22,7 @@ func tooOldToVoid(name string) *Rejection {
 
 func exceedsGrant(c *Command, available int64) *Rejection {
 	advice := "take less, let spent credits become a debt (coffer wallet void --into-debt), or void the whole grant"
-	if c.Terms.IntoDebt || c.Terms.Forgive {
+	if c.Terms.Spent.reachesSpent() {
 		advice = "take less, or what is left (coffer wallet void --up-to)"
 	}
 

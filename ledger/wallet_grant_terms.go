@@ -26,16 +26,10 @@ type Terms struct {
 	Rollover int64
 	// Immediate ends the plan's current period, so that changed terms apply now.
 	Immediate bool
-	// KeepSpent voids only the unspent part of a grant.
-	KeepSpent bool
-	// IntoDebt lets the void of an amount reach expired and spent credits, and those in other wallets.
-	IntoDebt bool
-	// Forgive makes a void reach what IntoDebt does, without a debt.
-	// An undo states Forgive or IntoDebt to say which void it means.
-	Forgive bool
-	// UpTo makes the amount of a void with IntoDebt or Forgive, or of an undo, a maximum.
-	UpTo bool
-	// Total, if not 0, is how much of its grant a void leaves gone in all, and replaces the amount.
+	// Spent and Size are the choices of a void or its undo. Total is how much of its grant a void of the size InTotal leaves
+	// gone.
+	Spent SpentRule
+	Size  VoidSize
 	Total int64
 	// Overage makes the amount of a grant a maximum, of which it grants what the wallet owes.
 	Overage bool
@@ -115,7 +109,7 @@ func (c *Command) termValues() []string {
 	values := []string{c.Op.String(), c.Budget.String(), t.Name}
 	switch c.Op {
 	case OpVoidGrant:
-		return append(values, strconv.FormatBool(t.KeepSpent))
+		return append(values, strconv.FormatBool(t.Spent == KeepSpent))
 	case OpUndoVoid:
 		return append(values, itoa(c.Amount))
 	case OpUpdateGrant:
@@ -161,29 +155,6 @@ func (c *Command) checkGrantCommand() *Rejection {
 		checkAmount("amount_minor", c.Amount), CheckUnit("currency", c.Currency), cycle.Check(), CheckPortableZone(t.Zone),
 		checkGrantTime("end_time", t.Ends), c.checkTerms(),
 	)
-}
-
-// checkVoidedAmount validates the amount of a void or its undo, where 0 stands for the whole grant.
-func (c *Command) checkVoidedAmount() *Rejection {
-	switch t := c.terms(); {
-	case c.Amount < 0:
-		return checkAmount("amount_minor", c.Amount)
-	case t.Total < 0:
-		return checkAmount("total_minor", t.Total)
-	case t.Total != 0 && (c.Amount != 0 || t.KeepSpent || t.UpTo):
-		return Invalid("total_minor", itoa(t.Total), "without amount_minor, keep_spent and up_to", "says by itself how much to take")
-	case t.Forgive && (t.KeepSpent || t.IntoDebt):
-		return Invalid("forgive", "true", "one of forgive, keep_spent and into_debt", "cannot be combined with keep_spent or into_debt")
-	case t.IntoDebt && c.Op == OpVoidGrant && c.Amount == 0 && t.Total == 0:
-		return Invalid("into_debt", "true", "with amount_minor", "needs an amount")
-	case t.IntoDebt && t.KeepSpent:
-		return Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")
-	case t.UpTo && c.Amount == 0:
-		return Invalid("up_to", "true", "with amount_minor", "needs an amount")
-	case t.UpTo && c.Op == OpVoidGrant && !t.IntoDebt && !t.Forgive:
-		return Invalid("up_to", "true", "with into_debt or forgive", "needs into_debt or forgive")
-	}
-	return nil
 }
 
 // checkGrantTimes validates the start and expiry times of a Fund command.

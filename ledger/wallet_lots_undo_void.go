@@ -26,7 +26,7 @@ func undoVoid(v *BudgetView, c *Command) BudgetDecision {
 
 	w := v.beginWallet(c)
 	target := w.findGrant(v, c.Terms.Name)
-	if c.Terms.Forgive {
+	if c.Terms.Spent == ForgiveSpent {
 		w.lots.Forgive()
 	}
 
@@ -67,7 +67,7 @@ func (g *namedGrant) isCancelledTotal(c *Command) bool {
 	}
 
 	total := g.receipt.Voids.Reduced
-	return c.Amount == total || c.Amount > total && c.Terms.UpTo
+	return c.Amount == total || c.Amount > total && c.Terms.Size == UpTo
 }
 
 // undoWhole returns by how much the undo can raise what customers spend.
@@ -168,7 +168,7 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, r *Reject
 		return 0, r
 	}
 
-	if given < c.Amount && !c.Terms.UpTo {
+	if given < c.Amount && c.Terms.Size != UpTo {
 		return 0, exceedsVoids(c, given, unrecorded)
 	}
 	g.recordReduction(-given, pool != nil)
@@ -177,7 +177,7 @@ func (w *walletTx) undoAmount(g *namedGrant, c *Command) (value int64, r *Reject
 
 // undoPart gives back up to an amount of what voids have taken of some lots, unless the command must say which void it means.
 func (w *walletTx) undoPart(reduced []*lots.Lot, amount int64, c *Command) (int64, *Rejection) {
-	namesVoid := c.Terms.IntoDebt || c.Terms.Forgive
+	namesVoid := c.Terms.Spent.reachesSpent()
 	if !namesVoid && w.lots.UndoIsAmbiguous(reduced, amount) {
 		return 0, grantStateRejection(c.Terms.Name, "has one void that caused a debt, and another that forgave spent credits",
 			"say which void to undo, with into_debt or forgive")

@@ -18,18 +18,18 @@ func voidGrant(v *BudgetView, c *Command) BudgetDecision {
 		w.lots.CorrectImport()
 	}
 
-	if c.Terms.Forgive {
+	if c.Terms.Spent == ForgiveSpent {
 		w.lots.Forgive()
 	}
 
-	onlyUnspent := c.Amount != 0 && !c.Terms.IntoDebt && !c.Terms.Forgive
+	onlyUnspent := c.Amount != 0 && !c.Terms.Spent.reachesSpent()
 	take := w.voidWhole
 	switch {
 	case onlyUnspent:
 		take = w.voidUnspent
 	case c.Amount != 0:
 		take = w.voidPart
-	case c.Terms.Total != 0:
+	case c.Terms.Size == InTotal:
 		take = w.voidToTotal
 	}
 	if r := take(&target, c); r != nil {
@@ -208,7 +208,7 @@ func (g *namedGrant) isVoid() bool {
 func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 	scheduled, kind := findPlan(w.home.Plans(), g.name, false), g.kind(lots.Whole)
 	switch {
-	case g.isVoid() && c.Terms.Forgive && w.keptSpent(g):
+	case g.isVoid() && c.Terms.Spent == ForgiveSpent && w.keptSpent(g):
 		return w.voidPart(g, c.takingUpTo(MaxSum))
 	case g.isVoid():
 		return alreadyVoid(g.name)
@@ -216,9 +216,9 @@ func (w *walletTx) voidWhole(g *namedGrant, c *Command) (r *Rejection) {
 		w.unschedule(g, scheduled)
 	case g.root == nil:
 		r = w.voidPooled(g, c)
-	case c.Terms.KeepSpent && g.root.Plain: // what returns would have to expire, which the general balance cannot
+	case c.Terms.Spent == KeepSpent && g.root.Plain: // what returns would have to expire, which the general balance cannot
 		return plainCannotEnd(g.name)
-	case c.Terms.KeepSpent:
+	case c.Terms.Spent == KeepSpent:
 		w.lots.Void(g.family, true, kind)
 	default:
 		family, given := w.prepareReplacement(g.family, c)

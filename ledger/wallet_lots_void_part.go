@@ -45,7 +45,7 @@ func (w *walletTx) voidPart(g *namedGrant, c *Command) *Rejection {
 	nothingLeft := g.isVoid() && !w.keptSpent(g)
 
 	switch {
-	case nothingLeft && c.Terms.UpTo:
+	case nothingLeft && c.Terms.Size == UpTo:
 		return nil
 	case nothingLeft:
 		return alreadyVoid(g.name)
@@ -125,7 +125,7 @@ func (g *namedGrant) amounts() (stated, granted int64) {
 // takingUpTo returns a copy of a void that takes as much of an amount as is left.
 func (c *Command) takingUpTo(amount int64) *Command {
 	part, terms := *c, *c.Terms
-	part.Amount, part.Terms, terms.UpTo = amount, &terms, true
+	part.Amount, part.Terms, terms.Size = amount, &terms, UpTo
 	return &part
 }
 
@@ -152,7 +152,7 @@ func (w *walletTx) keptSpent(g *namedGrant) bool {
 
 func (w *walletTx) takePart(g *namedGrant, c *Command, stakes []lots.Stake, ofPool bool) *Rejection {
 	taken := w.lots.VoidPart(stakes, c.Amount, g.kind(lots.Partial))
-	if taken < c.Amount && !c.Terms.UpTo {
+	if taken < c.Amount && c.Terms.Size != UpTo {
 		return exceedsGrant(c, taken)
 	}
 

@@ -48,7 +48,7 @@ func MovedAmount(c *Command, d *BudgetDecision) int64 {
 	if e := d.Result.Effects; e != nil {
 		taken += e.Forgiven
 	}
-	if c.Terms.Total != 0 { // like the amount that it stands for
+	if c.Terms.Size == InTotal { // like the amount that it stands for
 		taken += o.Expired
 	}
 	return max(c.Amount, taken)

@@ -26,7 +26,7 @@ func cardChange(c *ledger.Command, wallet, grant string, amount int64) *ledger.C
 	}
 
 	if c.Op == ledger.OpUndoRefund {
-		change.Op, change.ID, change.Terms.UpTo = ledger.OpUndoVoid, change.ID+"-undo", true
+		change.Op, change.ID, change.Terms.Size = ledger.OpUndoVoid, change.ID+"-undo", ledger.UpTo
 	}
 	return change
 }
@@ -49,7 +49,7 @@ func (t orderTransaction) SoldCards(c *ledger.Command) ([]revision.SoldCard, err
 	for i, wallet := range wallets {
 		cards[i].Wallet = wallet
 		trials[i] = cardChange(c, wallet, grants[i], 1)
-		trials[i].Terms.UpTo = true
+		trials[i].Terms.Size = ledger.UpTo
 	}
 	if err := t.loadCardChanges(trials); err != nil {
 		return nil, err
@@ -168,7 +168,7 @@ func (b *batch) describeSale(card *revision.SoldCard, trial *ledger.Command, cur
 		return nil
 	}
 
-	trial.Terms.IntoDebt = true
+	trial.Terms.Spent = ledger.OweSpent
 	_, card.Expired, err = b.tryVoid(trial)
 	return err
 }
@@ -180,11 +180,11 @@ func (t orderTransaction) MoveCards(c *ledger.Command, cards []revision.TakenCar
 		change := cardChange(c, card.Wallet, card.Grant, card.Voided)
 
 		// Only this kind of void reaches expired value. It leaves no debt, because the amount has nothing that is spent.
-		change.Terms.IntoDebt = c.Op == ledger.OpRefundOrder && c.Order.Refund.Cards.Override
+		overrides := c.Op == ledger.OpRefundOrder && c.Order.Refund.Cards.Override
 
 		// The undo of a return never means a void that has forgiven.
-		if c.Op == ledger.OpUndoRefund {
-			change.Terms.IntoDebt = true
+		if overrides || c.Op == ledger.OpUndoRefund {
+			change.Terms.Spent = ledger.OweSpent
 		}
 		changes = append(changes, change)
 	}

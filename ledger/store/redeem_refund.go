@@ -46,7 +46,7 @@ func changeOfCredits(c *ledger.Command, a *ledger.Attempt) *ledger.Command {
 
 	return &ledger.Command{
 		Op: ledger.OpVoidGrant, Budget: a.Grant.Wallet, ID: fmt.Sprintf("%s/%s-%016x", c.Key.Order, kind, ledger.Hash64(0, c.ID)),
-		Terms: &ledger.Terms{Name: a.Grant.Key, IntoDebt: true, UpTo: true, PaidBy: c.Key.Order}, Correlation: c.Correlation, By: c.By,
+		Terms: &ledger.Terms{Name: a.Grant.Key, Spent: ledger.OweSpent, Size: ledger.UpTo, PaidBy: c.Key.Order}, Correlation: c.Correlation, By: c.By,
 	}
 }
 

@@ -73,11 +73,13 @@ func TestVoidRejectsContradictions(t *testing.T) {
 	some := new(int64(5))
 
 	for name, m := range map[string]*cofferv1.VoidGrantRequest{
-		"a total of 0":           {TotalMinor: new(int64(0))},
-		"a total and an amount":  {TotalMinor: some, AmountMinor: some},
-		"a total and keep_spent": {TotalMinor: some, KeepSpent: true},
-		"forgive and keep_spent": {Forgive: true, KeepSpent: true},
-		"forgive and into_debt":  {Forgive: true, IntoDebt: true, AmountMinor: some},
+		"a total of 0":             {TotalMinor: new(int64(0))},
+		"a total and an amount":    {TotalMinor: some, AmountMinor: some},
+		"a total and up_to":        {TotalMinor: some, UpTo: true, Forgive: true},
+		"into_debt and keep_spent": {IntoDebt: true, KeepSpent: true, AmountMinor: some},
+		"a total and keep_spent":   {TotalMinor: some, KeepSpent: true},
+		"forgive and keep_spent":   {Forgive: true, KeepSpent: true},
+		"forgive and into_debt":    {Forgive: true, IntoDebt: true, AmountMinor: some},
 	} {
 		m.Wallet, m.IdempotencyKey, m.Grant = "w", "void", "pack"
 		wantReason(t, name, onlyError(w.client(t).VoidGrant(t.Context(), m)), ledger.InvalidArgument)

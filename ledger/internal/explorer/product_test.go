@@ -204,7 +204,7 @@ func (p *product) onCharge(charge *model.Charge, e model.Event) ledger.Command {
 }
 
 func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
-	terms := &ledger.Terms{Free: e.Free, Forgive: e.Forgive, Overage: e.Overage}
+	terms := &ledger.Terms{Free: e.Free, Spent: spentRuleOf(e), Overage: e.Overage}
 	c := ledger.Command{Budget: wallets[e.Wallet], ID: p.newKey(), Amount: int64(e.Amount), Terms: terms}
 	if e.Price != 0 {
 		c.Price = ledger.Price{Amount: int64(e.Price), Currency: currency}
@@ -225,13 +225,13 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 		terms.Overage = true
 		return grant(c, len(s.Lots)+1, e)
 	case model.VoidToTotal:
-		c.Op, c.Amount, terms.Total = ledger.OpVoidGrant, 0, c.Amount
+		c.Op, c.Amount, terms.Size, terms.Total = ledger.OpVoidGrant, 0, ledger.InTotal, c.Amount
 	case model.SetPlan:
 		c.Op, c.Currency, terms.Starts = ledger.OpSetPlan, currency, firstDay
 		terms.Name, terms.Per, terms.Rollover = planName, ledger.PerDay, int64(e.Rollover)
 		changePlan(terms, e)
 	case model.UndoVoid, model.UndoPart:
-		c.Op, terms.IntoDebt = ledger.OpUndoVoid, true
+		c.Op, terms.Spent = ledger.OpUndoVoid, ledger.OweSpent
 	case model.EndPlan:
 		c.Op, terms.Name = ledger.OpEndPlan, planName
 	case model.Defund:
@@ -258,9 +258,21 @@ func (p *product) onWallet(s *model.State, e model.Event) ledger.Command {
 	case model.Extend:
 		c.Op, c.Budget, terms.Ends = ledger.OpUpdateGrant, wallets[s.Lots[e.Lot-1].Owner], timeOf(e.Ends)
 	default:
-		c.Op, terms.KeepSpent, terms.IntoDebt = ledger.OpVoidGrant, e.Kind == model.VoidUnspent, e.Kind == model.VoidIntoDebt && !e.Forgive
+		c.Op = ledger.OpVoidGrant
 	}
 	return c
+}
+
+func spentRuleOf(e model.Event) ledger.SpentRule {
+	switch {
+	case e.Forgive:
+		return ledger.ForgiveSpent
+	case e.Kind == model.VoidUnspent:
+		return ledger.KeepSpent
+	case e.Kind == model.VoidIntoDebt:
+		return ledger.OweSpent
+	}
+	return 0
 }
 
 // changePlan moves a plan's boundaries so little that they stay before the first command of each day.

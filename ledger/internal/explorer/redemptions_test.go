@@ -134,7 +134,10 @@ func undoRedemptionRefund(x *table, number int) {
 // onGrant sends a void or its undo, and reports whether it is accepted.
 func (k *redeemer) onGrant(x *table, op ledger.Op, amount int64, keepSpent bool) bool {
 	c := ledger.Command{Op: op, Budget: wallets[0], ID: fmt.Sprint("k", k.keys), Amount: amount, Terms: &ledger.Terms{Name: largeKey}}
-	c.By.Person, c.Terms.KeepSpent = "cy", keepSpent
+	c.By.Person = "cy"
+	if keepSpent {
+		c.Terms.Spent = ledger.KeepSpent
+	}
 
 	accepted := x.send(c) == ""
 	if accepted {

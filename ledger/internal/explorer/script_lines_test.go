@@ -106,8 +106,8 @@ func walletLine(c ledger.Command) line {
 	case ledger.OpClose:
 		return words("wallet merge", wallet, terms.Name)
 	case ledger.OpVoidGrant:
-		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.KeepSpent).flag("into-debt", terms.IntoDebt).
-			flag("forgive", terms.Forgive).flag("total", terms.Total)
+		return words("wallet void", wallet, terms.Name).flag("keep-spent", terms.Spent == ledger.KeepSpent).
+			flag("into-debt", terms.Spent == ledger.OweSpent).flag("forgive", terms.Spent == ledger.ForgiveSpent).flag("total", terms.Total)
 	case ledger.OpUndoVoid:
 		return words("wallet undo-void", wallet, terms.Name)
 	case ledger.OpBreakage:

@@ -61,13 +61,13 @@ func TestVoidIntoDebtAfterKeepSpent(t *testing.T) {
 		}
 	}
 
-	st.Must(void("unspent", 0, ledger.Terms{KeepSpent: true}))
+	st.Must(void("unspent", 0, ledger.Terms{Spent: ledger.KeepSpent}))
 	wantBalance(0)
-	st.Must(void("some", 100, ledger.Terms{IntoDebt: true}))
+	st.Must(void("some", 100, ledger.Terms{Spent: ledger.OweSpent}))
 	wantBalance(-100)
 
-	st.Refused(ledger.InsufficientBudget, void("too much", 201, ledger.Terms{IntoDebt: true}))
-	st.Must(void("rest", 500, ledger.Terms{IntoDebt: true, UpTo: true}))
+	st.Refused(ledger.InsufficientBudget, void("too much", 201, ledger.Terms{Spent: ledger.OweSpent}))
+	st.Must(void("rest", 500, ledger.Terms{Spent: ledger.OweSpent, Size: ledger.UpTo}))
 	wantBalance(-300)
 	st.Audit()
 }

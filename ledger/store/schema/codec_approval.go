@@ -185,8 +185,8 @@ const (
 	approvalNotice                  // Terms.Notice (format 5)
 	approvalPaidBy                  // Terms.PaidBy (format 5)
 	approvalPayment                 // what a refund or a reversal says about its payment (format 6)
-	approvalIntoDebt                // Terms.IntoDebt (format 6)
-	approvalUpTo                    // Terms.UpTo (format 6)
+	approvalIntoDebt                // ledger.OweSpent (format 6)
+	approvalUpTo                    // ledger.UpTo (format 6)
 	approvalRepair                  // the repair of a whole order (format 7)
 	approvalFee                     // the fee or the goodwill of a return (format 7)
 	approvalOrder                   // Terms.Order (format 7)
@@ -199,7 +199,7 @@ const (
 	approvalBilling                 // Policy.Zeros and Policy.MoreAlerts (format 10)
 	approvalRenewal                 // Terms.Renewal (format 10)
 	approvalOverage                 // Terms.Overage (format 10)
-	approvalForgive                 // Terms.Forgive (format 10)
+	approvalForgive                 // ledger.ForgiveSpent (format 10)
 	approvalTotal                   // Terms.Total (format 10)
 	approvalMistake                 // RefundRequest.NeverReceived (format 10)
 )
@@ -274,8 +274,8 @@ func EncodeApproval(r *approval.Request) []byte {
 	if cart != nil && cart.Refund != nil {
 		e.refundedPayment(approvalPayment, cart.Refund)
 	}
-	e.mark(approvalIntoDebt, terms != nil && terms.IntoDebt)
-	e.mark(approvalUpTo, terms != nil && terms.UpTo)
+	e.mark(approvalIntoDebt, terms != nil && terms.Spent&ledger.OweSpent != 0)
+	e.mark(approvalUpTo, terms != nil && terms.Size&ledger.UpTo != 0)
 	e.proposedRepair(&r.Command)
 	e.proposedReturn(&r.Command)
 	e.tagged(approvalPrice, r.Command.Price.Stated(), func() { e.salePrice(r.Command.Price) })
@@ -348,8 +348,8 @@ func DecodeApproval(tenant, id string, v []byte) (*approval.Request, error) {
 		d.refundedPayment(approvalPayment, cart.Refund)
 	}
 	if terms := r.Command.Terms; terms != nil {
-		terms.IntoDebt = d.mark(approvalIntoDebt)
-		terms.UpTo = d.mark(approvalUpTo)
+		terms.Spent |= bitIf(d.mark(approvalIntoDebt), ledger.OweSpent)
+		terms.Size |= bitIf(d.mark(approvalUpTo), ledger.UpTo)
 	}
 	d.proposedRepair(&r.Command)
 	d.proposedReturn(&r.Command)

@@ -82,7 +82,7 @@ func (e *enc) proposedBilling(c *ledger.Command) {
 			e.svarint(t.Renewal.CarryUpTo)
 		})
 		e.mark(approvalOverage, t.Overage)
-		e.mark(approvalForgive, t.Forgive)
+		e.mark(approvalForgive, t.Spent&ledger.ForgiveSpent != 0)
 		e.tagged(approvalTotal, t.Total != 0, func() { e.svarint(t.Total) })
 	}
 }
@@ -94,7 +94,17 @@ func (d *dec) proposedBilling(c *ledger.Command) {
 		d.tagged(approvalRenewal, func() {
 			t.Renewal = &ledger.Renewal{Replaces: d.strs(ledger.MaxReplaced), CarryUpTo: d.svarint()}
 		})
-		t.Overage, t.Forgive = d.mark(approvalOverage), d.mark(approvalForgive)
+		t.Overage = d.mark(approvalOverage)
+		t.Spent |= bitIf(d.mark(approvalForgive), ledger.ForgiveSpent)
 		d.tagged(approvalTotal, func() { t.Total = d.svarint() })
+		t.Size |= bitIf(t.Total != 0, ledger.InTotal)
 	}
+}
+
+// bitIf returns the value that a stored flag stands for, or 0 if the flag is not set.
+func bitIf[Bits ~uint8](isSet bool, bit Bits) Bits {
+	if isSet {
+		return bit
+	}
+	return 0
 }

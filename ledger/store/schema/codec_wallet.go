@@ -189,7 +189,7 @@ func (e *enc) walletFields(c *ledger.Command) {
 		e.str(t.Zone)
 		e.svarint(t.Rollover)
 		e.flag(t.Immediate)
-		e.flag(t.KeepSpent)
+		e.flag(t.Spent&ledger.KeepSpent != 0)
 	}
 }
 
@@ -198,7 +198,7 @@ func (d *dec) walletFields(c *ledger.Command) {
 	if d.flag() {
 		c.Terms = &ledger.Terms{
 			Name: d.str(), Starts: d.time(), Ends: d.time(), Per: ledger.Period(d.bounded(uint64(ledger.PerYear))), Zone: d.str(),
-			Rollover: d.svarint(), Immediate: d.flag(), KeepSpent: d.flag(),
+			Rollover: d.svarint(), Immediate: d.flag(), Spent: bitIf(d.flag(), ledger.KeepSpent),
 		}
 	}
 }

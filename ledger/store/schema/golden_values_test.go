@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger"
 )
 
 // filler assigns arbitrary values to all exported fields. A value depends only on the seed and the field's path, so
@@ -99,6 +101,10 @@ func fieldsOf(v reflect.Value, path string) (all []string) {
 	if !v.IsValid() || v.IsZero() {
 		return nil
 	}
+	if flags, isChoice := recordedFlags[v.Type()]; isChoice {
+		return flagsOf(v.Uint(), flags, path)
+	}
+
 	var text string
 	switch t, isTime := v.Interface().(time.Time); {
 	case isTime:
@@ -156,4 +162,21 @@ func recordedName(owner reflect.Type, field reflect.StructField) string {
 		return name
 	}
 	return field.Name
+}
+
+// recordedFlags has the fields, in the order of their bits, under which the golden files have the choices of a void.
+var recordedFlags = map[reflect.Type][]string{
+	reflect.TypeFor[ledger.SpentRule](): {"KeepSpent", "IntoDebt", "Forgive"},
+	reflect.TypeFor[ledger.VoidSize]():  {"UpTo"},
+}
+
+// flagsOf returns the flags that stand in place of the field at path.
+func flagsOf(bits uint64, names []string, path string) (all []string) {
+	owner := strings.TrimPrefix(path[:strings.LastIndex(path, ".")], ".")
+	for i, name := range names {
+		if bits&(1<<i) != 0 {
+			all = append(all, owner+"."+name+"=true")
+		}
+	}
+	return all
 }

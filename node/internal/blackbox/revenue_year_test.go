@@ -66,7 +66,7 @@ func (y *tradingYear) trade(key string) {
 		y.grants = append(y.grants, sale)
 	case n < 9:
 		g := y.recent(y.grants)
-		y.Do(ledger.Command{Op: ledger.OpVoidGrant, Budget: g.Budget, ID: key, Amount: amount, Terms: &ledger.Terms{Name: g.ID, IntoDebt: true}})
+		y.Do(ledger.Command{Op: ledger.OpVoidGrant, Budget: g.Budget, ID: key, Amount: amount, Terms: &ledger.Terms{Name: g.ID, Spent: ledger.OweSpent}})
 	case n < 12 && len(y.spends) > 0:
 		refund := ledger.Command{Op: ledger.OpReverse, Key: y.recent(y.spends).Key, ID: key, Amount: 1 + amount/8}
 		if refund.Key.IsCharge() {

@@ -101,12 +101,10 @@ var usedBy = map[string][]ledger.Op{
 	"Terms.Amends":    ops("SET_PLAN"),
 	"Terms.Cleared":   ops("SET_PLAN"),
 	"Terms.Immediate": ops("SET_PLAN"),
-	"Terms.KeepSpent": ops("VOID_GRANT"),
-	"Terms.IntoDebt":  ops("VOID_GRANT"),
-	"Terms.Forgive":   ops("VOID_GRANT"),
-	"Terms.Total":     ops("VOID_GRANT"),
+	"Terms.Spent":     ops("VOID_GRANT"),
+	"Terms.Total":     nil, // it depends on Terms.Size; see TestCopiesOfAVoid
 	"Terms.Overage":   ops("FUND"),
-	"Terms.UpTo":      ops("VOID_GRANT UNDO_VOID"),
+	"Terms.Size":      ops("VOID_GRANT UNDO_VOID"),
 	"Terms.Replaced":  ops("VOID_GRANT"),
 	"Terms.Successor": ops("VOID_GRANT"),
 	"Terms.Into":      ops("TRANSFER_CREDITS"),
@@ -319,6 +317,30 @@ func TestCopiesOfAReversal(t *testing.T) {
 				t.Errorf("%s %+v, want %+v", name, got.Order.Refund, want)
 			}
 		}
+	}
+}
+
+// Each choice of a void survives its approval, and makes another request.
+func TestCopiesOfAVoid(t *testing.T) {
+	requests := map[string]bool{}
+	for _, spent := range []ledger.SpentRule{0, ledger.KeepSpent, ledger.OweSpent, ledger.ForgiveSpent} {
+		for _, want := range []ledger.Terms{{}, {Size: ledger.UpTo}, {Size: ledger.InTotal, Total: 5}, {Size: ledger.InTotal, Total: 6}} {
+			want.Spent = spent
+			c := &ledger.Command{Op: ledger.OpVoidGrant, Budget: ledger.BudgetID{Tenant: tenant, Key: "w"}, ID: "void", Terms: &want}
+			requests[string(c.Canonical())] = true
+
+			got, err := proposed(c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if *got.Terms != want {
+				t.Errorf("proposed %+v, want %+v", *got.Terms, want)
+			}
+		}
+	}
+
+	if len(requests) != 16 {
+		t.Errorf("the 16 voids have %d canonical forms", len(requests))
 	}
 }
 

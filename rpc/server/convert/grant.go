@@ -49,17 +49,44 @@ func priceOf(amount *int64, currency, unit string) (ledger.Price, *ledger.Reject
 
 // VoidGrantOf converts a VoidGrant request to a command.
 func VoidGrantOf(tenant string, m *cofferv1.VoidGrantRequest) (ledger.Command, *ledger.Rejection) {
-	c := walletCommand(ledger.OpVoidGrant, tenant, m, &ledger.Terms{
-		Name: grantKey(m.GetGrant()), KeepSpent: m.GetKeepSpent(), IntoDebt: m.GetIntoDebt(), UpTo: m.GetUpTo(),
-		Forgive: m.GetForgive(), Total: m.GetTotalMinor(),
-	})
+	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), Size: voidSizeOf(m.GetUpTo()), Total: m.GetTotalMinor()}
+	c := walletCommand(ledger.OpVoidGrant, tenant, m, terms)
 	c.Amount, c.Correlation = m.GetAmountMinor(), m.GetCorrelationId()
 
-	// A refund whose share of a pack rounds to 0 must not void the whole pack.
-	if m != nil && m.TotalMinor != nil && m.GetTotalMinor() == 0 {
-		return c, ledger.Invalid("total_minor", "0", "1 to the amount of the grant", "must be positive")
+	if hasTotal := m != nil && m.TotalMinor != nil; hasTotal {
+		if m.GetUpTo() {
+			return c, ledger.TotalStandsAlone(terms.Total)
+		}
+		terms.Size = ledger.InTotal
 	}
-	return c, nil
+
+	var r *ledger.Rejection
+	terms.Spent, r = spentRuleOf(m.GetKeepSpent(), m.GetIntoDebt(), m.GetForgive())
+	return c, r
+}
+
+func voidSizeOf(upTo bool) ledger.VoidSize {
+	if upTo {
+		return ledger.UpTo
+	}
+	return ledger.Exactly
+}
+
+// spentRuleOf converts the flags of a void or its undo, of which at most one may be set.
+func spentRuleOf(keepSpent, intoDebt, forgive bool) (ledger.SpentRule, *ledger.Rejection) {
+	switch {
+	case forgive && (keepSpent || intoDebt):
+		return 0, ledger.Invalid("forgive", "true", "one of forgive, keep_spent and into_debt", "cannot be combined with keep_spent or into_debt")
+	case intoDebt && keepSpent:
+		return 0, ledger.Invalid("into_debt", "true", "either into_debt or keep_spent", "cannot be combined with keep_spent")
+	case keepSpent:
+		return ledger.KeepSpent, nil
+	case intoDebt:
+		return ledger.OweSpent, nil
+	case forgive:
+		return ledger.ForgiveSpent, nil
+	}
+	return 0, nil
 }
 
 // renewalOf returns what a grant says of the grants that it replaces, or nil.
@@ -80,10 +107,10 @@ func renewalOf(m *cofferv1.GrantRequest) *ledger.Renewal {
 
 // UndoVoidOf converts an UndoVoid request to a command.
 func UndoVoidOf(tenant string, m *cofferv1.UndoVoidRequest) (ledger.Command, *ledger.Rejection) {
-	terms := &ledger.Terms{Name: grantKey(m.GetGrant()), UpTo: m.GetUpTo(), IntoDebt: m.GetIntoDebt(), Forgive: m.GetForgive()}
-	c := walletCommand(ledger.OpUndoVoid, tenant, m, terms)
+	spent, r := spentRuleOf(false, m.GetIntoDebt(), m.GetForgive())
+	c := walletCommand(ledger.OpUndoVoid, tenant, m, &ledger.Terms{Name: grantKey(m.GetGrant()), Spent: spent, Size: voidSizeOf(m.GetUpTo())})
 	c.Amount, c.Correlation = m.GetAmountMinor(), m.GetCorrelationId()
-	return c, nil
+	return c, r
 }
 
 // MergeWalletsOf converts a MergeWallets request to a command.

@@ -99,7 +99,10 @@ func (w prelotsWallet) play(b *bench, step string) error {
 		c.TTL = time.Duration(days) * day
 		return b.Do(c).Err
 	case "void", "void-unspent":
-		terms := ledger.Terms{Name: key, KeepSpent: verb != "void"}
+		terms := ledger.Terms{Name: key}
+		if verb != "void" {
+			terms.Spent = ledger.KeepSpent
+		}
 		if name == "" {
 			terms.Name = "pro/" + b.Now().Format(time.DateOnly)
 		}

@@ -100,7 +100,7 @@ func (s *shop) voidFortunes() {
 	grant("whole", ledger.Terms{})
 	void(0, ledger.Terms{Name: "whole"})
 	grant("unspent", ledger.Terms{})
-	void(0, ledger.Terms{Name: "unspent", KeepSpent: true})
+	void(0, ledger.Terms{Name: "unspent", Spent: ledger.KeepSpent})
 	grant("part", ledger.Terms{})
 	void(fortune, ledger.Terms{Name: "part"})
 	grant("scheduled", ledger.Terms{Starts: storetest.Start.Add(day)})
@@ -113,8 +113,8 @@ func (s *shop) voidFortunes() {
 		s.Must(charge)
 		s.holds = append(s.holds, charge.Key)
 	}
-	void(0, ledger.Terms{Name: "kept", KeepSpent: true})
-	void(fortune, ledger.Terms{Name: "spent", IntoDebt: true})
+	void(0, ledger.Terms{Name: "kept", Spent: ledger.KeepSpent})
+	void(fortune, ledger.Terms{Name: "spent", Spent: ledger.OweSpent})
 }
 
 func pick[T any](s *shop, from ...T) T { return from[s.rng.IntN(len(from))] }
@@ -191,7 +191,11 @@ func (s *shop) try() {
 		s.send(s.command(ledger.OpUndoVoid, "voided", pick(s, 0, amount), &ledger.Terms{Name: pick(s, voidedGrants...)}))
 	case 16:
 		part := pick(s, 0, amount)
-		s.send(s.command(ledger.OpVoidGrant, "expiring", part, &ledger.Terms{Name: "b", IntoDebt: part != 0}))
+		terms := &ledger.Terms{Name: "b"}
+		if part != 0 {
+			terms.Spent = ledger.OweSpent
+		}
+		s.send(s.command(ledger.OpVoidGrant, "expiring", part, terms))
 		s.send(s.command(ledger.OpUndoVoid, "expiring", part, &ledger.Terms{Name: "b"}))
 	case 17:
 		moved := &ledger.Terms{Name: "p", Per: ledger.PerDay, Starts: storetest.Start.Add(pick(s, time.Second, 3*time.Hour)), Ends: end}
