@@ -134,16 +134,16 @@ type Command struct {
 	Wallet bool
 	// Increase makes Commit add Amount to a benefit that is already paid.
 	Increase bool
-	// Delivered says that the work of a Charge is done. Like Usage, it is not part of the canonical request, so a call that
-	// an older node has answered can be retried.
+	// Delivered says that the work of a Charge is done. Like Usage, it is not part of the canonical request, so a call
+	// whose receipt lacks them can be retried.
 	Delivered bool
 	// BudgetGuessed is set if routing took Budget from a shared code, whose text may since have moved to another budget.
 	BudgetGuessed bool
 	// NeedsLive makes a restored store refuse the command until it is live. It is not part of the canonical request.
 	NeedsLive bool
-	// Omitted names a field that the caller has left out although it has no safe default, or is empty. Where the default
-	// would be wrong, such a command can only repeat an earlier one. It is not part of the canonical request.
-	Omitted string
+	// Omitted is what the caller has left out. Where the default would be wrong, such a command can only repeat an earlier
+	// one. It is not part of the canonical request.
+	Omitted Omission
 	// Code is the coupon code that a Reserve redeems, as the shopper typed it. Because a code may be a secret, the
 	// store replaces Code with CodeID before the command is decided. If there is a code, Budget may be zero.
 	Code, CodeID string

@@ -1,27 +1,54 @@
 package ledger
 
-import "strings"
+import "fmt"
 
-// Some fields have no safe default. A request that leaves one out is refused, unless it repeats a request that has its
-// answer already; see [Command.Omitted].
+// Omission is what a request has left out although it has no safe default. Such a request is refused, unless it repeats
+// one that has its answer already.
+type Omission struct {
+	Kind OmissionKind
+	// Item is the index of the line or benefit, for the kinds that concern one.
+	Item int
+}
 
-// Omissions of the requests on orders and charges. The last two follow the path of a line or a benefit.
+// OmissionKind says what is left out.
+type OmissionKind uint8
+
+// The kinds of omissions.
 const (
-	OmitsRevision  = "revision"
-	OmitsAmount    = "amount_minor"
-	OmitsPaymentID = "payment_id"
-	OmitsPrice     = ".price_minor"
-	OmitsCodeType  = ".code_type"
-)
-
-// Omissions of the requests on single benefits.
-const (
-	OmitsTypeOfCode = "code_type"
+	OmitsNothing OmissionKind = iota
 	// OmitsPayment marks a caller's Commit, which has no field for a revision or for the amount of a payment.
-	OmitsPayment = "payment"
+	OmitsPayment
 	// StatesZero marks a Commit or Reclaim of 0. The command has no other way to tell that from all.
-	StatesZero = "amount_minor=0"
+	StatesZero
+	OmitsRevision
+	OmitsAmount
+	OmitsPaymentID
+	OmitsCodeType
+	OmitsPriceOfLine
+	OmitsCodeTypeOfBenefit
+
+	// OmissionKinds is the number of kinds.
+	OmissionKinds
 )
+
+// Field returns the path of the field that the request lacks, such as "lines[2].price_minor", or "" if there is none.
+func (o Omission) Field() string {
+	switch o.Kind {
+	case OmitsRevision:
+		return "revision"
+	case OmitsAmount:
+		return "amount_minor"
+	case OmitsPaymentID:
+		return "payment_id"
+	case OmitsCodeType:
+		return "code_type"
+	case OmitsPriceOfLine:
+		return fmt.Sprintf("lines[%d].price_minor", o.Item)
+	case OmitsCodeTypeOfBenefit:
+		return fmt.Sprintf("benefits[%d].code_type", o.Item)
+	}
+	return ""
+}
 
 // Required returns the rejection of a request that leaves out a field.
 func Required(field, allowed, instead string) *Rejection {
@@ -35,7 +62,7 @@ func PriceRequired(field string) *Rejection {
 
 // ZeroIsNotAll returns the rejection of an amount of 0 where an absent one means all of the given thing.
 func ZeroIsNotAll(whole string) *Rejection {
-	r := Invalid(OmitsAmount, "0", "a positive amount, or none for "+whole, "moves nothing")
+	r := Invalid("amount_minor", "0", "a positive amount, or none for "+whole, "moves nothing")
 	r.Instead = "skip the call, or leave the amount out if you mean " + whole
 	return r
 }
@@ -51,18 +78,18 @@ func (c *Command) Repeats(row *Reservation) bool {
 
 // refuseOmitted rejects a new command on a benefit or a charge, if its default would be wrong.
 func refuseOmitted(v *View, c *Command) *Rejection {
-	if c.Omitted == "" || c.Repeats(v.Row) {
+	if c.Omitted.Kind == OmitsNothing || c.Repeats(v.Row) {
 		return nil
 	}
 
-	switch c.Omitted {
+	switch c.Omitted.Kind {
 	// Work of 30 would be billed as 0 for good.
 	case OmitsAmount:
-		return Required(c.Omitted, "the cost of the work, or 0 if it was free", "send the call again with the cost")
+		return Required(c.Omitted.Field(), "the cost of the work, or 0 if it was free", "send the call again with the cost")
 
 	// As in RefuseOmittedInHold.
-	case OmitsTypeOfCode:
-		return codeTypeRequired(c.Omitted, "coffer order reserve --type")
+	case OmitsCodeType:
+		return codeTypeRequired(c.Omitted.Field(), "coffer order reserve --type")
 
 	// A gift card holds 50, and nothing of the order ships. The commit of 0 would spend all 50.
 	case StatesZero:
@@ -73,26 +100,26 @@ func refuseOmitted(v *View, c *Command) *Rejection {
 	return nil
 }
 
-// RefuseOmittedInHold returns the rejection of a HoldOrder that leaves out the given field, or nil if that is empty. last
-// is the highest revision that the order has used.
-func RefuseOmittedInHold(field string, last uint64) *Rejection {
-	switch {
+// RefuseOmittedInHold returns the rejection of a HoldOrder with the omission o, or nil if it omits nothing. last is
+// the highest revision that the order has used.
+func RefuseOmittedInHold(o Omission, last uint64) *Rejection {
+	switch field := o.Field(); o.Kind {
 	// A cart of 100 becomes one of 120. A late retry of the first would be numbered after the second, and undo it.
-	case field == OmitsRevision:
+	case OmitsRevision:
 		return Required(field, "above "+itoa(int64(last)), "number the versions of the cart, and send the same number in each retry")
 
 	// The shop lets a gift card pay up to 100. A coupon of 10 % in its place would take all 100 from its campaign.
-	case strings.HasSuffix(field, OmitsCodeType):
+	case OmitsCodeTypeOfBenefit:
 		return codeTypeRequired(field, "coffer order hold: type=coupon or type=gift-card")
 
-	case strings.HasSuffix(field, OmitsPrice):
+	case OmitsPriceOfLine:
 		return PriceRequired(field)
 	}
 	return nil
 }
 
-// OmittedOfPayment returns the first field that the report of a payment lacks for an order with a total, or "".
-func OmittedOfPayment(revision uint64, amount *int64, paymentID string) string {
+// OmittedOfPayment returns what the report of a payment lacks first for an order with a total.
+func OmittedOfPayment(revision uint64, amount *int64, paymentID string) OmissionKind {
 	switch {
 	case revision == 0:
 		return OmitsRevision
@@ -101,5 +128,5 @@ func OmittedOfPayment(revision uint64, amount *int64, paymentID string) string {
 	case *amount > 0 && paymentID == "": // an order that its gift cards have paid has no payment
 		return OmitsPaymentID
 	}
-	return ""
+	return OmitsNothing
 }

@@ -24,7 +24,7 @@ func runCommit(c call) (ledger.Result, error) {
 
 // checkOmitted rejects a CommitOrder that says too little about its payment.
 func checkOmitted(c call) *ledger.Rejection {
-	if c.command.Op != ledger.OpCommitOrder || c.command.Omitted == "" {
+	if c.command.Op != ledger.OpCommitOrder || c.command.Omitted.Kind == ledger.OmitsNothing {
 		return nil
 	}
 	m := successMessage(c.History, c.command)
@@ -38,7 +38,7 @@ func checkOmitted(c call) *ledger.Rejection {
 	if onlyCollects || isUnambiguous {
 		return nil
 	}
-	return c.History.CheckStated(m, c.command.Omitted)
+	return c.History.CheckStated(m, c.command.Omitted.Kind)
 }
 
 // amountOf returns the amount that a CommitOrder states for the given revision.

@@ -60,7 +60,7 @@ func (c *Call) orderCommand() (ledger.Command, *ledger.Rejection) {
 	if cmd.Op == ledger.OpCommitOrder {
 		cmd.ID, cmd.Order.Paid, cmd.Order.PaysDue = c.StepKey(), r.Paid, true
 		if cmd.Order.Revision == 0 {
-			cmd.Omitted = ledger.OmitsRevision
+			cmd.Omitted.Kind = ledger.OmitsRevision
 		}
 	}
 	if cmd.Op != ledger.OpHoldOrder {

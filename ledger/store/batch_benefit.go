@@ -48,7 +48,7 @@ func (b *batch) runBenefit(c *ledger.Command, out *Applied) error {
 
 // checkSingleCommit rejects a caller's new Commit of one benefit, if the order has money due.
 func (b *batch) checkSingleCommit(c *ledger.Command, row *rows.Row) *ledger.Rejection {
-	if c.Op != ledger.OpCommit || c.Omitted == "" || c.Repeats(&row.Value) {
+	if c.Op != ledger.OpCommit || c.Omitted.Kind == ledger.OmitsNothing || c.Repeats(&row.Value) {
 		return nil
 	}
 

@@ -70,8 +70,8 @@ func bulkCommands(m *cofferv1.ExecuteBulkRequest, template *ledger.Command, cmds
 		*c = *template
 		c.Key.Order, c.Key.Benefit, c.ID = k.order, k.benefit, k.id
 		c.Amount = bulk.Cell(m.GetAmountsMinor(), row, c.Amount)
-		if c.Op == ledger.OpCommit && c.Omitted != "" && len(m.GetAmountsMinor()) > 0 {
-			c.Omitted = omittedOfCommit(&c.Amount)
+		if c.Op == ledger.OpCommit && c.Omitted.Kind != ledger.OmitsNothing && len(m.GetAmountsMinor()) > 0 {
+			c.Omitted.Kind = omittedOfCommit(&c.Amount)
 		}
 		if len(m.GetAttributes()) > 0 {
 			c.Attributes = convert.AttributesOf(bulk.Attributes(m, row))

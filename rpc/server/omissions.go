@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,7 +20,11 @@ func markOmitted(ctx context.Context, m proto.Message, c *ledger.Command) {
 		return
 	}
 
-	c.Omitted = cmp.Or(omittedField(m, c), omittedAmount(m), omittedOfBenefit(m))
+	if hold, isHold := m.(*cofferv1.HoldOrderRequest); isHold {
+		c.Omitted = omittedOfHold(hold)
+	} else {
+		c.Omitted = ledger.Omission{Kind: omittedKind(m, c)}
+	}
 }
 
 // markOmittedInCommand is markOmitted for an item of a batch.
@@ -44,63 +47,58 @@ func markOmittedInCommand(ctx context.Context, m *cofferv1.Command, c *ledger.Co
 	}
 }
 
-// omittedField returns the first field that a request lacks, other than an amount.
-func omittedField(m proto.Message, c *ledger.Command) string {
+// omittedOfHold returns what a HoldOrder request lacks first.
+func omittedOfHold(m *cofferv1.HoldOrderRequest) ledger.Omission {
+	if m.GetRevision() == 0 {
+		return ledger.Omission{Kind: ledger.OmitsRevision}
+	}
+
+	lacksType := func(b *cofferv1.CartBenefit) bool { return b.GetCode() != "" && b.GetCodeType() == 0 }
+	if i := slices.IndexFunc(m.GetBenefits(), lacksType); i >= 0 {
+		return ledger.Omission{Kind: ledger.OmitsCodeTypeOfBenefit, Item: i}
+	}
+
+	lacksPrice := func(l *cofferv1.PricedLine) bool { return l.PriceMinor == nil }
+	if i := slices.IndexFunc(m.GetLines(), lacksPrice); i >= 0 {
+		return ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: i}
+	}
+	return ledger.Omission{}
+}
+
+// omittedKind returns what any other request lacks.
+func omittedKind(m proto.Message, c *ledger.Command) ledger.OmissionKind {
 	switch m := m.(type) {
 	case *cofferv1.CommitOrderRequest:
 		return ledger.OmittedOfPayment(c.Order.Revision, c.Order.Amount, c.ID)
-	case *cofferv1.HoldOrderRequest:
-		if m.GetRevision() == 0 {
-			return ledger.OmitsRevision
-		}
-
-		lacksType := func(b *cofferv1.CartBenefit) bool { return b.GetCode() != "" && b.GetCodeType() == 0 }
-		return firstOf("benefits", m.GetBenefits(), ledger.OmitsCodeType, lacksType)
-	}
-	return ""
-}
-
-// omittedAmount returns the first amount that a request lacks.
-func omittedAmount(m proto.Message) string {
-	var cost *int64
-	switch m := m.(type) {
-	case *cofferv1.HoldOrderRequest:
-		return firstOf("lines", m.GetLines(), ledger.OmitsPrice, func(l *cofferv1.PricedLine) bool { return l.PriceMinor == nil })
 	case *cofferv1.SettleRequest:
-		cost = m.AmountMinor
+		return omittedOfCost(m.AmountMinor)
 	case *cofferv1.ChargeRequest:
-		cost = m.AmountMinor
-	default:
-		return ""
-	}
+		return omittedOfCost(m.AmountMinor)
+	case *cofferv1.CommitRequest:
+		return omittedOfCommit(m.AmountMinor)
 
-	if cost == nil {
-		return ledger.OmitsAmount
-	}
-	return ""
-}
-
-// omittedOfBenefit returns what a request on one benefit leaves open.
-func omittedOfBenefit(m proto.Message) string {
-	switch m := m.(type) {
 	case *cofferv1.ReserveRequest:
 		namesPayer := m.GetBudget() != "" || m.GetWallet() != ""
 		if !namesPayer && m.GetCodeType() == 0 {
-			return ledger.OmitsTypeOfCode
+			return ledger.OmitsCodeType
 		}
-
-	case *cofferv1.CommitRequest:
-		return omittedOfCommit(m.AmountMinor)
 
 	case *cofferv1.ReclaimRequest:
 		if isZero(m.AmountMinor) {
 			return ledger.StatesZero
 		}
 	}
-	return ""
+	return ledger.OmitsNothing
 }
 
-func omittedOfCommit(amount *int64) string {
+func omittedOfCost(cost *int64) ledger.OmissionKind {
+	if cost == nil {
+		return ledger.OmitsAmount
+	}
+	return ledger.OmitsNothing
+}
+
+func omittedOfCommit(amount *int64) ledger.OmissionKind {
 	if isZero(amount) {
 		return ledger.StatesZero
 	}
@@ -118,7 +116,7 @@ func checkAmounts(ctx context.Context, m proto.Message) *ledger.Rejection {
 	switch m := m.(type) {
 	case *cofferv1.HoldCartRequest:
 		lacksPrice := func(l *cofferv1.CartLine) bool { return l.PriceMinor == nil }
-		if field := firstOf("lines", m.GetLines(), ledger.OmitsPrice, lacksPrice); field != "" {
+		if field := firstOf("lines", m.GetLines(), ".price_minor", lacksPrice); field != "" {
 			return ledger.PriceRequired(field)
 		}
 

@@ -239,8 +239,8 @@ func TestForwardedZeroIsAbsent(t *testing.T) {
 		if err != nil {
 			t.Errorf("%s: %v", c.Op, err)
 		}
-		if got.Omitted != "" {
-			t.Errorf("%s omits %s", c.Op, got.Omitted)
+		if got.Omitted.Kind != ledger.OmitsNothing {
+			t.Errorf("%s omits %+v", c.Op, got.Omitted)
 		}
 	}
 }

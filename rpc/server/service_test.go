@@ -57,7 +57,7 @@ func TestCommandsKeepEveryField(t *testing.T) {
 		Alerts: &cofferv1.BudgetAlerts{SpentPercent: 80},
 	}))
 	want := []ledger.Command{
-		{Op: ledger.OpCommit, Key: key, Attempt: 2, Budget: budget, Amount: 5, Partial: true, ID: "p", Correlation: "t", Omitted: ledger.OmitsPayment},
+		{Op: ledger.OpCommit, Key: key, Attempt: 2, Budget: budget, Amount: 5, Partial: true, ID: "p", Correlation: "t", Omitted: ledger.Omission{Kind: ledger.OmitsPayment}},
 		{Op: ledger.OpExtend, Key: key, Attempt: 1, TTL: time.Minute, ID: "e"},
 		{Op: ledger.OpRelease, Key: key, Attempt: 1, ID: "r"},
 		{Op: ledger.OpReclaim, Key: key, Attempt: 1, ID: "c"},

@@ -2,7 +2,7 @@ package revision
 
 import "github.com/coffer-ledger/coffer/ledger"
 
-// CheckStated rejects the success m of a payment for an order with a total, if m is new and leaves out the given field.
+// CheckStated rejects the success m of a payment for an order with a total, if m is new and leaves something out.
 // omitted is a result of [ledger.OmittedOfPayment].
 //
 // A cart of 100 has a coupon of 10, and another tab changes it to 1,000 while the customer pays 90:
@@ -10,8 +10,8 @@ import "github.com/coffer-ledger/coffer/ledger"
 //   - Without the revision, the payment would buy the cart of 1,000.
 //   - Without the amount, it would count as whatever is due, and so the goods would ship for 90.
 //   - Without its ID, a second payment of 90 would count as a repeat, and nobody would refund it.
-func (h *History) CheckStated(m Message, omitted string) *ledger.Rejection {
-	if omitted == "" || !h.hasTotalFor(m.Revision) || h.isRepeatedBy(m) {
+func (h *History) CheckStated(m Message, omitted ledger.OmissionKind) *ledger.Rejection {
+	if omitted == ledger.OmitsNothing || !h.hasTotalFor(m.Revision) || h.isRepeatedBy(m) {
 		return nil
 	}
 	return requiredWithTotal(omitted)
@@ -82,14 +82,15 @@ func (h *History) isRepeatedBy(m Message) bool {
 	return !buysEdit && !bringsMore
 }
 
-var allowedWithTotal = map[string]string{
+var allowedWithTotal = map[ledger.OmissionKind]string{
 	ledger.OmitsRevision:  "the revision that the customer pays for",
 	ledger.OmitsAmount:    "the amount that was charged, or 0",
 	ledger.OmitsPaymentID: "your provider's ID for the payment",
 }
 
-func requiredWithTotal(field string) *ledger.Rejection {
-	r := ledger.Required(field, allowedWithTotal[field], "send the call again with the revision, the amount and the ID of the payment")
+func requiredWithTotal(omitted ledger.OmissionKind) *ledger.Rejection {
+	field := ledger.Omission{Kind: omitted}.Field()
+	r := ledger.Required(field, allowedWithTotal[omitted], "send the call again with the revision, the amount and the ID of the payment")
 	r.Message += ", because the order has a total"
 	return r
 }

@@ -43,7 +43,7 @@ func (s *Store) listen(tx kv.Tx, facts []fact.Fact) *listener {
 func (l *listener) checkStated(f *fact.Fact) error {
 	m, ofOrder := f.Message()
 	omitted := ledger.OmittedOfPayment(f.Revision, f.Amount, f.Ref)
-	if !ofOrder || f.Kind != fact.PaymentSucceeded || omitted == "" || f.Resent {
+	if !ofOrder || f.Kind != fact.PaymentSucceeded || omitted == ledger.OmitsNothing || f.Resent {
 		return nil
 	}
 
@@ -59,7 +59,7 @@ func (l *listener) checkStated(f *fact.Fact) error {
 	if r == nil {
 		return nil
 	}
-	if r.Field == ledger.OmitsPaymentID {
+	if omitted == ledger.OmitsPaymentID {
 		r.Field = "reference_id"
 	}
 	return r

@@ -60,7 +60,7 @@ func (f *filler) set(v reflect.Value, path string, i int) {
 // isLeaf reports whether a type is filled as a whole. The parts of a rejection and of an attempt have their own tests.
 func isLeaf(t reflect.Type) bool {
 	switch t {
-	case reflect.TypeFor[time.Time](), reflect.TypeFor[*ledger.Rejection](), reflect.TypeFor[*ledger.Attempt]():
+	case reflect.TypeFor[time.Time](), reflect.TypeFor[*ledger.Rejection](), reflect.TypeFor[*ledger.Attempt](), reflect.TypeFor[ledger.Omission]():
 		return true
 	}
 	return !slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Struct}, t.Kind())
@@ -93,6 +93,8 @@ func (f *filler) setLeaf(v reflect.Value, path string, i int) {
 		value = ^ledger.Changes(second)
 	case ledger.MoreAlerts:
 		value = ledger.MoreAlerts{int64(n), 1}
+	case ledger.Omission:
+		value = ledger.Omission{Kind: ledger.OmitsPriceOfLine, Item: n}
 	case *ledger.Rejection:
 		value = &ledger.Rejection{Code: ledger.InsufficientBudget, Message: fmt.Sprint(n)}
 	case *ledger.Attempt:

@@ -24,7 +24,7 @@ func ForwardedOf(c *ledger.Command) *cofferv1.ForwardedCommand {
 	c = c.WithoutGuesses() // the receiver would take them for the caller's
 	m := &cofferv1.ForwardedCommand{Tenant: c.Key.Tenant, Term: c.Term, CodeId: c.CodeID}
 	m.Person, m.Proposes, m.Resent = c.By.Person, c.By.Proposes, c.By.Resent
-	m.NeedsLive, m.Omitted = c.NeedsLive, c.Omitted
+	m.NeedsLive, m.Omitted = c.NeedsLive, omissionText(c.Omitted)
 	m.Grant = grantMessage(c.Grant)
 	forwardOrderFields(c, m)
 	switch c.Op {
@@ -72,7 +72,7 @@ func ReadCommand(m *cofferv1.ForwardedCommand) (ledger.Command, error) {
 	}
 	c.Term, c.CodeID = m.GetTerm(), m.GetCodeId()
 	c.By = ledger.Caller{Person: m.GetPerson(), Proposes: m.GetProposes(), Resent: m.GetResent()}
-	c.NeedsLive, c.Omitted = m.GetNeedsLive(), m.GetOmitted()
+	c.NeedsLive, c.Omitted = m.GetNeedsLive(), readOmission(m.GetOmitted())
 	readOrderFields(m, &c)
 	if r := readGrant(m.GetGrant(), &c); r != nil {
 		return c, r

@@ -72,6 +72,9 @@ var domain = rapid.MakeConfig{
 		reflect.TypeFor[[]ledger.Funder]():     some[ledger.Funder](),
 		reflect.TypeFor[[]ledger.RefundLine](): some[ledger.RefundLine](),
 		reflect.TypeFor[[]string]():            some[string](),
+		reflect.TypeFor[ledger.Omission](): rapid.SampledFrom([]ledger.Omission{
+			{}, {Kind: ledger.OmitsPayment}, {Kind: ledger.OmitsAmount}, {Kind: ledger.OmitsPriceOfLine, Item: 3},
+		}).AsAny(),
 		reflect.TypeFor[*ledger.ModelUsage](): rapid.Custom(func(t *rapid.T) any {
 			return usageOf(UsageMessage(rapid.Make[*ledger.ModelUsage]().Draw(t, "usage")))
 		}),

@@ -113,7 +113,7 @@ func (s *Rows) prefetchCreditedOrders(cmds []*ledger.Command) {
 // held that. A correction enters the order's log. The reservations must be loaded.
 func (s *Rows) prefetchCartsOfBenefits(cmds []*ledger.Command) {
 	for _, c := range cmds {
-		commits := c.Op == ledger.OpCommit && c.Omitted != ""
+		commits := c.Op == ledger.OpCommit && c.Omitted.Kind != ledger.OmitsNothing
 		corrects := c.Op == ledger.OpReverse || c.Op == ledger.OpReinstate || c.Op == ledger.OpReclaim
 		isLogged := corrects && c.Step == nil
 
