@@ -15,8 +15,8 @@ import (
 	"github.com/prometheus/common/model"
 )
 
-// aging has two nodes. The first has a cache that fills and a lag that saws. The second has the metrics of 0.4.0, a
-// leak, and a reconciler that never catches up.
+// aging has two nodes. The first has a cache that fills and a lag that saws. The second has a leak, and a reconciler
+// that never catches up.
 type aging struct {
 	*fake
 	start time.Time
@@ -32,8 +32,8 @@ func (a aging) nodeMetrics(context.Context) (nodes []metrics, err error) {
 		gauge("coffer_follower_lag_seconds", `{follower="integrity"}`, s/7%10) +
 		gauge("coffer_follower_work_total", `{follower="reconcile"}`, 3*s)
 	leaking := gauge("process_resident_memory_bytes", "", (100+3*s)<<20) +
-		gauge("coffer_reconcile_behind_seconds", "", s) +
-		gauge("coffer_reconcile_orders_total", "", s)
+		gauge("coffer_follower_lag_seconds", `{follower="reconcile"}`, s) +
+		gauge("coffer_follower_work_total", `{follower="reconcile"}`, s)
 
 	for _, text := range []string{healthy, leaking} {
 		parser := expfmt.NewTextParser(model.UTF8Validation)

@@ -25,19 +25,20 @@ type metrics map[string]*dto.MetricFamily
 type follower struct {
 	name string
 	unit string // of its work
-	// lag and work name the metrics to read if the node has no coffer_follower metrics for it, as 0.4.0 has none.
-	lag, work string
 	// period is the default time between its passes. Its lag rises and falls by that much even if it keeps up.
 	period time.Duration
 }
 
 var followers = []follower{
-	{"index", "entries", indexLagMetric, "coffer_lists_entries_total", time.Second},
-	{"integrity", "entries", "coffer_integrity_last_pass_seconds", "coffer_integrity_entries_total", scannerPeriod},
-	{"reconcile", "orders", "coffer_reconcile_behind_seconds", "coffer_reconcile_orders_total", scannerPeriod},
-	{"relay", "events", "coffer_sink_lag_seconds", "coffer_sink_delivered_total", time.Second},
-	{"expiry", "holds", "coffer_expiry_oldest_overdue_seconds", "coffer_expired_total", time.Second},
+	{"index", "entries", time.Second},
+	{"integrity", "entries", scannerPeriod},
+	{"reconcile", "orders", scannerPeriod},
+	{"relay", "events", time.Second},
+	{expiry, "holds", time.Second},
 }
+
+// expiry has no partitions, and so has metrics of its own.
+const expiry = "expiry"
 
 func valueOf(m *dto.Metric) float64 { return m.GetGauge().GetValue() + m.GetCounter().GetValue() }
 
@@ -49,8 +50,16 @@ func (m metrics) sum(name string) (sum float64) {
 	return sum
 }
 
-// ofFollower returns a follower's series of the named metric, or else the metric fallback.
-func (m metrics) ofFollower(name, follower, fallback string) float64 {
+// progress returns a follower's lag in seconds, and the work that it has done.
+func (m metrics) progress(follower string) (lag, work float64) {
+	if follower == expiry {
+		return m.sum("coffer_expiry_oldest_overdue_seconds"), m.sum("coffer_expired_total")
+	}
+	return m.ofFollower("coffer_follower_lag_seconds", follower), m.ofFollower("coffer_follower_work_total", follower)
+}
+
+// ofFollower returns a follower's series of the named metric, or 0.
+func (m metrics) ofFollower(name, follower string) float64 {
 	for _, series := range m[name].GetMetric() {
 		for _, label := range series.GetLabel() {
 			if label.GetValue() == follower {
@@ -58,7 +67,7 @@ func (m metrics) ofFollower(name, follower, fallback string) float64 {
 			}
 		}
 	}
-	return m.sum(fallback)
+	return 0
 }
 
 // sample describes one interval of a run.
@@ -166,8 +175,9 @@ func (r *runner) sampleNodes(ctx context.Context, s *sample) error {
 	for _, m := range nodes {
 		s.Memory = append(s.Memory, m.sum("process_resident_memory_bytes")/(1<<20))
 		for _, f := range followers {
-			s.Lag[f.name] = max(s.Lag[f.name], m.ofFollower("coffer_follower_lag_seconds", f.name, f.lag))
-			s.work[f.name] = append(s.work[f.name], m.ofFollower("coffer_follower_work_total", f.name, f.work))
+			lag, work := m.progress(f.name)
+			s.Lag[f.name] = max(s.Lag[f.name], lag)
+			s.work[f.name] = append(s.work[f.name], work)
 		}
 	}
 

@@ -204,8 +204,7 @@ func (o *checkoutOrder) release() step {
 	return s
 }
 
-// refund returns a step that refunds all benefits in one call. It uses Reverse, which the older binary of a
-// comparison also has.
+// refund returns a step that refunds all benefits in one call.
 func (o *checkoutOrder) refund() step {
 	s := step{op: "refund", settles: true}
 	for i := range o.benefits {

@@ -193,7 +193,7 @@ func TestRolesReadOnlyTheirOwn(t *testing.T) {
 		o := newBusyOffice(t)
 		o.key(o.at, &cofferv1.CreateKeyRequest{Name: "asks", Roles: []string{"proposer"}})
 		o.refused(ledger.ApprovalRequired, "asks", `CouponService/UpdateCode {"code":"EACH","exceptions":[{"attributes":{"customer":"`+address+`"},"max":5}]}`)
-		refund := o.valueOf("approval_id", o.try("asks", `ReservationService/Refund {"order_id":"o-1","benefit_key":"coupon","refund_id":"r","amount_minor":1}`))
+		refund := o.valueOf("approval_id", o.try("asks", `ReservationService/Reverse {"order_id":"o-1","benefit_key":"coupon","refund_id":"r","amount_minor":1}`))
 		o.do("approver", `ApprovalService/Reject {"approval_id":"`+refund+`","version":1,"reason":"ask `+address+`"}`)
 
 		b := o.browserOf(t, role)

@@ -65,7 +65,7 @@ ReservationService/Extend {$benefit,"ttl":"500000s"}
 ReservationService/Release {$benefit}
 ReservationService/Reclaim {$benefit}
 ReservationService/Reverse {$benefit,"refund_id":"r","amount_minor":$amount}
-ReservationService/Refund {$benefit,"refund_id":"$id","amount_minor":$amount}
+ReservationService/Reverse {$benefit,"refund_id":"$id","amount_minor":$amount}
 ReservationService/Reinstate {$benefit,"refund_id":"r"}
 ReservationService/Resolve {$benefit,"operation":"OPERATION_REVERSE","id":"$id"}
 ReservationService/Execute {"commands":[{"release":{$benefit}}]}

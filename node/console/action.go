@@ -87,7 +87,7 @@ var actions = map[string]action{
 	"freeze-wallet":   {cofferv1connect.BudgetServiceFreezeBudgetProcedure, (*visit).confirmFreeze, (*visit).freeze, "The wallet is frozen."},
 	"unfreeze-wallet": {cofferv1connect.BudgetServiceUnfreezeBudgetProcedure, (*visit).confirmUnfreeze, (*visit).unfreeze, "The wallet is open again."},
 
-	"refund":  {cofferv1connect.ReservationServiceRefundProcedure, (*visit).confirmRefund, (*visit).refund, "The amount was refunded."},
+	"refund":  {cofferv1connect.ReservationServiceReverseProcedure, (*visit).confirmRefund, (*visit).refund, "The amount was refunded."},
 	"release": {cofferv1connect.ReservationServiceReleaseProcedure, (*visit).confirmRelease, (*visit).release, "The hold was released."},
 	"reclaim": {cofferv1connect.ReservationServiceReclaimProcedure, (*visit).confirmReclaim, (*visit).reclaim, "The funds were reclaimed and spent."},
 	"resolve": {cofferv1connect.ReservationServiceResolveProcedure, (*visit).confirmResolve, (*visit).resolve, "The request is resolved: it either took effect earlier or is now void."},

@@ -209,7 +209,7 @@ func (v *visit) refund() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, err = v.reservations.Refund(v.ctx, m)
+	_, err = v.reservations.Reverse(v.ctx, m)
 	return v.successURL(err, "order", "id", r.GetOrderId())
 }
 

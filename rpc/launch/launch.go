@@ -10,7 +10,6 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 // TotalSuffix is appended to a campaign's ID to name the limit of its uses.
@@ -90,7 +89,10 @@ func (l *Launch) Check(ctx context.Context, api API, now time.Time) error {
 	if err := l.checkSameCode(ctx, api); err != nil {
 		return err
 	}
-	return l.checkSameDiscount(existing)
+	if !proto.Equal(existing.GetDiscount(), l.Budget.GetDiscount()) {
+		return l.existsWith("another discount")
+	}
+	return nil
 }
 
 func (l *Launch) checkFunds(ctx context.Context, api API, existing *cofferv1.Budget) error {
@@ -127,30 +129,6 @@ func (l *Launch) checkSameCode(ctx context.Context, api API) error {
 	return err
 }
 
-// checkSameDiscount lets a repeat go on only with the discount of the first launch.
-func (l *Launch) checkSameDiscount(existing *cofferv1.Budget) error {
-	wanted := l.Budget.GetDiscount()
-
-	same := proto.Equal(existing.GetDiscount(), wanted)
-	if payload := l.earlierPayload(); payload != "" {
-		same = !wanted.GetAutomatic() && payload == discount.Payload(wanted)
-	}
-
-	if !same {
-		return l.existsWith("another discount")
-	}
-	return nil
-}
-
-// earlierPayload returns the payload of the launch's shared code, if that stands for the discount. Before store format 9,
-// a launch put the discount there, and created the campaign without it.
-func (l *Launch) earlierPayload() string {
-	if l.Budget.GetDiscount() == nil {
-		return ""
-	}
-	return OwnPayload(l.Codes.own.GetTerms())
-}
-
 // Run launches a campaign that has passed Check. If the funding needs an approval, it returns that rejection.
 func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse, error) {
 	for _, limit := range l.Limits {
@@ -159,11 +137,7 @@ func (l *Launch) Run(ctx context.Context, api API) (*cofferv1.FundBudgetResponse
 		}
 	}
 
-	budget := proto.CloneOf(l.Budget)
-	if l.earlierPayload() != "" {
-		budget.Discount = nil
-	}
-	if _, err := api.CreateBudget(ctx, budget); err != nil {
+	if _, err := api.CreateBudget(ctx, l.Budget); err != nil {
 		return nil, err
 	}
 

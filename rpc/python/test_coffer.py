@@ -1,4 +1,5 @@
 import contextlib
+import functools
 import json
 import struct
 import threading
@@ -109,12 +110,12 @@ class Calls(unittest.TestCase):
         for answer in ((status, {**wrong, "region": "eu"}), (status, {**wrong, "field": "attributes.home", "value": "eu"}),
                        (200, {"outcome": {"region": "eu"}})):
             coffer, seen = self.two_regions(answer, (200, {"outcome": {"order_id": "o-1", "region": "eu"}}))
-            self.assertEqual(coffer.release(order_id="o-1")["order_id"], "o-1")
+            self.assertEqual(coffer.call("ReservationService/Release", order_id="o-1")["outcome"]["order_id"], "o-1")
             self.assertEqual([headers["Authorization"] for _, _, headers in seen], ["Bearer of-eu"])
 
     def test_a_cart_goes_home_at_once(self):
         coffer, seen = self.two_regions(DONE, (200, {"order": {"order_id": "o-1"}}))
-        coffer.hold_order(order_id="o-1", attributes={"home": "eu"})
+        coffer.call("ReservationService/HoldOrder", order_id="o-1", attributes={"home": "eu"})
         self.assertEqual((len(seen), self.seen), (1, []))
 
     def test_a_view_or_hold_goes_home_or_follows_a_response_or_a_rejection(self) -> None:
@@ -192,7 +193,7 @@ class Calls(unittest.TestCase):
             status, error = rejection(400, "failed_precondition", reason)
             coffer, seen = self.two_regions((status, {**error, "region": region}), DONE)
             with self.assertRaises(CofferError) as raised:
-                coffer.release(order_id="o-1")
+                coffer.call("ReservationService/Release", order_id="o-1")
             self.assertEqual((raised.exception.region, seen), (region, []))
 
     def test_only_the_misdirected_facts_are_submitted_again(self):
@@ -202,13 +203,13 @@ class Calls(unittest.TestCase):
         self.assertEqual([request for _, request, _ in seen], [{"facts": [{"event_id": "2"}]}])
 
     def test_a_lost_response_is_retried_with_the_same_key(self):
-        outcome = self.server(LOST, LOST, DONE).reserve(order_id="o-1", amount_minor=9007199254740993)
+        outcome = self.server(LOST, LOST, DONE).call("ReservationService/Reserve", order_id="o-1", amount_minor=9007199254740993)["outcome"]
         self.assertEqual(outcome, {"amount_minor": 9007199254740993, "entry_seq": "7"})  # no float has this amount
         self.assertEqual([call[:2] for call in self.seen], [("/coffer.v1.ReservationService/Reserve", {"order_id": "o-1", "amount_minor": 9007199254740993})] * 3)
         self.assertTrue(0.01 <= self.waits[0] <= 0.02 <= self.waits[1] <= 0.04, self.waits)
 
     def test_a_timeout_is_retried(self):
-        self.server(SILENCE, DONE, attempt_timeout=0.3).reserve(order_id="o-1")
+        self.server(SILENCE, DONE, attempt_timeout=0.3).call("ReservationService/Reserve", order_id="o-1")
         self.assertGreaterEqual(len(self.seen), 2)
 
     def test_the_deadline_ends_a_call_to_a_silent_or_slow_server(self):
@@ -218,7 +219,7 @@ class Calls(unittest.TestCase):
                 client = self.server(LOST, response, deadline=LONG, attempt_timeout=LONG)
                 with mock.patch("coffer._call.monotonic", self.clock_that_jumps_to(LONG - 0.1)):
                     with self.assertRaisesRegex(CofferError, "the deadline of 3600 s") as raised:
-                        client.commit(order_id="o-1")
+                        client.call("ReservationService/Commit", order_id="o-1")
                 self.assertTrue(raised.exception.unknown)
 
     def test_the_deadline_covers_the_lookup_of_a_name(self):
@@ -232,7 +233,7 @@ class Calls(unittest.TestCase):
         client = self.client("http://localhost:1", deadline=0.05, attempt_timeout=LONG)
         self.addCleanup(over.set)
         with mock.patch("socket.getaddrinfo", look_up), self.assertRaisesRegex(CofferError, "the deadline") as raised:
-            client.commit(order_id="o-1")
+            client.call("ReservationService/Commit", order_id="o-1")
         self.assertFalse(raised.exception.unknown)
 
     def test_a_retry_that_would_miss_the_deadline_is_not_awaited(self):
@@ -240,7 +241,7 @@ class Calls(unittest.TestCase):
         with mock.patch("coffer._call.monotonic", lambda: sum(self.waits)):
             for _ in range(2):  # each call has a deadline of its own
                 with self.assertRaises(CofferError) as raised:
-                    client.commit(order_id="o-1")
+                    client.call("ReservationService/Commit", order_id="o-1")
                 self.assertEqual(raised.exception.attempts, 2)
                 self.assertEqual(raised.exception.reason, "OVERLOADED")
                 self.assertFalse(raised.exception.unknown)
@@ -254,7 +255,7 @@ class Calls(unittest.TestCase):
         self.assertEqual(len(self.seen), 2)
 
     def test_the_retry_delay_is_honored(self):
-        self.server(BUSY, DONE).commit(order_id="o-1")
+        self.server(BUSY, DONE).call("ReservationService/Commit", order_id="o-1")
         self.assertEqual(len(self.waits), 1)
         self.assertTrue(0.4 <= self.waits[0] <= 0.5, self.waits)
 
@@ -262,7 +263,7 @@ class Calls(unittest.TestCase):
         status, body = rejection(400, "failed_precondition", "LIMIT_REACHED")
         body.update(approval_id="a1", address="https://us.example", limits=[{"limit": "once", "left": "0", "max": "1"}])
         with self.assertRaises(CofferError) as raised:
-            self.server((status, body)).reserve(order_id="o-1")
+            self.server((status, body)).call("ReservationService/Reserve", order_id="o-1")
         e = raised.exception
         self.assertEqual((e.approval_id, e.address, e.limits), ("a1", "https://us.example", [{"limit": "once", "left": 0, "max": 1}]))
 
@@ -270,12 +271,12 @@ class Calls(unittest.TestCase):
         status, body = rejection(400, "failed_precondition", "CODE_REFUSED")
         body["details"][0]["debug"] = {"benefits": [{"benefit_key": "coupon", "detail": {"reason": "CODE_REFUSED"}}]}
         with self.assertRaises(CofferError) as raised:
-            self.server((status, body)).hold_order(order_id="o-1")
+            self.server((status, body)).call("ReservationService/HoldOrder", order_id="o-1")
         self.assertEqual(raised.exception.benefits, {"coupon": "CODE_REFUSED"})
 
     def test_a_reversal_is_repeated_and_an_absent_due_stays_absent(self) -> None:
         client = self.server(rejection(503, "unavailable", "OVERLOADED"), (200, {"order": {"total_minor": "0"}}))
-        self.assertEqual(client.reverse_payment(order_id="o-1", reversal_id="d-1", undo=True), {"total_minor": 0})
+        self.assertEqual(client.call("ReservationService/ReversePayment", order_id="o-1", reversal_id="d-1", undo=True), {"order": {"total_minor": 0}})
         self.assertEqual([seen[1] for seen in self.seen], 2 * [{"order_id": "o-1", "reversal_id": "d-1", "undo": True}])
         self.assertNotIn("due_minor", client.reservations.reverse_payment(order_id="o-1", reversal_id="d-1")["order"])
 
@@ -283,7 +284,7 @@ class Calls(unittest.TestCase):
         client = self.server((200, {"order": {}}))
         for ttl, sent in [("5m", "300s"), ("1h30m", "5400s"), ("7d", "604800s"), ("250ms", "0.25s"), ("900s", "900s"),
                           (timedelta(minutes=15), "900s"), (timedelta(), "0s")]:
-            for hold in client.reservations.hold_order, client.hold_order:
+            for hold in client.reservations.hold_order, functools.partial(client.call, "ReservationService/HoldOrder"):
                 hold(order_id="5m", ttl=ttl, attributes={"ttl": "5m"})
                 self.assertEqual(self.seen[-1][1], {"order_id": "5m", "ttl": sent, "attributes": {"ttl": "5m"}})
         commands = [{"reserve": {"ttl": "2m"}}]
@@ -319,7 +320,7 @@ class Calls(unittest.TestCase):
             ("not a Coffer server", [(404, b"<html>")], 1, "", False),
         ]:
             with self.subTest(name), self.assertRaises(CofferError) as raised:
-                self.server(*responses).release(order_id="o-1")
+                self.server(*responses).call("ReservationService/Release", order_id="o-1")
             error = raised.exception
             self.assertEqual((error.attempts, len(self.seen), error.reason, error.unknown), (sent, sent, reason, unknown), name)
             if reason:
@@ -328,15 +329,15 @@ class Calls(unittest.TestCase):
     def test_only_a_rejection_is_an_answer(self):
         for response, unanswered in (LOST, True), (BUSY, True), ((502, b"<html>"), True), (rejection(404, "not_found", "NOT_FOUND"), False):
             with self.assertRaises(CofferError) as raised:
-                self.server(response, max_attempts=1).get_order("o-1")
+                self.server(response, max_attempts=1).reservations.get_order(order_id="o-1")
             self.assertEqual(raised.exception.unanswered, unanswered, response)
 
     def test_reads_and_refused_connections_have_a_known_outcome(self):
         with self.assertRaises(CofferError) as raised:
-            self.server(LOST).get_budget("SPRING")
+            self.server(LOST).budgets.get_budget(budget="SPRING")
         self.assertFalse(raised.exception.unknown)
         with self.assertRaisesRegex(CofferError, self.REFUSED) as raised:
-            self.client("http://127.0.0.1:1").release(order_id="o-1")
+            self.client("http://127.0.0.1:1").call("ReservationService/Release", order_id="o-1")
         self.assertEqual((raised.exception.attempts, raised.exception.unknown), (8, False))
 
     def test_every_read_has_a_known_outcome(self) -> None:
@@ -379,13 +380,13 @@ class Calls(unittest.TestCase):
                 self.assertEqual(typing.get_type_hints(message).keys(), message.__annotations__.keys())
 
     def test_calls_carry_token_and_tenant(self):
-        self.server(DONE, token="coffer_t\n", tenant="shop").commit(order_id="o-1")
+        self.server(DONE, token="coffer_t\n", tenant="shop").call("ReservationService/Commit", order_id="o-1")
         headers = self.seen[0][2]
         self.assertEqual((headers["Authorization"], headers["Coffer-Tenant"]), ("Bearer coffer_t", "shop"))
         self.assertNotIn("Coffer-Resent", headers)
 
     def test_calls_can_be_marked_as_resent(self):
-        self.server(DONE, resent=True).commit(order_id="o-1")
+        self.server(DONE, resent=True).call("ReservationService/Commit", order_id="o-1")
         self.assertEqual(self.seen[0][2]["Coffer-Resent"], "true")
 
     def test_an_argument_that_cannot_be_sent_is_not_attempted(self):
@@ -394,7 +395,7 @@ class Calls(unittest.TestCase):
             client.call("Reservation Service/Commit")
         for amount in float("nan"), float("inf"), {1}:
             with self.subTest(amount), self.assertRaises(TypeError):
-                client.reserve(amount_minor=amount)
+                client.call("ReservationService/Reserve", amount_minor=amount)
         self.assertEqual(self.seen, [])
         self.assertEqual(self.waits, [])
 
@@ -409,7 +410,7 @@ class Calls(unittest.TestCase):
 
     def test_invalid_input_is_rejected_locally(self):
         with self.assertRaisesRegex(TypeError, "12.5 is not an integer"):
-            self.server(DONE).reserve(amount_minor=12.5)
+            self.server(DONE).call("ReservationService/Reserve", amount_minor=12.5)
         self.assertEqual(self.seen, [])
         with self.assertRaisesRegex(ValueError, "ledger.example.com in plain text"):
             Client("http://ledger.example.com", token="t")

@@ -70,7 +70,6 @@ var commandProcedures = []string{
 	cofferv1connect.ReservationServiceReleaseProcedure,
 	cofferv1connect.ReservationServiceReclaimProcedure,
 	cofferv1connect.ReservationServiceReverseProcedure,
-	cofferv1connect.ReservationServiceRefundProcedure,
 	cofferv1connect.ReservationServiceReinstateProcedure,
 	cofferv1connect.ReservationServiceResolveProcedure,
 	cofferv1connect.ReservationServiceExecuteProcedure,

@@ -90,7 +90,6 @@ var permissions = map[string]permission{
 	cofferv1connect.ReservationServiceReleaseProcedure:             {serviceRole | proposerRole | supportRole, false},
 	cofferv1connect.ReservationServiceReclaimProcedure:             {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceReverseProcedure:             {serviceRole | proposerRole | supportRole, false},
-	cofferv1connect.ReservationServiceRefundProcedure:              {serviceRole | proposerRole | supportRole, false},
 	cofferv1connect.ReservationServiceReinstateProcedure:           {serviceRole | proposerRole, false},
 	cofferv1connect.ReservationServiceResolveProcedure:             {serviceRole, false},
 	cofferv1connect.ReservationServiceGetReservationProcedure:      {readerRoles | orderStaff, false},

@@ -41,7 +41,6 @@ ReservationService Extend service
 ReservationService Release service proposer
 ReservationService Reclaim service proposer
 ReservationService Reverse service proposer
-ReservationService Refund service proposer
 ReservationService Reinstate service proposer
 ReservationService Resolve service
 ReservationService GetReservation service auditor approver proposer

@@ -103,11 +103,6 @@ func (s *reservationService) Reclaim(ctx context.Context, m *cofferv1.ReclaimReq
 	return &cofferv1.ReclaimResponse{Outcome: outcome}, nil
 }
 
-// Refund is another name for Reverse.
-func (s *reservationService) Refund(ctx context.Context, m *cofferv1.ReverseRequest) (*cofferv1.ReverseResponse, error) {
-	return s.Reverse(ctx, m)
-}
-
 // Reverse refunds spent money to its budget.
 func (s *reservationService) Reverse(ctx context.Context, m *cofferv1.ReverseRequest) (*cofferv1.ReverseResponse, error) {
 	c := convert.ReverseOf(tenantOf(ctx), m)

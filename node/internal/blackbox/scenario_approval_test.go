@@ -202,7 +202,7 @@ func TestScenarioEveryWayAsksForApproval(t *testing.T) {
 		id := o.waits("shop", req).GetApprovalId()
 		ways := map[string]func() string{
 			"plain HTTP": func() string {
-				post, _ := http.NewRequestWithContext(ctx, http.MethodPost, o.url+"/coffer.v1.ReservationService/Refund",
+				post, _ := http.NewRequestWithContext(ctx, http.MethodPost, o.url+"/coffer.v1.ReservationService/Reverse",
 					bytes.NewBufferString(`{"order_id":"o-1","benefit_key":"coupon:A","refund_id":"r-1","amount_minor":"10001"}`))
 				post.Header.Set("Content-Type", "application/json")
 				post.Header.Set("Authorization", "Bearer "+o.tokens["ops"])

@@ -1369,10 +1369,7 @@ components:
           description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
         automatic:
-          description: |-
-            Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the full price.
-
-            The default is false while the store has format 9.
+          description: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the full price.
           type: boolean
         codes:
           description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.

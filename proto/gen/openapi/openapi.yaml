@@ -4797,10 +4797,7 @@ components:
           description: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
           type: object
         automatic:
-          description: |-
-            Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the full price.
-
-            The default is false while the store has format 9.
+          description: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the full price.
           type: boolean
         codes:
           description: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that combines applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.
@@ -6892,7 +6889,7 @@ components:
           description: What was done, as a sentence.
           type: string
         time:
-          description: Unset for a refund from before store format 8.
+          description: Unset if an older release has recorded the refund without it.
           example: "2026-05-31T12:00:00Z"
           format: date-time
           type: string
@@ -9300,7 +9297,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         ended_minor:
-          description: The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period does not end on a quarter of an hour, or ended before the store had format 8.
+          description: The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period does not end on a quarter of an hour, or ended under a release that did not record this.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9348,7 +9345,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         unrecorded_minor:
-          description: The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+          description: The part of imported_minor that is the net change of bought balances under a release that recorded no revenue.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -9642,7 +9639,7 @@ components:
           type: integer
       type: object
     SalesRow:
-      description: SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it has a total and that day is not from before store format 8. An order with two campaigns counts for both.
+      description: SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it has a total. An order with two campaigns counts for both.
       properties:
         budget:
           type: string
@@ -9666,7 +9663,7 @@ components:
           pattern: ^-?[0-9]+$
           type: string
         shared_orders:
-          description: The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract it when you add up campaigns.
+          description: The part of orders and sales_minor that another campaign has counted first. Subtract it when you add up campaigns.
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
@@ -15815,30 +15812,6 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Reclaim
-      tags:
-        - ReservationService
-  /coffer.v1.ReservationService/Refund:
-    post:
-      description: Refund is an alias for Reverse.
-      operationId: ReservationRefund
-      parameters:
-        - $ref: '#/components/parameters/tenant'
-      requestBody:
-        content:
-          application/json:
-            schema:
-              $ref: '#/components/schemas/ReverseRequest'
-        required: true
-      responses:
-        "200":
-          content:
-            application/json:
-              schema:
-                $ref: '#/components/schemas/ReverseResponse'
-          description: The response.
-        default:
-          $ref: '#/components/responses/Error'
-      summary: Refund
       tags:
         - ReservationService
   /coffer.v1.ReservationService/RefundOrder:

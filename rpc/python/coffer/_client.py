@@ -69,55 +69,6 @@ class Client:
     def call(self, method: str, /, **fields: Any) -> Json:
         """Makes a unary call by name, such as call("BudgetService/ListBudgets", page_size=10).
 
-        In the response, amounts are ints. Other 64-bit integers are strings, and bytes are base64 strings. The same
-        applies to the shortcuts below.
+        In the response, amounts are ints. Other 64-bit integers are strings, and bytes are base64 strings.
         """
         return cast(Json, decode_amounts(self._transport.unary(method, fields)))
-
-    def hold_order(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.hold_order that returns the order."""
-        return cast(Json, self.call("ReservationService/HoldOrder", **command)["order"])
-
-    def commit_order(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.commit_order that returns the order."""
-        return cast(Json, self.call("ReservationService/CommitOrder", **command)["order"])
-
-    def release_order(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.release_order that returns the order."""
-        return cast(Json, self.call("ReservationService/ReleaseOrder", **command)["order"])
-
-    def refund_order(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.refund_order that returns the order."""
-        return cast(Json, self.call("ReservationService/RefundOrder", **command)["order"])
-
-    def reverse_payment(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.reverse_payment that returns the order."""
-        return cast(Json, self.call("ReservationService/ReversePayment", **command)["order"])
-
-    def get_order(self, order_id: str) -> Json:
-        """An untyped shortcut for reservations.get_order."""
-        return self.call("ReservationService/GetOrder", order_id=order_id)
-
-    def reserve(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.reserve that returns the outcome."""
-        return cast(Json, self.call("ReservationService/Reserve", **command)["outcome"])
-
-    def commit(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.commit that returns the outcome."""
-        return cast(Json, self.call("ReservationService/Commit", **command)["outcome"])
-
-    def release(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.release that returns the outcome."""
-        return cast(Json, self.call("ReservationService/Release", **command)["outcome"])
-
-    def refund(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.refund that returns the outcome."""
-        return cast(Json, self.call("ReservationService/Refund", **command)["outcome"])
-
-    def resolve(self, **command: Any) -> Json:
-        """An untyped shortcut for reservations.resolve."""
-        return self.call("ReservationService/Resolve", **command)
-
-    def get_budget(self, budget: str) -> Json:
-        """An untyped shortcut for budgets.get_budget that returns the budget."""
-        return cast(Json, self.call("BudgetService/GetBudget", budget=budget)["budget"])

@@ -22,8 +22,8 @@ type command struct {
 	help        string
 }
 
-// aliases has the earlier name of a top-level command, which is also its name in the API.
-var aliases = map[string]string{"campaign": "budget", "charge": "job"}
+// apiNames has what the API calls the subject of a top-level command, where that differs.
+var apiNames = map[string]string{"campaign": "budget", "charge": "job"}
 
 // everydayCommands returns the commands of "coffer --help" in order, each with a new, zeroed flag struct. They must fit
 // one screen.

@@ -39,7 +39,7 @@ func helpPrinter(c *cli.Context) kong.HelpPrinter {
 func dropAliases(n *kong.Node) {
 	n.Aliases = nil
 	for _, arg := range n.Positional {
-		if group := n.Parent.Name; arg.Name == aliases[group] {
+		if group := n.Parent.Name; arg.Name == apiNames[group] {
 			arg.Name = group // as in "campaign freeze <campaign>"
 		}
 	}

@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -101,7 +100,7 @@ func neededBy(typed []string) func(command) bool {
 	}
 
 	first := args[0]
-	isCalled := func(c command) bool { return c.name == first || first != "" && aliases[c.name] == first }
+	isCalled := func(c command) bool { return c.name == first }
 	if first != "completion" && slices.ContainsFunc(allCommands(), isCalled) {
 		return isCalled
 	}
@@ -116,7 +115,7 @@ func grammar(needed func(command) bool) (options []kong.Option) {
 		if !needed(c) {
 			c.grammar = new(struct{})
 		}
-		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar, fmt.Sprintf("aliases:%q", aliases[c.name])))
+		options = append(options, kong.DynamicCommand(c.name, c.help, c.group, c.grammar))
 	}
 	return options
 }
@@ -143,5 +142,13 @@ func newReader(c *cli.Context, program string, needed func(command) bool, help k
 		panic(err) // programming error in the command definitions
 	}
 	c.Called = commandline.Rename(parser.Model, "coffer", program)
-	return &commandline.Reader{Parser: parser, Flags: cli.FieldFlags, Grammar: Model}
+	return &commandline.Reader{Parser: parser, Synonyms: synonyms(), Flags: cli.FieldFlags, Grammar: Model}
+}
+
+// synonyms leads those who know the API to the commands.
+func synonyms() (all []commandline.Synonym) {
+	for command, word := range apiNames {
+		all = append(all, commandline.Synonym{Words: []string{word}, Commands: []string{command}})
+	}
+	return all
 }

@@ -43,7 +43,7 @@ Examples:
   coffer bench compare node noop --workload hot --unary
   coffer bench compare executor raw --workload batch --callers 64
   coffer bench compare executor,workload=grown,preload=1000000 executor,workload=spread
-  coffer bench compare node,distance=10ms node --against ./coffer-0.2.0`
+  coffer bench compare node,distance=10ms node --against ./coffer-before`
 }
 
 // allSides returns the sides to run, including the --vs baselines.

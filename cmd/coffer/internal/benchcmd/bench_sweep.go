@@ -32,7 +32,7 @@ node. Use --cores, so that a further node adds CPU time as a further machine wou
 
 Examples:
   coffer bench sweep --workload stacked --cores 0.25 --report sweep.html
-  coffer bench sweep 1 3 --workload meter --cores 0.5 --against ./coffer-0.5.0`
+  coffer bench sweep 1 3 --workload meter --cores 0.5 --against ./coffer-before`
 }
 
 // comparison returns the sweep as a comparison with one side for each number of nodes.

@@ -147,19 +147,13 @@ func TestSentencesUseTheNameOfTheCommand(t *testing.T) {
 	t.Parallel()
 	s := serve(t, t.TempDir())
 
-	for noun, created := range map[string]string{"campaign": " launched: 10% off, with the code CAMPAIGN\n", "budget": " launched\n"} {
-		id := strings.ToUpper(noun)
-		launch := []string{noun, "create", id, "--currency", "BRL", "--funds", "100", "--code", id, "--percent", "10"}
-		contains(t, s.cli(t, launch...), noun+" "+id+created, "buckets")
-		contains(t, s.cli(t, launch...), "the "+noun+" may have changed")
-		contains(t, s.cli(t, noun, "get", id), "go to this "+noun)
-		contains(t, s.cli(t, noun, "close", id), noun+" "+id+" closed", "stays in the "+noun)
-	}
+	launch := words("campaign create TEN --currency BRL --funds 100 --code TEN --percent 10")
+	contains(t, s.cli(t, launch...), "campaign TEN launched: 10% off, with the code TEN\n", "buckets")
+	contains(t, s.cli(t, launch...), "the campaign may have changed")
+	contains(t, s.cli(t, "campaign", "get", "TEN"), "go to this campaign")
+	contains(t, s.cli(t, "campaign", "close", "TEN"), "campaign TEN closed", "stays in the campaign")
 
 	contains(t, s.cli(t, "campaign", "create", "SALE", "--currency", "BRL", "--automatic", "--amount-off", "5"), "campaign SALE created: 5.00 BRL off, automatically\n")
-	if a, b := s.cli(t, "campaign", "get", "SALE", "--json"), s.cli(t, "budget", "get", "SALE", "--json"); a != b {
-		t.Errorf("the JSON differs:\n%s\n%s", a, b)
-	}
 	if help := s.cli(t, "campaign", "freeze", "--help"); strings.Contains(help, "budget") {
 		t.Errorf("the help says budget:\n%s", help)
 	}

@@ -80,7 +80,6 @@ func TestCampaignCompletesInterruptedLaunch(t *testing.T) {
 		{limit},
 		{limit, campaign + " --percent 10"},
 		{limit, campaign + " --percent 10", "code create SPRING SPRING10"},
-		{limit, campaign, `code create SPRING SPRING10 --payload '{"percent":10}'`}, // as a launch did before format 9
 	} {
 		s := serve(t, t.TempDir())
 		for _, step := range steps {

@@ -54,9 +54,10 @@ func TestOtherCommandsAreOneStepAway(t *testing.T) {
 	}
 
 	contains(t, must(t, "saga", "--help"), "Usage: coffer saga <command>")
-	contains(t, must(t, "job", "charge", "--help"), "Usage: coffer charge create --wallet")
+	contains(t, must(t, "order", "reverse", "--help"), "Usage: coffer order refund ")
 	fails(t, exitUsage, "did you mean coffer saga?", "sagga", "list")
-	fails(t, exitUsage, "did you mean coffer job?", "jobs", "list")
+	fails(t, exitUsage, "did you mean coffer charge?", "job", "list")
+	fails(t, exitUsage, "did you mean coffer campaign?", "budget", "list")
 }
 
 func TestOrderHelpBeginsWithTheCheckout(t *testing.T) {
@@ -101,8 +102,10 @@ func TestOwnFlagsComeFirst(t *testing.T) {
 
 func TestReaderKeepsAliasesAfterHelp(t *testing.T) {
 	t.Parallel()
+	const reversal = "order reverse o --refund r --benefit coupon=1"
+
 	reader := app.Reader()
-	for _, line := range []string{"budget list", "order list --help", "budget list"} {
+	for _, line := range []string{reversal, "order list --help", reversal} {
 		if _, err := reader.Read(strings.Fields(line)); err != nil {
 			t.Errorf("%s: %v", line, err)
 		}

@@ -72,8 +72,8 @@ func (d *drill) fundCarts() {
 	d.carts = &drillCarts{spent: map[string]int64{}}
 	url := d.nodes[0].url
 	for _, budget := range []string{"C", "D"} {
-		must(d.T, "budget", "create", budget, "--currency", "BRL", "--buckets", "2", "--server", url)
-		must(d.T, "budget", "fund", budget, "--amount", "1000000.00", "--server", url)
+		must(d.T, "campaign", "create", budget, "--currency", "BRL", "--buckets", "2", "--server", url)
+		must(d.T, "campaign", "fund", budget, "--amount", "1000000.00", "--server", url)
 	}
 	must(d.T, "wallet", "create", "W", "--currency", "BRL", "--server", url)
 	must(d.T, "wallet", "grant", "W", "--amount", "1000000.00", "--server", url)

@@ -209,8 +209,8 @@ func newDrill(t *testing.T, old string) *drill {
 		d.start(n, d.old)
 	}
 	d.waitConnected()
-	must(t, "budget", "create", "P", "--currency", "BRL", "--buckets", "2", "--server", d.nodes[0].url)
-	must(t, "budget", "fund", "P", "--amount", "1000000.00", "--server", d.nodes[0].url)
+	must(t, "campaign", "create", "P", "--currency", "BRL", "--buckets", "2", "--server", d.nodes[0].url)
+	must(t, "campaign", "fund", "P", "--amount", "1000000.00", "--server", d.nodes[0].url)
 	return d
 }
 

@@ -21,7 +21,7 @@ type Context struct {
 	terminal.Screen
 	Ctx           context.Context
 	Args          []string        // excluding the program name
-	Command       string          // the top-level command as it was typed, which may be an alias
+	Command       string          // the top-level command
 	Flags         map[string]bool // flags that the command accepts
 	WatchInterval time.Duration   // --watch interval, or 0
 	Env           []string

@@ -32,7 +32,7 @@ func EnumName(s string) string { return strings.ToUpper(strings.ReplaceAll(s, "-
 
 // PageFlags holds the pagination flags of list commands.
 type PageFlags struct {
-	Rows uint32 `help:"Rows to show, at most 1000." default:"100" range:"1 to 1000" aliases:"limit"`
+	Rows uint32 `help:"Rows to show, at most 1000." default:"100" range:"1 to 1000"`
 	Page string `help:"Page token, printed at the end of the previous page." placeholder:"TOKEN" may-be-empty:""`
 
 	WatchFlag `embed:""`

@@ -13,7 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
-// Noun returns what sentences call a budget: "campaign" if the command was given under that name, and otherwise "budget".
+// Noun returns what sentences call a budget: "campaign" in the text of that command, and otherwise "budget".
 func Noun(c *cli.Context) string {
 	if c.Command == "campaign" && !c.JSON {
 		return "campaign"

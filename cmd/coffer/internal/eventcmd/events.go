@@ -92,7 +92,7 @@ func (s *eventStartFlags) start(c *cli.Context) (*cofferv1.EventStart, error) {
 type eventsTail struct {
 	eventFilterFlags `embed:""`
 	eventStartFlags  `embed:""`
-	Rows             uint64 `help:"Stop after this many events; 0 means no limit." default:"0" range:"0 or more" aliases:"limit"`
+	Rows             uint64 `help:"Stop after this many events; 0 means no limit." default:"0" range:"0 or more"`
 }
 
 func (eventsTail) Help() string {

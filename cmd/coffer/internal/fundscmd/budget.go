@@ -115,7 +115,7 @@ func (b *budgetCreate) Run(c *cli.Context) error {
 				c.Hintf("%s %s created\n%s\n", display.Noun(c), b.Budget, replayNotice(c, b.Budget))
 				return
 			}
-			printBudgetResult(c, "created"+offerClause(c, res.Budget, ""), res.Budget, false)
+			printBudgetResult(c, "created"+offerClause(res.Budget, ""), res.Budget, false)
 		})
 	})
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
-	"github.com/coffer-ledger/coffer/cmd/coffer/internal/display"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
@@ -76,15 +75,14 @@ func (f *launchFlags) launch(c *cli.Context, budget *cofferv1.CreateBudgetReques
 	if d := budget.GetDiscount(); d != nil && !d.GetAutomatic() && f.Code == "" {
 		c.Notef("no cart gets this discount until the campaign has a code (coffer code create, coffer code generate) or is automatic\n")
 	}
-	action := "launched" + offerClause(c, res.GetBudget(), f.Code)
+	action := "launched" + offerClause(res.GetBudget(), f.Code)
 	return c.Show(res, func() { printBudgetResult(c, action, res.GetBudget(), res.GetReplayed()) })
 }
 
-// offerClause ends the sentence about a new campaign with its discount, as in ": 10% off, with the code SPRING10". It is
-// empty under the name budget.
-func offerClause(c *cli.Context, b *cofferv1.Budget, code string) string {
+// offerClause ends the sentence about a new campaign with its discount, as in ": 10% off, with the code SPRING10".
+func offerClause(b *cofferv1.Budget, code string) string {
 	d := b.GetDiscount()
-	if d == nil || display.Noun(c) != "campaign" {
+	if d == nil {
 		return ""
 	}
 

@@ -26,7 +26,7 @@ type cardSell struct {
 	Currency           string `help:"ISO 4217 code, or a custom unit." required:"" placeholder:"EUR"`
 	priceFlags         `embed:""`
 	ExpiresIn          time.Duration `help:"How long the card is valid (default: for ever)." placeholder:"8760h" range:"1ms to 87840h" xor:"expiry"`
-	Expires            time.Time     `help:"When the card ends, RFC 3339." placeholder:"TIME" xor:"expiry" aliases:"ends"`
+	Expires            time.Time     `help:"When the card ends, RFC 3339." placeholder:"TIME" xor:"expiry"`
 	Notice             time.Duration `help:"Publish the note grant.expiring this long before the card ends." placeholder:"720h" range:"1ms to 87840h"`
 	Wallet             string        `help:"Name of the card's new wallet (default: derived from --key)." placeholder:"NAME"`
 	Code               string        `help:"Text of a printed card (default: generated)." placeholder:"CODE"`
@@ -112,7 +112,7 @@ func cardEnd(w *cofferv1.Wallet) string {
 
 type cardExtend struct {
 	Wallet      string    `arg:"" help:"Name of the card's wallet."`
-	Expires     time.Time `help:"New end, RFC 3339." placeholder:"TIME" xor:"expiry" aliases:"ends"`
+	Expires     time.Time `help:"New end, RFC 3339." placeholder:"TIME" xor:"expiry"`
 	Forever     bool      `help:"Remove the end." xor:"expiry"`
 	changeFlags `embed:""`
 }

@@ -18,7 +18,7 @@ type walletStatement struct {
 	Wallet        string            `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
 	From          time.Time         `help:"Start of the period, RFC 3339 (default: the beginning)." placeholder:"TIME"`
 	Cutoff        time.Time         `help:"End of the period, RFC 3339 (default: now)." placeholder:"TIME"`
-	Newest        bool              `help:"List the newest entries or days first instead of the oldest." aliases:"newest-first"`
+	Newest        bool              `help:"List the newest entries or days first instead of the oldest."`
 	ByJob         bool              `help:"Show one line per charge with its net cost, and no holds, as for a customer."`
 	ByDay         bool              `help:"Show one line per active day with what was spent, refunded and funded, and what expired."`
 	TimeZone      string            `help:"Time zone of the days (default: UTC)." placeholder:"Asia/Seoul"`

@@ -18,7 +18,7 @@ import (
 type Charge struct {
 	cli.ServerFlags `embed:""`
 
-	Create  chargeCreate  `cmd:"" aliases:"charge" help:"Charge a known cost to a wallet."`
+	Create  chargeCreate  `cmd:"" help:"Charge a known cost to a wallet."`
 	Hold    chargeHold    `cmd:"" help:"Hold an estimate of a cost."`
 	Settle  chargeSettle  `cmd:"" help:"Charge the actual cost after a hold."`
 	Release chargeRelease `cmd:"" help:"Release a hold."`

@@ -12,7 +12,7 @@ import (
 type scopeFlags struct {
 	Month    string `help:"One calendar month; short for --from MONTH --to MONTH." placeholder:"2026-04"`
 	From     string `help:"First month (2026-04), day (2026-04-15) or RFC 3339 time of the period." placeholder:"DATE"`
-	To       string `help:"Last month, day or time of the period, inclusive (default: now)." placeholder:"DATE" aliases:"cutoff"`
+	To       string `help:"Last month, day or time of the period, inclusive (default: now)." placeholder:"DATE"`
 	TimeZone string `help:"IANA time zone of months, days and times (default: UTC)." placeholder:"ZONE"`
 	Budget   string `help:"Only this budget or wallet: KEY or FUNDER/KEY." placeholder:"NAME" aliases:"wallet"`
 	Funder   string `help:"Only the budgets of this funder." placeholder:"NAME"`

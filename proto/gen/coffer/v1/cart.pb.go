@@ -195,8 +195,6 @@ type HoldCartRequest struct {
 	Attributes map[string]string `protobuf:"bytes,11,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the
 	// full price.
-	//
-	// The default is false while the store has format 9.
 	Automatic *bool `protobuf:"varint,12,opt,name=automatic,proto3,oneof" json:"automatic,omitempty"`
 	// What you know about the cart or its customer, such as first-order. A campaign can require these tags. They are not
 	// stored.

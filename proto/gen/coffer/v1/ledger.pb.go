@@ -674,7 +674,7 @@ func (x *ExplainOrderResponse) GetAttributes() map[string]string {
 // OrderHistoryEvent is something that was done to an order as a whole.
 type OrderHistoryEvent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Unset for a refund from before store format 8.
+	// Unset if an older release has recorded the refund without it.
 	Time *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
 	// What was done, as a sentence.
 	Text string `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`

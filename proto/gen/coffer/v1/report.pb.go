@@ -702,11 +702,11 @@ type RevenueRow struct {
 	ClosingMinor  int64 `protobuf:"varint,14,opt,name=closing_minor,json=closingMinor,proto3" json:"closing_minor,omitempty"`
 	// By how much the face value of the redeemed credits exceeds redeemed_minor.
 	DiscountMinor int64 `protobuf:"varint,15,opt,name=discount_minor,json=discountMinor,proto3" json:"discount_minor,omitempty"`
-	// The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+	// The part of imported_minor that is the net change of bought balances under a release that recorded no revenue.
 	UnrecordedMinor int64 `protobuf:"varint,16,opt,name=unrecorded_minor,json=unrecordedMinor,proto3" json:"unrecorded_minor,omitempty"`
 	// The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's
 	// breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period
-	// does not end on a quarter of an hour, or ended before the store had format 8.
+	// does not end on a quarter of an hour, or ended under a release that did not record this.
 	EndedMinor    *int64 `protobuf:"varint,17,opt,name=ended_minor,json=endedMinor,proto3,oneof" json:"ended_minor,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1411,7 +1411,7 @@ func (x *CreditsRow) GetDeferredMinor() int64 {
 }
 
 // SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
-// has a total and that day is not from before store format 8. An order with two campaigns counts for both.
+// has a total. An order with two campaigns counts for both.
 type SalesRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty in a row of totals.
@@ -1423,8 +1423,7 @@ type SalesRow struct {
 	SalesMinor int64 `protobuf:"varint,5,opt,name=sales_minor,json=salesMinor,proto3" json:"sales_minor,omitempty"`
 	// What the campaign has spent on any order, less what refunds have returned to it.
 	CostMinor int64 `protobuf:"varint,6,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
-	// The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract it when you
-	// add up campaigns.
+	// The part of orders and sales_minor that another campaign has counted first. Subtract it when you add up campaigns.
 	SharedOrders     int64 `protobuf:"varint,7,opt,name=shared_orders,json=sharedOrders,proto3" json:"shared_orders,omitempty"`
 	SharedSalesMinor int64 `protobuf:"varint,8,opt,name=shared_sales_minor,json=sharedSalesMinor,proto3" json:"shared_sales_minor,omitempty"`
 	unknownFields    protoimpl.UnknownFields

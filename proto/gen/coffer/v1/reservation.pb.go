@@ -7592,7 +7592,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x12ROW_STATUS_APPLIED\x10\x01\x12\x17\n" +
 	"\x13ROW_STATUS_REPLAYED\x10\x02\x12\x16\n" +
 	"\x12ROW_STATUS_SKIPPED\x10\x03\x12\x17\n" +
-	"\x13ROW_STATUS_REJECTED\x10\x042\xdc\x0f\n" +
+	"\x13ROW_STATUS_REJECTED\x10\x042\x9b\x0f\n" +
 	"\x12ReservationService\x12I\n" +
 	"\tPriceCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\"\x03\x90\x02\x02\x12C\n" +
 	"\bHoldCart\x12\x1a.coffer.v1.HoldCartRequest\x1a\x1b.coffer.v1.HoldCartResponse\x12F\n" +
@@ -7611,8 +7611,7 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x06Extend\x12\x18.coffer.v1.ExtendRequest\x1a\x19.coffer.v1.ExtendResponse\x12@\n" +
 	"\aRelease\x12\x19.coffer.v1.ReleaseRequest\x1a\x1a.coffer.v1.ReleaseResponse\x12@\n" +
 	"\aReclaim\x12\x19.coffer.v1.ReclaimRequest\x1a\x1a.coffer.v1.ReclaimResponse\x12@\n" +
-	"\aReverse\x12\x19.coffer.v1.ReverseRequest\x1a\x1a.coffer.v1.ReverseResponse\x12?\n" +
-	"\x06Refund\x12\x19.coffer.v1.ReverseRequest\x1a\x1a.coffer.v1.ReverseResponse\x12F\n" +
+	"\aReverse\x12\x19.coffer.v1.ReverseRequest\x1a\x1a.coffer.v1.ReverseResponse\x12F\n" +
 	"\tReinstate\x12\x1b.coffer.v1.ReinstateRequest\x1a\x1c.coffer.v1.ReinstateResponse\x12@\n" +
 	"\aResolve\x12\x19.coffer.v1.ResolveRequest\x1a\x1a.coffer.v1.ResolveResponse\x12Z\n" +
 	"\x0eGetReservation\x12 .coffer.v1.GetReservationRequest\x1a!.coffer.v1.GetReservationResponse\"\x03\x90\x02\x01\x12`\n" +
@@ -7922,43 +7921,41 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	46,  // 154: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
 	48,  // 155: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
 	50,  // 156: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	50,  // 157: coffer.v1.ReservationService.Refund:input_type -> coffer.v1.ReverseRequest
-	53,  // 158: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 159: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 160: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 161: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 162: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	72,  // 163: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 164: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	68,  // 165: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 166: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	5,   // 167: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 168: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 169: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 170: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 171: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 172: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 173: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 174: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 175: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 176: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 177: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 178: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 179: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 180: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 181: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 182: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	52,  // 183: coffer.v1.ReservationService.Refund:output_type -> coffer.v1.ReverseResponse
-	54,  // 184: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 185: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 186: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 187: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 188: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	73,  // 189: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	67,  // 190: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	71,  // 191: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	166, // [166:192] is the sub-list for method output_type
-	140, // [140:166] is the sub-list for method input_type
+	53,  // 157: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 158: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 159: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 160: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 161: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	72,  // 162: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 163: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	68,  // 164: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 165: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	5,   // 166: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 167: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 168: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 169: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 170: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 171: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 172: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 173: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 174: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 175: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 176: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 177: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 178: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 179: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 180: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 181: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	54,  // 182: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 183: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 184: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 185: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 186: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	73,  // 187: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	67,  // 188: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	71,  // 189: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	165, // [165:190] is the sub-list for method output_type
+	140, // [140:165] is the sub-list for method input_type
 	140, // [140:140] is the sub-list for extension type_name
 	140, // [140:140] is the sub-list for extension extendee
 	0,   // [0:140] is the sub-list for field type_name

@@ -4862,7 +4862,7 @@ class ReplayResponse(TypedDict):
 class OrderHistoryEvent(TypedDict):
     """OrderHistoryEvent is something that was done to an order as a whole.
     """
-    #: Unset for a refund from before store format 8.
+    #: Unset if an older release has recorded the refund without it.
     time: NotRequired[str]
     #: What was done, as a sentence.
     text: str
@@ -5772,12 +5772,12 @@ class RevenueRow(TypedDict):
     closing_minor: int
     #: By how much the face value of the redeemed credits exceeds redeemed_minor.
     discount_minor: int
-    #: The part of imported_minor that is the net change of bought balances before store format 7, which recorded no
+    #: The part of imported_minor that is the net change of bought balances under a release that recorded no
     #: revenue.
     unrecorded_minor: int
     #: The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next
     #: month's breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset
-    #: if the period does not end on a quarter of an hour, or ended before the store had format 8.
+    #: if the period does not end on a quarter of an hour, or ended under a release that did not record this.
     ended_minor: NotRequired[int]
 
 
@@ -5827,7 +5827,7 @@ class GetReportResponse(TypedDict):
 
 class SalesRow(TypedDict):
     """SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign,
-    if it has a total and that day is not from before store format 8. An order with two campaigns counts for both.
+    if it has a total. An order with two campaigns counts for both.
     """
     #: Empty in a row of totals.
     day: str
@@ -5839,8 +5839,8 @@ class SalesRow(TypedDict):
     sales_minor: int
     #: What the campaign has spent on any order, less what refunds have returned to it.
     cost_minor: int
-    #: The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract
-    #: it when you add up campaigns.
+    #: The part of orders and sales_minor that another campaign has counted first. Subtract it when you add up
+    #: campaigns.
     shared_orders: int
     shared_sales_minor: int
 

@@ -113,8 +113,6 @@ class Orders(Service):
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
 
-        The default is false while the store has format 9.
-
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
 
@@ -207,8 +205,6 @@ class Orders(Service):
 
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
-
-        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
@@ -695,8 +691,6 @@ class AsyncOrders(AsyncService):
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
 
-        The default is false while the store has format 9.
-
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
 
@@ -789,8 +783,6 @@ class AsyncOrders(AsyncService):
 
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
-
-        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.

@@ -2052,8 +2052,6 @@ class ReservationService(Service):
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
 
-        The default is false while the store has format 9.
-
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
 
@@ -2144,8 +2142,6 @@ class ReservationService(Service):
 
         automatic: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to
         record a payment of the full price.
-
-        The default is false while the store has format 9.
 
         tags: What you know about the cart or its customer, such as first-order. A campaign can require these tags.
         They are not stored.
@@ -2990,48 +2986,6 @@ class ReservationService(Service):
         correlation_id: An id for tracing. It does not affect the result.
         """
         return self._unary("ReservationService/Reverse", messages.ReverseResponse, {
-            "order_id": order_id,
-            "benefit_key": benefit_key,
-            "attempt": attempt,
-            "budget": budget,
-            "refund_id": refund_id,
-            "amount_minor": amount_minor,
-            "lines": lines,
-            "zero_cost": zero_cost,
-            "correlation_id": correlation_id,
-        })
-
-    def refund(
-        self,
-        *,
-        order_id: str,
-        benefit_key: str,
-        attempt: int | None = None,
-        budget: str | None = None,
-        refund_id: str,
-        amount_minor: int | None = None,
-        lines: List[messages.RefundLine] | None = None,
-        zero_cost: bool | None = None,
-        correlation_id: str | None = None,
-    ) -> messages.ReverseResponse:
-        """Refund is an alias for Reverse.
-
-        attempt: The attempt number for this benefit. Defaults to 1.
-
-        budget: Optional. Saves the server a lookup. Must match the reservation's budget.
-
-        amount_minor: The amount to refund. Must be 0 if lines is set. For a benefit with a quote, the amount is
-        divided over the unrefunded amounts of its lines.
-
-        lines: The units of the quote's lines to refund, as an alternative to amount_minor. Each unit refunds the
-        amount paid for it, up to the amount that earlier refunds by amount have left on its line.
-
-        zero_cost: If true, refunds a zero-cost benefit, which returns its use to the limits. amount_minor must be
-        0.
-
-        correlation_id: An id for tracing. It does not affect the result.
-        """
-        return self._unary("ReservationService/Refund", messages.ReverseResponse, {
             "order_id": order_id,
             "benefit_key": benefit_key,
             "attempt": attempt,

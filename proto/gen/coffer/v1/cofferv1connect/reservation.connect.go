@@ -69,8 +69,6 @@ const (
 	ReservationServiceReclaimProcedure = "/coffer.v1.ReservationService/Reclaim"
 	// ReservationServiceReverseProcedure is the procedure name of the ReservationService's Reverse RPC.
 	ReservationServiceReverseProcedure = "/coffer.v1.ReservationService/Reverse"
-	// ReservationServiceRefundProcedure is the procedure name of the ReservationService's Refund RPC.
-	ReservationServiceRefundProcedure = "/coffer.v1.ReservationService/Refund"
 	// ReservationServiceReinstateProcedure is the procedure name of the ReservationService's Reinstate
 	// RPC.
 	ReservationServiceReinstateProcedure = "/coffer.v1.ReservationService/Reinstate"
@@ -217,13 +215,6 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("Reverse"),
 			Procedure:  ReservationServiceReverseProcedure,
-		}
-	})
-	reservationServiceRefundSpec = sync.OnceValue(func() connect.Spec {
-		return connect.Spec{
-			StreamType: connect.StreamTypeUnary,
-			Schema:     v1.File_coffer_v1_reservation_proto.Services().ByName("ReservationService").Methods().ByName("Refund"),
-			Procedure:  ReservationServiceRefundProcedure,
 		}
 	})
 	reservationServiceReinstateSpec = sync.OnceValue(func() connect.Spec {
@@ -428,8 +419,6 @@ type ReservationServiceClient interface {
 	//
 	// It is rejected while an edit of the benefit is held.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Refund is an alias for Reverse.
-	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
 	// Reinstate undoes a refund that was cancelled.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
 	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
@@ -604,8 +593,6 @@ type ReservationServiceHandler interface {
 	//
 	// It is rejected while an edit of the benefit is held.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
-	// Refund is an alias for Reverse.
-	Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error)
 	// Reinstate undoes a refund that was cancelled.
 	Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error)
 	// Resolve determines the outcome of a command whose response was lost. It returns the recorded outcome, or voids the
@@ -656,7 +643,6 @@ func RegisterReservationServiceHandler(server *connect.Server, svc ReservationSe
 		connect.Method{Spec: reservationServiceReleaseSpec(), Handler: adapter.release},
 		connect.Method{Spec: reservationServiceReclaimSpec(), Handler: adapter.reclaim},
 		connect.Method{Spec: reservationServiceReverseSpec(), Handler: adapter.reverse},
-		connect.Method{Spec: reservationServiceRefundSpec(), Handler: adapter.refund},
 		connect.Method{Spec: reservationServiceReinstateSpec(), Handler: adapter.reinstate},
 		connect.Method{Spec: reservationServiceResolveSpec(), Handler: adapter.resolve},
 		connect.Method{Spec: reservationServiceGetReservationSpec(), Handler: adapter.getReservation},
@@ -737,10 +723,6 @@ func (UnimplementedReservationServiceHandler) Reclaim(context.Context, *v1.Recla
 
 func (UnimplementedReservationServiceHandler) Reverse(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.Reverse is not implemented")
-}
-
-func (UnimplementedReservationServiceHandler) Refund(context.Context, *v1.ReverseRequest) (*v1.ReverseResponse, error) {
-	return nil, connect.NewError(connect.CodeUnimplemented, "coffer.v1.ReservationService.Refund is not implemented")
 }
 
 func (UnimplementedReservationServiceHandler) Reinstate(context.Context, *v1.ReinstateRequest) (*v1.ReinstateResponse, error) {
@@ -910,14 +892,6 @@ func (c *reservationServiceClient) Reclaim(ctx context.Context, req *v1.ReclaimR
 func (c *reservationServiceClient) Reverse(ctx context.Context, req *v1.ReverseRequest) (*v1.ReverseResponse, error) {
 	var res v1.ReverseResponse
 	if err := c.client.CallUnary(ctx, reservationServiceReverseSpec(), req, &res); err != nil {
-		return nil, err
-	}
-	return &res, nil
-}
-
-func (c *reservationServiceClient) Refund(ctx context.Context, req *v1.ReverseRequest) (*v1.ReverseResponse, error) {
-	var res v1.ReverseResponse
-	if err := c.client.CallUnary(ctx, reservationServiceRefundSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -1187,18 +1161,6 @@ func (h reservationServiceHandler) reverse(ctx context.Context, _ connect.Spec, 
 		return err
 	}
 	res, err := h.svc.Reverse(ctx, &req)
-	if err != nil {
-		return err
-	}
-	return stream.Send(res)
-}
-
-func (h reservationServiceHandler) refund(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
-	var req v1.ReverseRequest
-	if err := stream.Receive(&req); err != nil {
-		return err
-	}
-	res, err := h.svc.Refund(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -109,8 +109,6 @@ export type HoldCartRequest = Message<"coffer.v1.HoldCartRequest"> & {
    * Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment of the
    * full price.
    *
-   * The default is false while the store has format 9.
-   *
    * @generated from field: optional bool automatic = 12;
    */
   automatic?: boolean | undefined;

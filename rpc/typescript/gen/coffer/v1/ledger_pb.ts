@@ -309,7 +309,7 @@ export const ExplainOrderResponseSchema: GenMessage<ExplainOrderResponse> = /*@_
  */
 export type OrderHistoryEvent = Message<"coffer.v1.OrderHistoryEvent"> & {
   /**
-   * Unset for a refund from before store format 8.
+   * Unset if an older release has recorded the refund without it.
    *
    * @generated from field: google.protobuf.Timestamp time = 1;
    */

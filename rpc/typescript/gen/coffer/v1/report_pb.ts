@@ -397,7 +397,7 @@ export type RevenueRow = Message<"coffer.v1.RevenueRow"> & {
   discountMinor: bigint;
 
   /**
-   * The part of imported_minor that is the net change of bought balances before store format 7, which recorded no revenue.
+   * The part of imported_minor that is the net change of bought balances under a release that recorded no revenue.
    *
    * @generated from field: int64 unrecorded_minor = 16;
    */
@@ -406,7 +406,7 @@ export type RevenueRow = Message<"coffer.v1.RevenueRow"> & {
   /**
    * The part of closing_minor whose credits ended with the month. They are no longer owed, and are the next month's
    * breakage. Unset until expiry has passed the month's end, which takes about 15 minutes. It stays unset if the period
-   * does not end on a quarter of an hour, or ended before the store had format 8.
+   * does not end on a quarter of an hour, or ended under a release that did not record this.
    *
    * @generated from field: optional int64 ended_minor = 17;
    */
@@ -764,7 +764,7 @@ export const CreditsRowSchema: GenMessage<CreditsRow> = /*@__PURE__*/
 
 /**
  * SalesRow is what a campaign has sold. An order counts once, on the day on which it first spends the campaign, if it
- * has a total and that day is not from before store format 8. An order with two campaigns counts for both.
+ * has a total. An order with two campaigns counts for both.
  *
  * @generated from message coffer.v1.SalesRow
  */
@@ -806,8 +806,7 @@ export type SalesRow = Message<"coffer.v1.SalesRow"> & {
   costMinor: bigint;
 
   /**
-   * The part of orders and sales_minor that another campaign has counted first, from store format 9 on. Subtract it when you
-   * add up campaigns.
+   * The part of orders and sales_minor that another campaign has counted first. Subtract it when you add up campaigns.
    *
    * @generated from field: int64 shared_orders = 7;
    */
