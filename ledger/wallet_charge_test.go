@@ -220,6 +220,7 @@ func TestHoldAndSettle(t *testing.T) {
 	t.Run("more than there is", func(t *testing.T) {
 		w := newWallet(t, 50, 7, 0)
 		w.budget.Policy.OverCommit.Amount = 20
+		w.budget.Policy.Zeros = ZeroSettleIntoDebt
 		w.ok(w.openCharge(OpHold, 50))
 		w.refused(InsufficientBudget, Command{Op: OpSettle, Amount: 58})
 		w.ok(Command{Op: OpSettle, Amount: 57})
