@@ -202,6 +202,12 @@ func moveTwice(t *testing.T, random *rand.Rand, dropsColumns bool) {
 			both, second = both.without(t, heading), second.without(t, heading)
 		}
 
+		// The availability of a gift card follows both its wallet and its code. If the second export has no column state,
+		// a wallet stays frozen or a code revoked. That difference is reported for its own row, and not for the other.
+		if dropsColumns && d.optional != nil {
+			both, second = both.without(t, "availability"), second.without(t, "availability")
+		}
+
 		got, want := both.byKey(d.key), second.byKey(d.key)
 		keys := maps.Clone(got)
 		maps.Copy(keys, want)
