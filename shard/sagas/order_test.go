@@ -180,6 +180,7 @@ func TestCommitOfAnOrderWithATotal(t *testing.T) {
 	}{
 		"a cart":                     {true, []int64{10_000}, `{"revision":1,"paid":true}`, 1},
 		"a cart, before its payment": {true, []int64{10_000}, `{"revision":1}`, 1},
+		"a cart, without its number": {true, []int64{10_000}, `{"paid":true}`, 0},
 		"the first of two carts":     {true, []int64{10_000, 100_000}, `{"revision":1,"paid":true}`, 1},
 		"either of two carts":        {true, []int64{10_000, 100_000}, `{"paid":true}`, 0},
 		"the first of two revisions": {false, []int64{10_000, 100_000}, `{"revision":1,"paid":true}`, 1},
