@@ -13,7 +13,7 @@ func TestUsage(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ args, words string }{
 		{"nonsense", `nonsense is not a command of coffer`},
-		{"budget", "coffer campaign requires a subcommand (allowed: create, fund, "},
+		{"campaign", "coffer campaign requires a subcommand (allowed: create, fund, "},
 		{"--server http://x campaign list", "unknown flag --server; put flags after the command"},
 		{"order reserve o b --budget X --amount 1 --ttl 10x", `--ttl is "10x" (allowed: 1ms to 9600h, as a number with a unit, such as 500ms, 15m, 24h or 7d)`},
 		{"campaign get", "missing arguments: <budget>"},
@@ -68,7 +68,7 @@ var stamp = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\.\d{3} UTC`)
 // "help" is equivalent to --help.
 func TestHelp(t *testing.T) {
 	t.Parallel()
-	for _, command := range []string{"", "budget", "order reserve"} {
+	for _, command := range []string{"", "campaign", "order reserve"} {
 		words := strings.Fields(command)
 		if must(t, append([]string{"help"}, words...)...) != must(t, append(words, "--help")...) {
 			t.Errorf("help %s is not the help of %s", command, command)

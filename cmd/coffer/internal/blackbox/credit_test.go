@@ -45,7 +45,7 @@ func TestWalletsAndJobs(t *testing.T) {
 	checkAudit(t, s.cli(t, "audit"))
 }
 
-// "job explain" shows why a charge was rejected, even though no job was recorded.
+// "charge explain" shows why a charge was rejected, even though no job was recorded.
 func TestRefusedJob(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -42,7 +42,7 @@ func TestNodeTakesASnapshotBeforeItMigrates(t *testing.T) {
 	dir := newOldLedger(t)
 
 	s := serve(t, dir)
-	contains(t, s.cli(t, "cluster", "status"), "format   10\n")
+	contains(t, s.cli(t, "cluster", "status"), "format   11\n")
 	checkAudit(t, s.cli(t, "audit"))
 	s.end(t)
 
@@ -53,7 +53,7 @@ func TestNodeTakesASnapshotBeforeItMigrates(t *testing.T) {
 	serve(t, dir).end(t)
 	snapshotsOf(t, dir, 1)
 
-	contains(t, must(t, "store", "restore", snapshot, filepath.Join(t.TempDir(), "restored"), "--audit"), "migrated from format 4 to 9;")
+	contains(t, must(t, "store", "restore", snapshot, filepath.Join(t.TempDir(), "restored"), "--audit"), "migrated from format 4 to 10;")
 }
 
 func TestNodeTakesASnapshotBeforeItRaisesTheFormat(t *testing.T) {
@@ -67,7 +67,7 @@ func TestNodeTakesASnapshotBeforeItRaisesTheFormat(t *testing.T) {
 	serve(t, dir).end(t)
 	restored := filepath.Join(t.TempDir(), "restored")
 	must(t, "store", "restore", snapshotsOf(t, dir, 1)[0], restored)
-	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       9\n")
+	contains(t, must(t, "store", "check", "--store", restored, "--timeout", patience.String()), "format       10\n")
 }
 
 func TestStoreStaysAsItWasWithoutASnapshot(t *testing.T) {

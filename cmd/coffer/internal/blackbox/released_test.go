@@ -155,8 +155,8 @@ func (s surface) addMetrics(t *testing.T) {
 	srv := serveEnv(t, t.TempDir(), []string{"COFFER_RELAY_PRIVATE_WEBHOOKS=true", "COFFER_SPENDING_INTERVAL=100ms"})
 	for _, line := range []string{
 		"events sinks create shop --webhook " + receiver.URL,
-		"budget create B --currency BRL --alert-spent 80",
-		"budget fund B --amount 100 --key k",
+		"campaign create B --currency BRL --alert-spent 80",
+		"campaign fund B --amount 100 --key k",
 		"order reserve o coupon --budget B --amount 10",
 		"payment start p --order o --amount 1.00 --currency BRL --channel acme",
 		"payment report p --result succeeded",
