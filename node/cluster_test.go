@@ -43,7 +43,8 @@ func TestClusterConfig(t *testing.T) {
 			c.Cluster.Peers, c.TLS, c.Cluster.CAFile = "test=10.0.0.1:1", TLS{certFile, keyFile}, certFile
 		}, ""},
 		"ca without tls": {func(c *Config) { c.Cluster.CAFile = certFile }, `cluster.ca_file is`},
-		"advertised":     {func(c *Config) { c.Cluster.Advertise = "http://10.0.0.1:7420" }, ""},
+		"advertised":     {func(c *Config) { c.Cluster.Advertise, c.Insecure = "http://10.0.0.1:7420", true }, ""},
+		"behind a proxy": {func(c *Config) { c.Cluster.Advertise = "http://10.0.0.1:7420" }, `cluster.advertise is "http://10.0.0.1:7420" (allowed: a loopback address`},
 		"everywhere": {func(c *Config) {
 			c.Listen, c.Insecure, c.Cluster.Advertise = "0.0.0.0:7420", true, advertiseAuto
 		}, `cluster.advertise is "auto" (allowed: http://HOST:PORT`},

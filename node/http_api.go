@@ -36,8 +36,15 @@ func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, e
 	if n.deps.Faults != nil {
 		mux.Handle("GET /faults", n.deps.Faults)
 	}
+
+	if n.cfg.servesOnlyLocally() {
+		return server.LocalOnly(mux, healthPaths...), nil
+	}
 	return mux, nil
 }
+
+// healthPaths are the health checks, which a load balancer may call under any name.
+var healthPaths = []string{"/healthz", "/readyz", "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"}
 
 // apiDeps connects the API to the node's components, in the groups of server.Deps.
 func (n *Node) apiDeps(p *components, reg *prometheus.Registry) (server.Deps, error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"net/url"
 	"os"
 	"sync/atomic"
 	"time"
@@ -134,11 +135,20 @@ func (c Config) validateTokens(problems *configErrors) {
 			"; or insecure: true if everyone who can reach it may do anything")
 	}
 
+	// Peers send the advertised host as their Host header.
+	advertised, err := url.Parse(c.Cluster.Advertise)
+	if err == nil && advertised.Host != "" && !server.IsLoopback(advertised.Host) && c.servesOnlyLocally() {
+		problems.add("cluster.advertise", c.Cluster.Advertise, "a loopback address; for any other set tokens, or insecure: true")
+	}
+
 	if c.Tokens != "" && c.Cluster.CAFile == "" && (c.Cluster.Advertise != "" || c.Cluster.On()) {
 		problems.errs = append(problems.errs, errors.New(`cluster.ca_file is "" (allowed: the nodes' CA, with tls.cert_file and tls.key_file, if tokens and cluster.advertise or cluster.peers are set: `+
 			`forwarded commands carry no token, so nodes must authenticate by certificate)`))
 	}
 }
+
+// servesOnlyLocally reports whether the node refuses requests that come from other machines through a proxy.
+func (c Config) servesOnlyLocally() bool { return c.Tokens == "" && !c.Insecure }
 
 // openAddress returns the name of a setting with a non-loopback address that requires no token, or "".
 func (c Config) openAddress() string {

@@ -33,7 +33,7 @@
 //   - Downloads are streamed. One that fails midway aborts the connection, so the browser keeps no partial file.
 //   - Amounts are formatted on the server, and scripts never parse them.
 //   - Without tokens there is no access control, so the console serves only loopback connections with a loopback Host
-//     header. This also prevents DNS rebinding.
+//     header and no header of a proxy. This also prevents DNS rebinding.
 //
 // # Bounds of pages
 //

@@ -7,9 +7,10 @@ import (
 	"encoding/hex"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strings"
+
+	"github.com/coffer-ledger/coffer/rpc/server"
 )
 
 const (
@@ -45,23 +46,10 @@ func (c *Console) public(h http.HandlerFunc) http.HandlerFunc {
 	}
 }
 
-// isLocal reports whether both the connection and the Host header are loopback. Checking the header prevents DNS
-// rebinding.
+// isLocal reports whether a request has arrived on a loopback address, and shows no sign of a proxy or of DNS rebinding.
 func isLocal(r *http.Request) bool {
 	local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if local == nil || !isLoopback(local.String()) {
-		return false
-	}
-	return isLoopback(r.Host)
-}
-
-func isLoopback(hostport string) bool {
-	host, _, err := net.SplitHostPort(hostport)
-	if err != nil {
-		host = strings.Trim(hostport, "[]")
-	}
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
+	return local != nil && server.IsLoopback(local.String()) && server.ForeignHeader(r) == ""
 }
 
 // authenticated wraps a handler that requires a session.

@@ -15,11 +15,17 @@ type MediaMux struct{ connecthttp.ServeMux }
 // Handle registers the handler for a procedure.
 func (m MediaMux) Handle(pattern string, h http.Handler) {
 	m.ServeMux.Handle(pattern, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !isProtocolClient(r.Header.Get("Content-Type")) {
-			w = &mediaWriter{ResponseWriter: w, contentType: r.Header.Get("Content-Type")}
-		}
-		h.ServeHTTP(w, r)
+		h.ServeHTTP(Readable(w, r), r)
 	}))
+}
+
+// Readable returns the writer for the response to r, as a [MediaMux] passes it to its handlers.
+func Readable(w http.ResponseWriter, r *http.Request) http.ResponseWriter {
+	contentType := r.Header.Get("Content-Type")
+	if isProtocolClient(contentType) {
+		return w
+	}
+	return &mediaWriter{ResponseWriter: w, contentType: contentType}
 }
 
 // isProtocolClient reports whether contentType is one that only generated clients send.
