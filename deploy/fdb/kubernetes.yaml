@@ -39,6 +39,19 @@ spec:
           resources:
             requests: {storage: 128Gi}
 ---
+# The operator creates no disruption budget. Two machines can be in two zones and hold both copies of a key, or two of
+# the three coordinators. So drains evict one pod at a time, whatever its class.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: coffer-fdb
+spec:
+  # The sum of processCounts, minus 1. Kubernetes cannot ask the operator for that sum, so maxUnavailable does not work.
+  minAvailable: 9
+  selector:
+    matchLabels: {foundationdb.org/fdb-cluster-name: coffer-fdb}
+    matchExpressions: [{key: foundationdb.org/fdb-process-class, operator: Exists}]
+---
 # Whoever can connect to FoundationDB can change the ledger.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
