@@ -1,7 +1,8 @@
-// Package redact hides the credentials in URLs: passwords, query values, and a webhook's path.
+// Package redact hides the credentials in URLs: passwords, query values, and the path of an endpoint.
 package redact
 
 import (
+	"net/url"
 	"regexp"
 	"strings"
 )
@@ -21,8 +22,25 @@ func URL(s string) string {
 // pathOfURL matches the start of a URL that has a path. Group 1 is everything before that path.
 var pathOfURL = regexp.MustCompile(`^([^/?#]*//[^/?#]*/)[^?#]+`)
 
-// Webhook is like URL, but also replaces the path, in which chat and automation services put their token.
-func Webhook(s string) string { return pathOfURL.ReplaceAllString(URL(s), "${1}"+Placeholder) }
+// Endpoint is like URL, but also replaces the path, in which chat and automation services put their token. It is for the
+// URLs that a node posts to: those of webhooks, payment channels and saga steps.
+func Endpoint(s string) string { return pathOfURL.ReplaceAllString(URL(s), "${1}"+Placeholder) }
+
+// Echo hides an endpoint's path and query in its response, where error pages such as "Cannot POST /path" repeat them.
+func Echo(response, endpoint string) string {
+	u, err := url.Parse(endpoint)
+	if err != nil {
+		return response
+	}
+
+	if u.RawQuery != "" {
+		response = strings.ReplaceAll(response, u.RawQuery, Placeholder)
+	}
+	if len(u.Path) > len("/") {
+		response = strings.NewReplacer(u.EscapedPath(), "/"+Placeholder, u.Path, "/"+Placeholder).Replace(response)
+	}
+	return response
+}
 
 // Redacted reports whether a URL contains Placeholder, plain or percent-encoded, in place of a secret. Storing such a
 // URL would lose the secret.
@@ -41,7 +59,7 @@ func Redacted(s string) bool {
 // storedURL, Restore returns storedURL. Otherwise it returns givenURL: a secret is never restored into a changed URL,
 // because that could send the secret to another receiver.
 func Restore(givenURL, storedURL string) string {
-	if givenURL == URL(storedURL) || givenURL == Webhook(storedURL) {
+	if givenURL == URL(storedURL) || givenURL == Endpoint(storedURL) {
 		return storedURL
 	}
 	return givenURL

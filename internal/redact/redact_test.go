@@ -31,7 +31,7 @@ func TestURL(t *testing.T) {
 	}
 }
 
-func TestWebhook(t *testing.T) {
+func TestEndpoint(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
 		"https://chat.example":                   "https://chat.example",
@@ -40,7 +40,7 @@ func TestWebhook(t *testing.T) {
 		"https://chat.example/s3cret?to=/a/b":    "https://chat.example/***?to=***",
 		"https://chat.example?to=/a/b":           "https://chat.example?to=***",
 	} {
-		got := Webhook(in)
+		got := Endpoint(in)
 		if got != want {
 			t.Errorf("%q is shown as %q, want %q", in, got, want)
 		}
@@ -49,6 +49,19 @@ func TestWebhook(t *testing.T) {
 		}
 		if isRedacted := Redacted(got); isRedacted != (in != want) {
 			t.Errorf("Redacted(%q) is %t", got, isRedacted)
+		}
+	}
+}
+
+func TestEcho(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ endpoint, response, want string }{
+		{"https://chat.example/in/s3cret?t=1", "Cannot POST /in/s3cret?t=1", "Cannot POST /***?***"},
+		{"https://chat.example/s3%20cret", "no /s3%20cret, no /s3 cret", "no /***, no /***"},
+		{"https://chat.example/", "and/or", "and/or"},
+	} {
+		if got := Echo(c.response, c.endpoint); got != c.want {
+			t.Errorf("%q of %s is shown as %q, want %q", c.response, c.endpoint, got, c.want)
 		}
 	}
 }

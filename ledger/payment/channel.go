@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
 )
 
@@ -142,7 +143,7 @@ func (c *Channel) validateEndpoint() *ledger.Rejection {
 	case c.Queue != "":
 		return invalid("queue", excerpt(c.Queue), "a url or a queue", "cannot be combined with url")
 	case !c.hasValidURL():
-		return invalid("url", excerpt(c.URL), "https://…, or with insecure also http://…", "is not a valid endpoint")
+		return invalid("url", excerpt(redact.Endpoint(c.URL)), "https://…, or with insecure also http://…", "is not a valid endpoint")
 	case c.KeyID == "" || c.Secret == "" || len(c.Secret) > MaxSecret:
 		return invalid("secret", "***", "a key_id and a secret, which sign status queries", "is missing or too long")
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/queue"
 )
@@ -107,9 +108,9 @@ func (s *Step) checkKind() *ledger.Rejection {
 	case s.URL == "":
 		return nil
 	case err != nil || len(s.URL) > 2048 || u.Host == "" || u.User != nil || u.Fragment != "":
-		return invalid("url", quote(s.URL), "https://host/path, without user info or a fragment", "is not a valid endpoint")
+		return invalid("url", quote(redact.Endpoint(s.URL)), "https://host/path, without user info or a fragment", "is not a valid endpoint")
 	case u.Scheme != "https" && (u.Scheme != "http" || !s.Insecure):
-		return invalid("url", quote(s.URL), "https, or http with insecure: true", "is not encrypted")
+		return invalid("url", quote(redact.Endpoint(s.URL)), "https, or http with insecure: true", "is not encrypted")
 	}
 	return nil
 }

@@ -30,12 +30,12 @@ type Definition struct {
 // Text returns the definition as JSON, with defaults filled in.
 func (d *Definition) Text() string { return d.text }
 
-// RedactedText is like Text, but hides the query values in the steps' URLs.
+// RedactedText is like Text, but hides the paths and query values in the steps' URLs.
 func (d *Definition) RedactedText() string {
 	redacted := *d
 	redacted.Steps = slices.Clone(d.Steps)
 	for i := range redacted.Steps {
-		redacted.Steps[i].URL = redact.URL(redacted.Steps[i].URL)
+		redacted.Steps[i].URL = redact.Endpoint(redacted.Steps[i].URL)
 	}
 	text, _ := json.Marshal(&redacted) // cannot fail: it was decoded from JSON
 	return string(text)

@@ -71,7 +71,7 @@ func (d *Drivers) Show(stored []byte) ([]byte, error) {
 		return nil, err
 	}
 	if c.Webhook != nil {
-		c.Webhook.URL = redact.Webhook(c.Webhook.URL)
+		c.Webhook.URL = redact.Endpoint(c.Webhook.URL)
 	}
 	raw, err := json.Marshal(&c)
 	return durationFields.ReplaceAllFunc(raw, inSeconds), err

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -71,7 +72,12 @@ func post(ctx context.Context, client *http.Client, m Message) (*response, error
 	// reused.
 	raw, readErr := io.ReadAll(io.LimitReader(res.Body, MaxResponseBytes))
 	_ = res.Body.Close()
-	return &response{status: res.StatusCode, retryAfter: retryAfter(res.Header.Get("Retry-After"), m.At), body: strings.TrimSpace(string(raw)), readErr: readErr}, nil
+
+	body := strings.TrimSpace(string(raw))
+	if res.StatusCode >= http.StatusMultipleChoices { // the body becomes the text of an error
+		body = redact.Echo(body, m.To)
+	}
+	return &response{status: res.StatusCode, retryAfter: retryAfter(res.Header.Get("Retry-After"), m.At), body: body, readErr: readErr}, nil
 }
 
 // Caller posts signed messages to tenant-supplied services. It uses the webhook rules for allowed addresses,

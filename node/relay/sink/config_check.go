@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -78,9 +79,9 @@ func (w *Webhook) check(f *fieldErrors) {
 	u, err := url.Parse(w.URL)
 	switch {
 	case err != nil || len(w.URL) > MaxURL || u.Host == "" || u.User != nil || u.Fragment != "":
-		f.add("webhook.url", fmt.Sprintf("%q", w.URL), fmt.Sprintf("https://host/path of up to %d bytes, without user and fragment", MaxURL))
+		f.add("webhook.url", fmt.Sprintf("%q", redact.Endpoint(w.URL)), fmt.Sprintf("https://host/path of up to %d bytes, without user and fragment", MaxURL))
 	case u.Scheme != "https" && (u.Scheme != "http" || !w.Insecure):
-		f.add("webhook.url", fmt.Sprintf("%q", w.URL), "https, or http with insecure: true")
+		f.add("webhook.url", fmt.Sprintf("%q", redact.Endpoint(w.URL)), "https, or http with insecure: true")
 	}
 	if len(w.Keys) == 0 || len(w.Keys) > receiver.MaxKeys {
 		f.add("webhook.keys", fmt.Sprintf("%d keys", len(w.Keys)), fmt.Sprintf("1 to %d", receiver.MaxKeys))

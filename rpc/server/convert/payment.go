@@ -158,7 +158,7 @@ func ChannelOf(tenant string, m *cofferv1.Channel) (payment.Channel, *ledger.Rej
 func ChannelMessage(c *payment.Channel) *cofferv1.Channel {
 	m := &cofferv1.Channel{
 		Channel: c.Name, Idempotent: c.Idempotent, Statements: c.Statements, TakeLateSuccess: c.TakeLate, Paused: c.Paused,
-		Url: redact.URL(c.URL), Insecure: c.Insecure, KeyId: c.KeyID, Queue: c.Queue, QuestionsPerSecond: c.Rate,
+		Url: redact.Endpoint(c.URL), Insecure: c.Insecure, KeyId: c.KeyID, Queue: c.Queue, QuestionsPerSecond: c.Rate,
 	}
 	for _, d := range c.Ladder {
 		m.Ladder = append(m.Ladder, durationpb.New(d))

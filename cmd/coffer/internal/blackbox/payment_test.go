@@ -6,6 +6,21 @@ import (
 	"testing"
 )
 
+// The command cannot read a channel's path, and still makes a secret exactly when the endpoint changes.
+func TestChannelSecretFollowsTheHiddenPath(t *testing.T) {
+	t.Parallel()
+	s := serve(t, t.TempDir())
+	for _, step := range []struct {
+		path      string
+		newSecret bool
+	}{{"/first", true}, {"/first", false}, {"/***", false}, {"/first", false}, {"/second", true}} {
+		out := s.cli(t, "payment", "channel", "set", "acme", "--url", "http://127.0.0.1:1"+step.path)
+		if strings.Contains(out, "secret whsec_") != step.newSecret {
+			t.Errorf("%s: want a new secret: %t\n%s", step.path, step.newSecret, out)
+		}
+	}
+}
+
 // TestPaymentsByCommand follows a payment with a lost response through the CLI.
 func TestPaymentsByCommand(t *testing.T) {
 	t.Parallel()
@@ -14,7 +29,7 @@ func TestPaymentsByCommand(t *testing.T) {
 	s.cli(t, "campaign", "fund", "SPRING", "--amount", "100.00", "--key", "f1")
 	s.cli(t, "order", "reserve", "o-1", "coupon", "--budget", "SPRING", "--amount", "10.00")
 	contains(t, s.cli(t, "payment", "channel", "set", "acme", "--idempotent", "--url", "http://"+nowhere()+"/ask", "--ladder", "1h,2h", "--not-paid-after", "1s"), "secret whsec_", "1h, 2h", "idempotent")
-	contains(t, s.cli(t, "payment", "channel", "list"), "http://"+nowhere()+"/ask")
+	contains(t, s.cli(t, "payment", "channel", "list"), "http://"+nowhere()+"/***")
 	start := []string{"payment", "start", "p-1", "--order", "o-1", "--amount", "99.90", "--currency", "BRL", "--channel", "acme"}
 	contains(t, s.cli(t, start...), "PROCESSING", "99.90")
 	contains(t, s.cli(t, start...), "already done")

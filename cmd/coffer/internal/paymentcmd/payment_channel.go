@@ -2,6 +2,7 @@ package paymentcmd
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/internal/redact"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
@@ -68,13 +70,17 @@ func (p *channelSet) Run(c *cli.Context) error {
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
 		if m.Url = p.URL; p.URL != "" {
 			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), cli.WebhookKeyID
-			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || redact.URL(current.GetConfig().GetUrl()) != redact.URL(p.URL) {
+			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || current.GetConfig().GetUrl() != redact.Endpoint(p.URL) {
 				m.Secret = receiver.NewSecret()
 			}
 		} else if p.NewSecret {
 			return cli.UnusedFlagError("new-secret", "with --url")
 		}
 		got, err := s.SetChannel(ctx, m)
+		if m.GetSecret() == "" && needsSecret(err) { // only the server can tell that the hidden path has changed
+			m.Secret = receiver.NewSecret()
+			got, err = s.SetChannel(ctx, m)
+		}
 		if err != nil {
 			return s.ExplainError(err)
 		}
@@ -85,6 +91,12 @@ func (p *channelSet) Run(c *cli.Context) error {
 		c.Printf("\nkey id %s, secret %s: the endpoint requires both, and they are not shown again\n", got.GetKeyId(), got.GetSecret())
 		return nil
 	})
+}
+
+// needsSecret reports whether the server has refused a channel for lack of a signing secret.
+func needsSecret(err error) bool {
+	refused, ok := errors.AsType[*client.Error](err)
+	return ok && refused.Detail.GetField() == "secret"
 }
 
 // printChannels prints channels, or returns err if it is not nil. resp is the response to print with --json.

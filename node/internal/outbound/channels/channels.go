@@ -21,6 +21,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/capped"
 	"github.com/coffer-ledger/coffer/internal/pause"
+	"github.com/coffer-ledger/coffer/internal/redact"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/payment"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
@@ -139,7 +140,7 @@ func (a *Asker) ask(ctx context.Context, c *payment.Channel, q *payment.Question
 	}
 	var parsed payment.Answer
 	if err := json.Unmarshal([]byte(response), &parsed); err != nil {
-		return empty, fmt.Errorf("invalid response: %w: %.100q", err, response)
+		return empty, fmt.Errorf("invalid response: %w: %.100q", err, redact.Echo(response, c.URL))
 	}
 	return parsed.Report(q.Refund)
 }
