@@ -37,6 +37,9 @@ func purchasesStaySpent(n *node, history []exchange) error {
 		if slices.ContainsFunc(history, func(x exchange) bool { return asksForUntoldAmount(x, key.Order) }) {
 			continue
 		}
+		if askedBeforeStory := slices.Contains(n.interrupted, key.Order); askedBeforeStory {
+			continue
+		}
 
 		var told int64
 		for _, x := range history[n.before.calls:] {

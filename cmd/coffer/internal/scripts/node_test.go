@@ -37,6 +37,8 @@ type node struct {
 	orders  []string
 	// inherited is set if the story began with a saved store, whose commands history lacks.
 	inherited bool
+	// interrupted has the orders that were in the middle of a change when that store was saved.
+	interrupted []string
 	// values holds what the script has stored under a name.
 	values map[string]string
 	// before and seen are the observations around the last step.

@@ -7,7 +7,9 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
+	"github.com/coffer-ledger/coffer/ledger/order"
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
@@ -27,6 +29,9 @@ func (s *script) loadStore(name string) (err error) {
 		n.exec, n.history, n.closed = nil, nil, closedPeriod{}
 
 		if err := n.upgrade(); err != nil {
+			return err
+		}
+		if n.interrupted, err = n.pendingOrders(); err != nil {
 			return err
 		}
 		if n.seen, err = n.observe(); err != nil {
@@ -67,6 +72,19 @@ func (s *script) ordersOf(saved storetest.Saved) (ids []string) {
 		}
 	}
 	return slices.Clip(slices.Compact(ids))
+}
+
+// pendingOrders returns the orders of n that have a pending change.
+func (n *node) pendingOrders() (ids []string, _ error) {
+	orders, err := db.ReadEach(n.ctx, n.store.DB(), n.orders, len(n.orders)+1, func(r kv.Reader, id string) (*order.Order, error) {
+		return n.store.Views.ReadableOrder(r, tenant, id)
+	})
+	for _, o := range orders {
+		if o != nil && o.Pending != nil {
+			ids = append(ids, o.ID)
+		}
+	}
+	return ids, err
 }
 
 // upgrade migrates the rows of n and raises their format, as a node of this release does.
