@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,18 +24,15 @@ import (
 func TestReleasedStoresContinue(t *testing.T) {
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
 	t.Parallel()
-	releases, err := os.ReadDir(releasedStores)
-	if err != nil || len(releases) < 4 {
-		t.Fatalf("%d stores: %v", len(releases), err)
-	}
+	releases := releasesIn(t, releasedStores)
 	for _, version := range releases {
 		for name, raise := range map[string]bool{"format kept": false, "format raised": true} {
-			t.Run(version.Name()+"/"+name, func(t *testing.T) {
+			t.Run(version+"/"+name, func(t *testing.T) {
 				if version != releases[len(releases)-1] {
 					long.Test(t)
 				}
 				t.Parallel()
-				w := openReleased(t, version.Name())
+				w, minor := openReleased(t, version), minorOf(version)
 				w.audit()
 				if raise {
 					w.raiseAndBuildSums()
@@ -42,27 +41,33 @@ func TestReleasedStoresContinue(t *testing.T) {
 				w.finishFacts()
 				w.finishWork()
 				w.finishEvents()
-				if version.Name() != "0.1.0" {
+				if minor >= 2 {
 					w.finishPayments()
 					w.finishCampaigns()
 				}
-				if version.Name() >= "0.6.0" {
+				if minor >= 6 {
 					w.finishTotals()
 					w.finishVoids()
 				}
-				if version.Name() >= "0.8.0" {
+				if minor >= 8 {
 					w.finishCheckouts()
 					w.finishPacks()
 				}
-				if version.Name() >= "0.9.0" {
+				if minor >= 9 {
 					w.finishPromotions()
 					w.finishModelCalls()
 				}
-				if version.Name() >= "0.7.0" {
+				if minor >= 10 {
+					w.finishWriteOffs()
+					w.finishCards()
+					w.finishCodeLogs()
+					w.finishRenewals()
+				}
+				if minor >= 7 {
 					w.finishLines()
 					w.finishPrices()
 				}
-				if version.Name() >= "0.3.0" {
+				if minor >= 3 {
 					w.finishCodes()
 					w.finishCarts()
 					w.finishPlans()
@@ -73,13 +78,34 @@ func TestReleasedStoresContinue(t *testing.T) {
 				if raise {
 					w.wantSums()
 				}
-				if version.Name() >= "0.8.0" {
+				if minor >= 8 {
 					w.wantCheckoutSales()
 					w.wantPackRevenue()
 				}
 			})
 		}
 	}
+}
+
+// releasesIn returns the versions that have a folder in dir, oldest first.
+func releasesIn(t *testing.T, dir string) (versions []string) {
+	t.Helper()
+	folders, err := os.ReadDir(dir)
+	if err != nil || len(folders) < 4 {
+		t.Fatalf("%d stores: %v", len(folders), err)
+	}
+
+	for _, folder := range folders {
+		versions = append(versions, folder.Name())
+	}
+	slices.SortFunc(versions, func(a, b string) int { return minorOf(a) - minorOf(b) })
+	return versions
+}
+
+// minorOf returns 10 for 0.10.0, which as a text sorts before 0.9.0.
+func minorOf(version string) int {
+	minor, _ := strconv.Atoi(strings.Split(version, ".")[1])
+	return minor
 }
 
 // openReleased loads a release's rows into an empty engine, and opens the store a second after the release's last write.

@@ -46,19 +46,21 @@ const (
 
 // rowKinds lists the tables and sub-tables that the story must populate (see schema/keys*.go).
 const rowKinds = `A B C D E E1 F F0 F1 G0 G1 G2 G3 H0 H1 I J J0 K L M N O P Q0 Q1 Q2 R S T0 T1 T2 T3 U V0 V1 W0 W1 W2 W3 W4 W5 W6 W7 W8 W9
-	X Y0 Y1 Z0 Z1 Z2 Z3 a a0 a1 c e0 e1 e2 f0 f1 f2 f3 f4 f5 g g0 g1 h k0 k1 k2 k3 k4 k5 k6
+	X Y0 Y1 Z0 Z1 Z2 Z3 a a0 a1 c d0 d1 d2 e0 e1 e2 f0 f1 f2 f3 f4 f5 g g0 g1 h k0 k1 k2 k3 k4 k5 k6
 	l l1 l2 l3 m0 m1 m2 m3 m4 m5 m6 m7 n0 n1 n2 o p q r0 r2 r3 r4 s u v0 v1 v2 v3 v4 x`
 
 // The story is a fixed workload that leaves every kind of row, and work in flight. COFFER_TEST_SNAPSHOT=VERSION saves
 // the result as that release's store. The 0.1.0 store has only that release's features: orders, facts, work, events
 // and nodes. The 0.2.0 store lacks codes, plans and carts. Totals and voids begin with 0.6.0, priced lines and
-// credits with 0.7.0, checkouts and packs with 0.8.0, and promotions and model calls with 0.9.0.
+// credits with 0.7.0, checkouts and packs with 0.8.0, promotions and model calls with 0.9.0, and write-offs, cards, the
+// logs of codes and renewals with 0.10.0.
 func TestReleasedStory(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	w := storyWorld(t, storyEngine(t), dir)
 	w.storyOfPacks()
 	w.storyOfArchive()
+	w.storyOfWriteOffs()
 	w.storyOfOrders()
 	w.storyOfCampaigns()
 	w.storyOfCodes()
@@ -75,6 +77,9 @@ func TestReleasedStory(t *testing.T) {
 	w.storyOfCheckouts()
 	w.storyOfPromotions()
 	w.storyOfModelCalls()
+	w.storyOfCards()
+	w.storyOfCodeLogs()
+	w.storyOfRenewals()
 	w.storyOfCarts()
 	w.storyOfFacts()
 	w.storyOfApprovals()

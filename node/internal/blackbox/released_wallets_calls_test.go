@@ -68,8 +68,8 @@ type storyWallet struct {
 	name string
 	// allBought is set if the release that began the history had no free credits.
 	allBought bool
-	// saved is set if an earlier release began the history.
-	saved bool
+	// refundsExpired is set if that release let a refund to an ended card expire at once.
+	refundsExpired bool
 }
 
 // storyGrant holds the optional terms of a grant.

@@ -25,7 +25,7 @@ var cardHistories = []walletHistory{
 		inJune: "150, 100 until 07-01, 50 until 08-01",
 	},
 	{
-		// A card ends, and refunds return to it. Those of earlier releases have expired at once.
+		// A card ends, and refunds return to it. Those before 0.10.0 have expired at once.
 		name: "ended",
 		march: func(w storyWallet) {
 			w.sell(100, "03-20")
@@ -36,7 +36,7 @@ var cardHistories = []walletHistory{
 		},
 		later: func(w storyWallet) {
 			w.refundOrder("a", "r-2", 20)
-			if w.saved {
+			if w.refundsExpired {
 				w.shows("20, 20 until 05-10")
 			} else {
 				w.shows("30, 10 until 05-02, 20 until 05-10")

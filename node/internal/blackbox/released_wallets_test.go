@@ -52,19 +52,16 @@ func TestReleasedWalletStory(t *testing.T) {
 func TestReleasedWalletsContinue(t *testing.T) {
 	testengine.OnlyEmbedded(t, "the rows have the stamps of that engine")
 	t.Parallel()
-	releases, err := os.ReadDir(releasedWallets)
-	if err != nil || len(releases) == 0 {
-		t.Fatalf("%d stores: %v", len(releases), err)
-	}
+	releases := releasesIn(t, releasedWallets)
 
 	for _, version := range releases {
 		for name, raise := range map[string]bool{"format kept": false, "format raised": true} {
-			t.Run(version.Name()+"/"+name, func(t *testing.T) {
+			t.Run(version+"/"+name, func(t *testing.T) {
 				if version != releases[len(releases)-1] {
 					long.Test(t)
 				}
 				t.Parallel()
-				dir := filepath.Join(releasedWallets, version.Name())
+				dir := filepath.Join(releasedWallets, version)
 				w := storyWorldAt(t, loadRows(t, dir), t.TempDir(), instant(noonOf(savedDay)))
 				if raise {
 					w.raiseFormat()
@@ -75,7 +72,7 @@ func TestReleasedWalletsContinue(t *testing.T) {
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 				w.wantLines(dir, openMonth, w.reportLines(openMonth))
 
-				w.finishWallets(version.Name())
+				w.finishWallets(version)
 				w.wantLines(dir, closedMonth, w.reportLines(closedMonth))
 			})
 		}
@@ -99,15 +96,16 @@ func (w release) saveWallets(dir string) {
 func (w release) finishWallets(version string) {
 	histories := historiesOf(version)
 	_, isEarly := earlyHistories[version]
+	refundsExpired := version != "" && minorOf(version) < 10
 
 	for _, h := range histories {
-		h.later(storyWallet{w, h.name, isEarly, version != ""})
+		h.later(storyWallet{w, h.name, isEarly, refundsExpired})
 	}
 	w.audit()
 
 	w.passTo("06-15")
 	for _, h := range histories {
-		storyWallet{w, h.name, isEarly, version != ""}.shows(h.inJune)
+		storyWallet{w, h.name, isEarly, refundsExpired}.shows(h.inJune)
 	}
 
 	if open := w.openCases(); len(open) > 0 {

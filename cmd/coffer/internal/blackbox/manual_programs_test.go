@@ -163,10 +163,9 @@ func runAsyncPython(t *testing.T, source string) string {
 	return runApart(t, pythonWithAiohttp(t), source)
 }
 
-// runApart also offers the samples that the last release's manual had its readers copy.
 func runApart(t *testing.T, python, source string) string {
 	t.Helper()
-	const script = `export PYTHONPATH="$PWD/python:$PWD/testdata/released" PYTHONDONTWRITEBYTECODE=1 && cd "$0" && exec "$@"`
+	const script = `export PYTHONPATH="$PWD/python" PYTHONDONTWRITEBYTECODE=1 && cd "$0" && exec "$@"`
 	return foreign(t, "Python", "sh", "-c", script, t.TempDir(), python, "-c", source)
 }
 

@@ -17,7 +17,7 @@ func TestReleasedBackupsRestore(t *testing.T) {
 		t.Fatalf("%d backups: %v", len(releases), err)
 	}
 
-	commits := map[string]string{"0.8.0": "12", "0.9.0": "16"}
+	commits := map[string]string{"0.8.0": "12", "0.9.0": "16", "0.10.0": "16"}
 	for _, version := range releases {
 		t.Run(version.Name(), func(t *testing.T) {
 			t.Parallel()

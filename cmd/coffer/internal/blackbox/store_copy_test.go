@@ -102,7 +102,8 @@ func TestCopyKeepsEveryKindOfRow(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
 	releases, _ := filepath.Glob(repoRoot + "/node/internal/blackbox/testdata/released/*/rows.txt")
-	text, err := os.ReadFile(slices.Max(releases))
+	byVersion := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) } // 0.10.0 follows 0.9.0
+	text, err := os.ReadFile(slices.MaxFunc(releases, byVersion))
 	if err != nil {
 		t.Fatal(err)
 	}
