@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
@@ -113,13 +113,13 @@ func (c Config) raftConfig(log io.Writer) *raft.Config {
 }
 
 // open opens the Raft log and starts the listener.
-func (c Config) open() (Parts, error) {
+func (c Config) open(log zerolog.Logger) (Parts, error) {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return Parts{}, fmt.Errorf("create raft directory: %w", err)
 	}
-	db, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(c.Dir, "raft.db"), BoltOptions: boltOptions})
+	db, err := openLog(filepath.Join(c.Dir, "raft.db"), log)
 	if err != nil {
-		return Parts{}, fmt.Errorf("open raft log in %s: %w; is another process using it?", c.Dir, err)
+		return Parts{}, fmt.Errorf("open raft log in %s: %w", c.Dir, err)
 	}
 	layer, err := c.listen()
 	if err != nil {

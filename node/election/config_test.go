@@ -77,12 +77,12 @@ func TestRaftOnDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	held, err := cfg.open()
+	held, err := cfg.open(zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer held.Close()
-	if _, err := cfg.open(); err == nil || !strings.Contains(err.Error(), "is another process using it?") {
+	if _, err := cfg.open(zerolog.Nop()); err == nil || !strings.Contains(err.Error(), "is another process using it?") {
 		t.Errorf("a directory that is in use: %v", err)
 	}
 }

@@ -7,12 +7,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
 )
-
-// boltOptions sets a lock timeout. Without one, opening the Raft log would block for as long as another process has it
-// open.
-var boltOptions = &bbolt.Options{Timeout: 2 * time.Second}
 
 // layer is Raft's stream layer: TCP, with TLS if configured.
 type layer struct {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/rs/zerolog"
 )
 
 // A peer refuses entries while more are on their way. Replication must go on, or Raft could not shut down.
@@ -19,7 +20,7 @@ func TestRefusedEntriesDoNotBlockShutdown(t *testing.T) {
 	}
 
 	cfg := Config{Node: "n1", Peers: []Peer{{"n1", "127.0.0.1:0"}}, Dir: t.TempDir(), ElectionTimeout: 100 * time.Millisecond}
-	parts, err := cfg.open()
+	parts, err := cfg.open(zerolog.Nop())
 	check(err)
 	defer parts.Close()
 	parts.Logs = raft.NewInmemStore()

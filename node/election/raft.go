@@ -42,7 +42,7 @@ func NewRaft(cfg Config, open func() (Parts, error), fence Fence, log zerolog.Lo
 		return nil, fmt.Errorf("election config: %w", err)
 	}
 	if open == nil {
-		open = cfg.open
+		open = func() (Parts, error) { return cfg.open(log) }
 	}
 	return &Raft{cfg: cfg, open: open, candidate: candidate{node: cfg.Node, fence: fence, log: log}}, nil
 }
