@@ -423,7 +423,7 @@ func (k commandCopy) drops(field string) bool {
 }
 
 const whatToDo = `For each field, do one of these:
-  - copy it in %s. If that is stored, use a tagged field behind the format gate (see CONTRIBUTING.md);
+  - copy it in %s. If that is stored, use a tagged field behind the format gate (see docs/releases.md);
   - if it means nothing to this operation, list the operations that use it in usedBy;
   - if this copy must not have it, add it to commandCopies[%q].omits with the reason.`
 
