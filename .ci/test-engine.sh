@@ -69,6 +69,7 @@ main_paths() {
     EachOrderSaysWhyItsCodeWasRefused CodeFollowsItsCampaignAtOnceOnEveryNode RacingLaunchesStopAtTheMaximum \
     TokensByModelOutlastTheArchiveAndAnErasure UsagePageCountsSpentGrants ViewsPriceLikeHolds ViewLeavesNoOrder HoldIsExactAfterAView \
     HeldCardDoesNotLookSpent SalesByCodeCoverBucketsFundersAndTheArchive StoredTotalsCountEachSettlementForItsModel
+  only ./cmd/coffer/internal/blackbox DatabaseDiskIsRolledBack
 
   # The rules of carts, promotions, collections, metered calls and subscriptions.
   local scripts=(

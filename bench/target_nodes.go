@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -60,7 +59,6 @@ func (g *nodeGroup) start(ctx context.Context, cfg Config, deps Deps, dir string
 	for i, id := range ids {
 		env := []string{
 			"COFFER_CLUSTER_PEERS=" + strings.Join(peers, ","),
-			"COFFER_CLUSTER_DATA_DIR=" + filepath.Join(dir, id),
 			"COFFER_CLUSTER_ADVERTISE=auto",
 		}
 		if deps.cert != nil {

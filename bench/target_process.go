@@ -12,6 +12,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
@@ -32,7 +33,7 @@ type nodeProcess struct {
 
 // startNodeProcess starts the run's node number i, with its certificate and in its control group if the run has them.
 func startNodeProcess(ctx context.Context, cfg Config, deps Deps, dir string, i int, id string, env ...string) (nodeProcess, error) {
-	env = append(cfg.nodeEnv(), env...)
+	env = slices.Concat(cfg.nodeEnv(), []string{"COFFER_CLUSTER_DATA_DIR=" + filepath.Join(dir, id)}, env)
 	if deps.cert != nil {
 		env = append(env, deps.cert.NodeEnv()...)
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
+	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -66,91 +66,141 @@ func (n *Node) followCommits(engine kv.Store) *backup.Stream {
 	return backup.NewStream(source)
 }
 
-// uploadCommits runs a stream, which may be nil, until stop is called. That is after the drain, whose commits it needs.
-func uploadCommits(ctx context.Context, stream *backup.Stream) (stop func()) {
-	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	if stream != nil {
-		running.Go(func() { stream.Run(ctx) })
+// backupParts is the backup of an embedded store.
+type backupParts struct {
+	engine   backupEngine
+	schedule backup.Schedule
+	presence *backup.Presence
+	stream   *backup.Stream // nil unless the backup is continuous
+
+	// compared is closed once the store has been compared with its backup, and the parts have its ID.
+	compared chan struct{}
+	// comparison has the reason why that has not happened yet.
+	comparison backup.Failure
+}
+
+type backupEngine interface {
+	backup.Engine
+	backup.History
+}
+
+// buildBackup builds p.backup, if backup.files is set. stream is the result of followCommits.
+func (n *Node) buildBackup(p *components, stream *backup.Stream) error {
+	cfg := n.cfg.Backup
+	if cfg.Files == "" {
+		return nil
 	}
 
+	engine, ok := p.engine.(backupEngine)
+	if !ok || n.deps.Backups == nil {
+		return fmt.Errorf("backup.files is %q (allowed: empty, unless the store is embedded; "+
+			"use the database's own backups)", cfg.Files)
+	}
+	if cfg.Continuous && stream == nil {
+		return errors.New("backup.continuous is true (allowed: false, because this program's store supports only snapshots)")
+	}
+	store, err := filepath.Abs(strings.TrimPrefix(n.cfg.Store, embeddedKind+":"))
+	if err != nil {
+		return err
+	}
+
+	b := &backupParts{engine: engine, presence: backup.NewPresence(), stream: stream, compared: make(chan struct{})}
+	b.schedule = backup.Schedule{
+		Engine: engine, History: engine, Files: n.deps.Backups, Interval: cfg.Interval, Keep: cfg.Keep,
+		Snapshots: cmp.Or(n.cfg.Snapshots, store+"-snapshots"),
+		Log:       n.log.With().Str("part", "backup").Str("files", cfg.Files).Logger(),
+		Stream:    stream,
+	}
+
+	b.presence.Location = n.deps.Backups.Location()
+	b.presence.Standby = p.ledger.Outbox.Quiet
+	b.presence.Schedule = &b.schedule
+	p.backup = b
+	return nil
+}
+
+// begin lets the parts upload under the store's ID.
+func (b *backupParts) begin(id string) {
+	b.schedule.Store = id
+	if b.stream != nil {
+		b.stream.Commits, b.stream.Log = b.schedule.Files.Commits(id), b.schedule.Log
+	}
+
+	b.comparison.Set(nil)
+	close(b.compared)
+}
+
+// afterComparison runs a part once it may upload, unless ctx is done first.
+func (b *backupParts) afterComparison(ctx context.Context, run func(context.Context)) {
+	select {
+	case <-b.compared:
+		run(ctx)
+	case <-ctx.Done():
+	}
+}
+
+// startUploads compares the store with its backup, and then uploads its commits and its record until stop is called. That
+// is after the drain, whose commits they need.
+//
+// It returns after the first attempt to compare. A location that is out of reach does not stop the sales.
+func (n *Node) startUploads(ctx context.Context, p *components) (stop func()) {
+	b := p.backup
+	if b == nil {
+		return func() {}
+	}
+
+	uploading, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	firstAttempt, attempted := context.WithTimeout(ctx, comparisonTimeout) // a disk that hangs ignores deadlines
+	defer attempted()
+
+	log := b.schedule.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
+	b.comparison.Set(errors.New("it has not answered"))
+
+	var running sync.WaitGroup
+	running.Go(func() {
+		defer attempted()
+		id, ok := n.compareWithBackup(uploading, p, func(err error) {
+			log.Error().Err(err).Msg("could not compare the store with its backup, so nothing is uploaded")
+			b.comparison.Set(err)
+			attempted()
+		})
+		if ok {
+			b.begin(id)
+		}
+	})
+	running.Go(func() { b.afterComparison(uploading, b.presence.Run) })
+	if b.stream != nil {
+		running.Go(func() { b.afterComparison(uploading, b.stream.Run) })
+	}
+
+	<-firstAttempt.Done()
 	return func() {
 		cancel()
 		running.Wait()
 	}
 }
 
-// scheduleBackups configures p.backups, p.presence and the result of followCommits, if backup.files is set.
-func (n *Node) scheduleBackups(ctx context.Context, p *components, stream *backup.Stream) error {
-	cfg := n.cfg.Backup
-	if cfg.Files == "" {
+// warnings lists what keeps a restore from bringing back the store as it is now. A nil backup has none.
+func (b *backupParts) warnings() []string {
+	if b == nil {
 		return nil
 	}
-	engine, ok := p.engine.(backup.Engine)
-	if !ok || n.deps.Backups == nil {
-		return fmt.Errorf("backup.files is %q (allowed: empty, unless the store is embedded; "+
-			"use the database's own backups)", cfg.Files)
-	}
-	id, err := p.ledger.Cluster.StoreID(ctx)
-	if err != nil {
-		return err
-	}
-	store, err := filepath.Abs(strings.TrimPrefix(n.cfg.Store, embeddedKind+":"))
-	if err != nil {
-		return err
-	}
-	p.backups = backup.Schedule{
-		Engine: engine, Files: n.deps.Backups, Store: id, Interval: cfg.Interval, Keep: cfg.Keep,
-		Staging: filepath.Join(cmp.Or(n.cfg.Snapshots, store+"-snapshots"), ".uploading-"+id),
-		Log:     n.log.With().Str("part", "backup").Str("files", cfg.Files).Logger(),
-		Stream:  stream,
+	if err := b.comparison.Err(); err != nil {
+		return []string{fmt.Sprintf("backup.files cannot be read, so nothing is backed up, "+
+			"and a store that has gone back in time is not noticed yet: %v", err)}
 	}
 
-	p.presence.Location = n.deps.Backups.Location()
-	p.presence.Store = id
-	p.presence.Standby = p.ledger.Outbox.Quiet
-	p.presence.Stream = stream
-	p.presence.Log = p.backups.Log
-	if !cfg.Continuous {
-		return nil
+	warnings := []string{b.presence.Warning()}
+	if err := b.uploadErr(); err != nil {
+		warnings = append(warnings, fmt.Sprintf("the backup to backup.files fails, so a lost disk may lose sales: %v", err))
 	}
-
-	if stream == nil {
-		return errors.New("backup.continuous is true (allowed: false, because this program's store supports only snapshots)")
-	}
-	stream.Commits, stream.Log = n.deps.Backups.Commits(id), p.backups.Log
-	return nil
+	return warnings
 }
 
-var backupStats = stats[backupCollector]{
-	gauge("coffer_snapshot_age_seconds", "Age of the store's newest snapshot in backup.files; +Inf if none is known.",
-		func(c *backupCollector) float64 { return c.AgeSeconds() }),
-	gauge("coffer_snapshot_interval_seconds", "Time between scheduled snapshots; 0 if none are scheduled.",
-		func(c *backupCollector) float64 { return c.Interval.Seconds() }),
-	counter("coffer_snapshot_failures_total", "Failed attempts to upload a scheduled snapshot or to delete old ones.",
-		func(c *backupCollector) float64 { return float64(c.Failures()) }),
-	gauge("coffer_backup_lag_seconds", "Age of the oldest commit that the continuous backup lacks; +Inf if unknown. 0 if it lacks none, or is off.",
-		func(c *backupCollector) float64 {
-			if c.Stream == nil {
-				return 0
-			}
-			return c.Stream.LagSeconds()
-		}),
-	gauge("coffer_backup_not_owner", "1 if the store is live, but a restore of backup.files would choose another store or ask.",
-		func(c *backupCollector) float64 { return oneIf(c.presence.Warning() != "") }),
-	gauge("coffer_backup_missing", "1 if the store is embedded, and neither backup.files nor backup.external is set.",
-		func(c *backupCollector) float64 { return oneIf(c.missing) }),
+func (b *backupParts) uploadErr() error {
+	var streamErr error
+	if b.stream != nil {
+		streamErr = b.stream.Err()
+	}
+	return cmp.Or(streamErr, b.schedule.Err(), b.presence.Err())
 }
-
-// backupCollector exports the metrics of scheduled snapshots.
-type backupCollector struct {
-	*backup.Schedule
-	presence *backup.Presence
-	missing  bool
-}
-
-// Describe implements prometheus.Collector.
-func (backupCollector) Describe(ch chan<- *prometheus.Desc) { backupStats.describe(ch) }
-
-// Collect implements prometheus.Collector.
-func (c backupCollector) Collect(ch chan<- prometheus.Metric) { backupStats.collect(ch, c) }

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/node/internal/certs"
 )
 
 // keyPair is the node's certificate and key. Each handshake checks the two files and reads them again if
@@ -78,4 +81,10 @@ func (p *keyPair) refresh() error {
 	}
 	p.cert, p.loaded = &cert, infos
 	return nil
+}
+
+// expiryOf returns when the node's certificate expires, or the cluster's CA if that is earlier.
+func expiryOf(config *tls.Config) (time.Time, error) {
+	cert, _ := config.GetCertificate(nil) // keyPair always has one
+	return certs.Expiry(cert, config.ClientCAs)
 }

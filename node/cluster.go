@@ -57,14 +57,15 @@ func (n *Node) joinPeers(p *components) (err error) {
 	log := n.log.With().Str("part", "members").Logger()
 	// localStatus returns the number of buckets that this node serves, and its leadership term (0 unless it leads).
 	localStatus := func() (int, uint64) { return p.exec.Stats().Active, p.leaderTerm() }
+	table := n.witnessed(p)
 	if n.cfg.Cluster.Advertise == "" {
-		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, nil, localStatus, log)
+		p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, table, nil, localStatus, log)
 		return err
 	}
 	forward := func(ctx context.Context, to schema.Member, cmds []ledger.Command) ([]ledger.Reply, error) {
 		return p.peers.Forward(ctx, to.Address, to.Run, cmds)
 	}
-	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, p.ledger.Cluster, forward, localStatus, log)
+	p.members, err = members.New(n.cfg.Cluster.members(), n.cfg.NodeID, table, forward, localStatus, log)
 	if err != nil {
 		return err
 	}
@@ -102,7 +103,7 @@ func (n *Node) claimNodeID(ctx context.Context, p *components) error {
 	if n.cfg.TLS.On() {
 		scheme = "https://"
 	}
-	return p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen))
+	return p.explainOtherLedger(p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen)))
 }
 
 // advertisedURL returns the URL to publish in heartbeats, given the listen URL. If forwarding is off, the URL only
@@ -208,26 +209,8 @@ func (v clusterView) Cluster(ctx context.Context) (server.ClusterStatus, error) 
 		st.Nodes = append(st.Nodes, node)
 	}
 
-	st.Warnings = v.p.certificates.Problems()
-	if v.p.members != nil {
-		st.Warnings = slices.Concat(st.Warnings, v.p.members.ClockWarnings())
-	}
-	if err := v.p.health.ArchiveErr(); err != nil {
-		st.Warnings = append(st.Warnings, err.Error())
-	}
-	if warning := v.p.presence.Warning(); warning != "" {
-		st.Warnings = append(st.Warnings, warning)
-	}
-	if v.n.lacksBackup() {
-		st.Warnings = append(st.Warnings, noBackupWarning)
-	}
-
-	step, err := v.p.ledger.Migration.NextStep(ctx)
-	if err != nil {
+	if st.Warnings, err = v.warnings(ctx); err != nil {
 		return st, err
-	}
-	if step != "" {
-		st.Warnings = append(st.Warnings, migrationWarning(step))
 	}
 
 	st.Quiet, err = v.p.ledger.Outbox.Quiet(ctx)
@@ -237,14 +220,26 @@ func (v clusterView) Cluster(ctx context.Context) (server.ClusterStatus, error) 
 
 // GoLive takes a restored store out of standby, and reports whether it was in standby. Either way, the store claims
 // its backup's location.
-func (v clusterView) GoLive(ctx context.Context) (wasStandby bool, err error) {
-	if wasStandby, err = v.p.ledger.Cluster.GoLive(ctx); wasStandby && err == nil {
-		v.n.log.Warn().Msg("an operator marked this store as live: events, payment queries and saga steps are sent from now on")
+func (v clusterView) GoLive(ctx context.Context, acceptLoss bool) (wasStandby bool, err error) {
+	inStandby, err := v.p.ledger.Outbox.Quiet(ctx)
+	if err == nil && inStandby && !acceptLoss {
+		err = v.n.requireWholeBackup(ctx, v.p)
 	}
-	if err == nil {
-		v.p.presence.Claim()
+	if err != nil {
+		return false, err
 	}
-	return wasStandby, err
+
+	if wasStandby, err = v.p.ledger.Cluster.GoLive(ctx); err != nil {
+		return wasStandby, err
+	}
+	if wasStandby {
+		v.n.log.Warn().Bool("accept_loss", acceptLoss).
+			Msg("an operator marked this store as live: events, payment queries and saga steps are sent from now on")
+	}
+	if v.p.backup != nil {
+		v.p.backup.presence.Claim()
+	}
+	return wasStandby, nil
 }
 
 // forwardingNodes returns the nodes that take part in command forwarding. It returns nil if forwarding is off on this

@@ -15,12 +15,13 @@ import (
 // must use the same store.
 type Cluster struct {
 	// Peers lists the Raft addresses of the voting nodes, as comma-separated ID=HOST:PORT. A node that is not listed
-	// serves without a vote, and uses neither RaftListen nor DataDir. If empty, this node leads without an election.
+	// serves without a vote, and does not use RaftListen. If empty, this node leads without an election.
 	Peers string `yaml:"peers"`
 	// RaftListen is the Raft listen address; it defaults to this node's address in Peers. A non-loopback address
 	// requires TLS and CAFile, or Insecure.
 	RaftListen string `yaml:"raft_listen"`
-	// DataDir holds the Raft log. It must be private to this node and persist across restarts.
+	// DataDir holds the Raft log, and what the node has seen of a shared store. It must be private to this node and
+	// persist across restarts.
 	DataDir string `yaml:"data_dir"`
 	// ElectionTimeout is how long a leader may be silent before the others
 	// elect a new one.

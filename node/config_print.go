@@ -176,7 +176,7 @@ var settingDocs = map[string]string{
 
 	"cluster.peers":            "Raft addresses of the voting nodes: ID=HOST:PORT,… A node that is not listed serves without a vote. Empty: this node takes the lead when it starts, without an election.",
 	"cluster.raft_listen":      "Raft listen address, host:port; empty: this node's address in peers.",
-	"cluster.data_dir":         "Directory of the Raft log, private to this node.",
+	"cluster.data_dir":         "Directory of this node on PostgreSQL or FoundationDB. It holds the Raft log, and the file by which the node notices a store that has gone back in time. Keep it across restarts, and never restore it from a backup.",
 	"cluster.election_timeout": "How long a leader may be silent before the others elect a new one (duration).",
 	"cluster.ca_file":          "CA certificates (PEM) for node certificates; together with tls, enables mutual TLS between nodes.",
 

@@ -9,6 +9,8 @@ import (
 // These interfaces are asserted at run time, so a changed signature would otherwise go unnoticed.
 var (
 	_ backup.Engine     = (*embedded.Store)(nil)
+	_ backup.History    = (*embedded.Store)(nil)
+	_ riskReporter      = (*embedded.Store)(nil)
 	_ backup.Source     = (*embedded.Store)(nil)
 	_ failureReporter   = (*embedded.Store)(nil)
 	_ readFaultReporter = (*embedded.Store)(nil)

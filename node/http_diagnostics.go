@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"math"
 	"net/http"
@@ -71,10 +70,8 @@ func (n *Node) ready(ctx context.Context, p *components) error {
 		return errors.New("the node is draining")
 	}
 
-	if engine, reportsBlocks := p.engine.(blockReporter); reportsBlocks {
-		if err := engine.Blocked(); err != nil {
-			return fmt.Errorf("the store accepts no writes: %w", err)
-		}
+	if err := p.blocked(); err != nil {
+		return err
 	}
 
 	// Without scanners.fail_after, only a scanner that has stalled counts, and not one whose passes fail.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/coffer-ledger/coffer/node/internal/certs"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 )
 
@@ -75,8 +74,7 @@ func certificateExpiry(config *tls.Config) prometheus.Collector {
 			return math.Inf(1)
 		}
 
-		cert, _ := config.GetCertificate(nil) // keyPair always has one
-		expiry, err := certs.Expiry(cert, config.ClientCAs)
+		expiry, err := expiryOf(config)
 		if err != nil {
 			return math.NaN()
 		}

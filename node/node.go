@@ -41,6 +41,10 @@ type Deps struct {
 	// Backups is the location named by backup.files, a *blobstore.Snapshots. It is required if that setting is set.
 	Backups backup.Files
 
+	// UsesDataDir lets a node on a shared store keep what it has seen in cluster.data_dir. A program whose nodes last
+	// for only one run, on ever new stores, leaves it unset.
+	UsesDataDir bool
+
 	// Collector, if set, returns the engine's metrics collector.
 	Collector func(kv.Store) prometheus.Collector
 	// OnMetrics, if set, is called with the node's registry before the node serves.
@@ -121,9 +125,6 @@ func (n *Node) run(ctx context.Context) (err error) {
 	}
 	defer endTracing(ctx)
 
-	// The continuous backup follows the engine before anything is written, so that it misses no commit.
-	commits := n.followCommits(engine)
-
 	p, err := n.assemble(ctx, engine)
 	if err != nil {
 		return err
@@ -132,10 +133,7 @@ func (n *Node) run(ctx context.Context) (err error) {
 		return err
 	}
 
-	if err := n.scheduleBackups(ctx, p, commits); err != nil {
-		return err
-	}
-	stopUploads := uploadCommits(ctx, commits)
+	stopUploads := n.startUploads(ctx, p)
 	defer func() {
 		defer n.unfinished.begin("continuous backup")()
 		stopUploads()

@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/http"
@@ -16,10 +17,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/internal/assign"
-	"github.com/coffer-ledger/coffer/node/internal/backup"
 	"github.com/coffer-ledger/coffer/node/internal/certs"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
+	"github.com/coffer-ledger/coffer/node/internal/memory"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
@@ -39,11 +40,11 @@ import (
 // components holds the parts of a running node. assemble builds them, and serve runs them.
 type components struct {
 	// The store
-	engine   kv.Store
-	clock    *db.Clock
-	ledger   *store.Store
-	backups  backup.Schedule
-	presence *backup.Presence
+	engine kv.Store
+	clock  *db.Clock
+	ledger *store.Store
+	backup *backupParts // nil without backup.files
+	memory *memory.File // nil unless the store is shared, and the node has a directory
 
 	// The chain of executors; see buildExecutors
 	clients  facts.Executor // the entrance for API calls
@@ -95,6 +96,7 @@ type components struct {
 	tokens           *tokenWatcher  // nil if authentication is off
 	provider         *oidc.Provider // nil if people log in with tokens
 	api              *server.Server
+	tls              *tls.Config // nil if TLS is off
 	http             *httpServer
 	operatorServer   *httpServer // nil if operator_listen is unset
 	operatorListener net.Listener
@@ -102,16 +104,24 @@ type components struct {
 
 // assemble builds the components on an open engine, from the store outwards. It runs none of them.
 func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, error) {
+	// The continuous backup follows the engine before anything is written, so that it misses no commit.
+	commits := n.followCommits(engine)
+
 	p := &components{
-		engine:   engine,
-		clock:    cmp.Or(n.deps.Clock, db.NewClock()),
-		presence: backup.NewPresence(),
+		engine: engine,
+		clock:  cmp.Or(n.deps.Clock, db.NewClock()),
 	}
 
 	if err := n.readTokens(p); err != nil {
 		return nil, err
 	}
+	if err := n.recall(ctx, p); err != nil {
+		return nil, err
+	}
 	if err := n.openLedger(ctx, p); err != nil {
+		return nil, err
+	}
+	if err := n.buildBackup(p, commits); err != nil {
 		return nil, err
 	}
 	if err := n.buildExecutors(p); err != nil {
@@ -270,7 +280,7 @@ func (n *Node) buildCluster(p *components) error {
 
 	if p.members != nil {
 		p.members.SetHealth(p.health)
-		p.members.SetClock(p.clock)
+		p.members.SetClock(p.clock, p.knownLead())
 		p.relay.SetHealth(p.health)
 		n.wireArchiveReaders(p)
 	}
@@ -293,7 +303,8 @@ func (n *Node) buildServers(p *components) error {
 		return err
 	}
 	p.http.rationHandshakes()
-	reg.MustRegister(certificateExpiry(p.http.TLSConfig))
+	p.tls = p.http.TLSConfig
+	reg.MustRegister(certificateExpiry(p.tls))
 
 	if n.cfg.OperatorListen == "" {
 		return nil
@@ -324,7 +335,7 @@ func (n *Node) registry(p *components) *prometheus.Registry {
 		redemptionCollector{p.ledger},
 		callersCollector{p.callers},
 		caseCollector{p.ledger.Cases, p.notes, p.ledger.Now},
-		backupCollector{&p.backups, p.presence, n.lacksBackup()},
+		newBackupCollector(p.backup, n.lacksBackup()),
 		healthCollector{p.health},
 		storeUnreachable(p),
 		absentVoters(p, n.cfg.Cluster.voters()),

@@ -102,10 +102,12 @@ func (n *Node) startBackgroundWork(g *partGroup, p *components) {
 	g.start("facts", func() error { return failureOf("fact intake", p.facts.Run(ctx)) })
 	g.start("sagas", func() error { return p.sagas.Run(ctx) })
 	g.start("signals", func() error { return p.signals.Run(ctx) })
-	g.startInfallible("backups", func() { p.backups.Run(ctx) })
-	g.startInfallible("backup record", func() { p.presence.Run(ctx) })
 	g.start("format", func() error { return n.watchFormat(ctx, p) })
 	g.start("relay", func() error { return failureOf("relay", p.relay.Run(ctx)) })
+
+	if p.backup != nil {
+		g.startInfallible("backups", func() { p.backup.afterComparison(ctx, p.backup.schedule.Run) })
+	}
 }
 
 // startListeners serves the node's addresses, until drain closes their servers.
@@ -137,7 +139,9 @@ func (n *Node) startClusterWork(g *partGroup, p *components, url string) {
 	g.start("certificates", func() error { return n.checkCertificates(g.serving, p) })
 
 	// Heartbeats continue during the drain, because they tell the peers that the node is handing over its buckets.
-	g.start("members", func() error { return failureOf("node members", p.members.Run(g.membership, n.advertisedURL(url))) })
+	g.start("members", func() error {
+		return failureOf("node members", p.explainOtherLedger(p.members.Run(g.membership, n.advertisedURL(url))))
+	})
 	g.startInfallible("archive readers", func() { p.answerAboutArchive(g.membership) })
 	g.startInfallible("health", func() { p.health.Run(g.membership) })
 }

@@ -65,11 +65,11 @@ func (n *Node) detectRestore(ctx context.Context, engine kv.Store, ledger *store
 	return err
 }
 
-// warnAboutEngine logs the settings with which the engine can lose commits, if it knows them.
+// warnAboutEngine logs what may stop the engine or lose commits, if it knows.
 func (n *Node) warnAboutEngine(engine kv.Store) {
 	if e, ok := engine.(riskReporter); ok {
 		for _, warning := range e.Warnings() {
-			n.log.Warn().Str("risk", warning).Msg("the store can lose commits")
+			n.log.Warn().Str("risk", warning).Msg("the store is at risk")
 		}
 	}
 }

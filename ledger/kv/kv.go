@@ -72,6 +72,9 @@ func PrefixEnd(prefix []byte) []byte {
 	return nil
 }
 
+// DiskWarning is the share of a disk in use beyond which an engine warns. The alert rules have the same.
+const DiskWarning = 0.85
+
 // KeyValue is one row of a range read.
 type KeyValue struct{ Key, Value []byte }
 

@@ -19,10 +19,23 @@ import (
 // [cluster.Cluster.MarkRestored]. It also opens a case for each tenant that has budgets. A second call with the same
 // evidence has no effect, nor has a call for an engine without a ledger.
 func MarkRestored(ctx context.Context, engine kv.Store, prefix []byte, evidence string) error {
+	return markRestored(ctx, unopened(engine, prefix), evidence)
+}
+
+// MarkRestored is like the function of that name, for an open store.
+func (s *Store) MarkRestored(ctx context.Context, evidence string) error {
+	return markRestored(ctx, s.db, evidence)
+}
+
+// unopened gives access to the rows under prefix, without checking or creating a ledger.
+func unopened(engine kv.Store, prefix []byte) *db.DB {
 	if prefix == nil {
 		prefix = []byte(schema.DefaultPrefix)
 	}
-	database := &db.DB{KV: engine, Keys: schema.Keys{Prefix: prefix}, Clock: db.NewClock().Now}
+	return &db.DB{KV: engine, Keys: schema.Keys{Prefix: prefix}, Clock: db.NewClock().Now}
+}
+
+func markRestored(ctx context.Context, database *db.DB, evidence string) error {
 	tenants, err := database.Tenants(ctx, database.Keys.Table(schema.TableBudget))
 	if err != nil {
 		return err
@@ -45,6 +58,31 @@ func MarkRestored(ctx context.Context, engine kv.Store, prefix []byte, evidence 
 		return nil
 	}
 	return err
+}
+
+// CheckLedger returns [cluster.ErrOtherLedger] if the rows under prefix are not the ledger that a node has seen.
+func CheckLedger(ctx context.Context, engine kv.Store, prefix []byte, seen cluster.Seen) error {
+	database := unopened(engine, prefix)
+	return database.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		return seen.CheckLedger(tx.Get(database.Keys.Meta(schema.MetaID)))
+	})
+}
+
+// Identified is an engine whose database has an ID that is in no backup.
+type Identified interface {
+	ClusterID(context.Context) (string, error)
+}
+
+// Witness returns a witness that belongs to no node, and so compares only the database's identity, if it has one.
+func (s *Store) Witness() *cluster.Witness {
+	w := &cluster.Witness{MarkRestored: s.MarkRestored}
+	if engine, ok := s.db.KV.(Identified); ok {
+		w.Place = func(ctx context.Context) (string, error) {
+			id, err := engine.ClusterID(ctx)
+			return id + "/" + string(s.db.Keys.Prefix), err
+		}
+	}
+	return w
 }
 
 // restoredBackup is the backup from which an incarnation began.

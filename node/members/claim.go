@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/cluster"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
@@ -65,6 +66,8 @@ func (m *Members) Claim(ctx context.Context, address string) error {
 			}
 		case ctx.Err() != nil:
 			return nil
+		case errors.Is(err, cluster.ErrOtherLedger):
+			return err
 		case !isRetryable(err):
 			m.log.Warn().Err(err).Msg("node_id could not be claimed")
 			return nil

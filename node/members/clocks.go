@@ -36,6 +36,10 @@ type clocks struct {
 	lastRead time.Duration            // the uptime at which the previous read began
 	ownBeat  uint64                   // as of that read
 	logged   map[string]time.Duration // the skews that the log has reported
+
+	// recalled is nil, or the cluster's time as the node's previous run knew it. It counts until the uptime recalledUntil.
+	recalled      *db.PeerClock
+	recalledUntil time.Duration
 }
 
 // peerClock is what the heartbeats under one node ID have shown.
@@ -91,12 +95,23 @@ func (c *clocks) observe(rows []schema.Member, began time.Duration) {
 	c.lastRead = began
 	c.dropVotes(len(c.voters()) - len(voted))
 
-	var estimates []db.PeerClock
-	for _, p := range c.voters() {
-		estimates = append(estimates, p.estimate())
-	}
-	c.ledger.SetPeers(estimates)
+	c.ledger.SetPeers(c.votes(now))
 	c.logChanges()
+}
+
+// votes returns the other clocks that count at the given uptime. c.mu must be held.
+func (c *clocks) votes(uptime time.Duration) (votes []db.PeerClock) {
+	for _, p := range c.voters() {
+		votes = append(votes, p.estimate())
+		if p.proven {
+			c.recalled = nil
+		}
+	}
+
+	if c.recalled != nil && uptime < c.recalledUntil {
+		votes = append(votes, *c.recalled)
+	}
+	return votes
 }
 
 // record takes in one heartbeat. If it is new, it was written within the last maxAge. c.mu must be held.
@@ -228,4 +243,17 @@ func (m *Members) ClockWarnings() (warnings []string) {
 }
 
 // SetClock makes the ledger's clock follow the median of all nodes' clocks. Call it before Claim.
-func (m *Members) SetClock(clock *db.Clock) { m.clocks.ledger = clock }
+//
+// knownLead is how far this machine's clock was ahead of that median when the node last ran, or 0.
+func (m *Members) SetClock(clock *db.Clock, knownLead time.Duration) {
+	c := m.clocks
+	c.ledger = clock
+	if knownLead == 0 {
+		return
+	}
+
+	uptime := clock.Uptime()
+	c.recalled = &db.PeerClock{Epoch: clock.Own().Add(-knownLead - uptime)}
+	c.recalledUntil = uptime + keepVoteFor
+	clock.SetPeers(c.votes(uptime))
+}

@@ -37,7 +37,7 @@ func newObserver(t *testing.T, lead time.Duration) *observer {
 	}
 
 	read := func() (time.Time, time.Duration) { return noon.Add(o.elapsed + lead), o.elapsed }
-	o.SetClock(db.NewClockWithSuspend(read, func() time.Duration { return 0 }))
+	o.SetClock(db.NewClockWithSuspend(read, func() time.Duration { return 0 }), 0)
 	return o
 }
 

@@ -39,11 +39,13 @@
 //	is seen for the first time               counts only if it agrees, because the heartbeat may be a dead node's
 //	has stopped, or was deleted              counts for ten more minutes, or until another node joins
 //	cannot be read, as in an outage          still counts
-//	has no time, like that of release 0.9.0  does not count
 //
 // A node that starts serves at once if most stored heartbeats agree with its clock. Otherwise it first watches them change,
 // for up to DeadAfter. A node that is outvoted knows the time only from heartbeats, so it may lag by up to one interval.
 //
-// The comparison cannot help a node that is alone, or against a majority of wrong clocks. Of two clocks the earlier counts,
+// A node that was known to be fast when it stopped starts with the cluster's time as it knew it then. That counts like the
+// clock of a silent peer: for ten minutes, or until another heartbeat is seen to change.
+//
+// The comparison cannot help a node that has always been alone, or against a majority of wrong clocks. Of two clocks the earlier counts,
 // even if it is the wrong one. Its correction then moves the ledger time forward, as it would on a single node.
 package members

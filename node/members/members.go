@@ -142,8 +142,8 @@ func New(cfg Config, self string, table Table, call Caller, localInfo func() (in
 }
 
 // Run sends heartbeats that advertise the given address, and watches the heartbeats of other nodes. It returns nil when
-// ctx is done. It calls Claim if the caller has not, and returns an *InUseError if another process holds the ID. Run
-// may be called only once.
+// ctx is done. It calls Claim if the caller has not, and returns an *InUseError if another process holds the ID, or
+// cluster.ErrOtherLedger. Run may be called only once.
 func (m *Members) Run(ctx context.Context, address string) error {
 	m.started.Store(true)
 	defer close(m.done)
@@ -174,6 +174,9 @@ func (m *Members) Run(ctx context.Context, address string) error {
 			if err = m.Claim(ctx, address); err != nil {
 				return inUse
 			}
+		}
+		if errors.Is(err, cluster.ErrOtherLedger) {
+			return cluster.ErrOtherLedger
 		}
 		if err != nil && ctx.Err() == nil {
 			m.log.Warn().Err(err).Msg("heartbeat failed")

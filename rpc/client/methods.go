@@ -183,9 +183,15 @@ func (c *Client) PlanArchive(ctx context.Context) (*cofferv1.PlanArchiveResponse
 	return call(ctx, c, kindRead, c.operator.PlanArchive, &cofferv1.PlanArchiveRequest{})
 }
 
-// GoLive marks the store as the live store rather than a restored copy in standby.
+// GoLive marks the store as the live store rather than a restored copy in standby. It is rejected if the store lacks
+// commits that its backup has.
 func (c *Client) GoLive(ctx context.Context) (*cofferv1.GoLiveResponse, error) {
 	return call(ctx, c, kindCommand, c.operator.GoLive, &cofferv1.GoLiveRequest{})
+}
+
+// GoLiveAcceptingLoss is like GoLive, and gives up the commits that only the backup has.
+func (c *Client) GoLiveAcceptingLoss(ctx context.Context) (*cofferv1.GoLiveResponse, error) {
+	return call(ctx, c, kindCommand, c.operator.GoLive, &cofferv1.GoLiveRequest{AcceptLoss: true})
 }
 
 // DrainNode makes a node hand its buckets over to other nodes. If undo is true, it cancels the drain.

@@ -16,8 +16,9 @@ type Cluster interface {
 	// Drain asks a node to drain, or cancels the drain if undo is true. It returns NODE_NOT_FOUND for an unknown
 	// node.
 	Drain(ctx context.Context, node string, undo bool) (ClusterNode, error)
-	// GoLive marks the store as live and reports whether it was in standby.
-	GoLive(ctx context.Context) (wasStandby bool, err error)
+	// GoLive marks the store as live and reports whether it was in standby. Without acceptLoss, it rejects a store that
+	// lacks commits of its backup.
+	GoLive(ctx context.Context, acceptLoss bool) (wasStandby bool, err error)
 }
 
 // ClusterStatus is the cluster as one node sees it.
@@ -86,8 +87,8 @@ func (s *operatorService) DrainNode(ctx context.Context, m *cofferv1.DrainNodeRe
 	return &cofferv1.DrainNodeResponse{Node: nodeOf(&n)}, nil
 }
 
-func (s *operatorService) GoLive(ctx context.Context, _ *cofferv1.GoLiveRequest) (*cofferv1.GoLiveResponse, error) {
-	wasStandby, err := s.node.GoLive(ctx)
+func (s *operatorService) GoLive(ctx context.Context, m *cofferv1.GoLiveRequest) (*cofferv1.GoLiveResponse, error) {
+	wasStandby, err := s.node.GoLive(ctx, m.GetAcceptLoss())
 	if err != nil {
 		return nil, err
 	}

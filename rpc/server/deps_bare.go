@@ -61,7 +61,7 @@ func (BareNode) Drain(_ context.Context, node string, _ bool) (ClusterNode, erro
 }
 
 // GoLive implements Cluster.
-func (BareNode) GoLive(context.Context) (wasStandby bool, err error) { return false, nil }
+func (BareNode) GoLive(context.Context, bool) (wasStandby bool, err error) { return false, nil }
 
 // noLoad is a Shard that has no load, and skips no benefit.
 type noLoad struct{}

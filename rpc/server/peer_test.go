@@ -111,7 +111,7 @@ func (f *fakeCluster) Drain(_ context.Context, node string, undo bool) (ClusterN
 	return ClusterNode{NodeID: "n2"}, nil
 }
 
-func (f *fakeCluster) GoLive(context.Context) (bool, error) { return true, nil }
+func (f *fakeCluster) GoLive(context.Context, bool) (bool, error) { return true, nil }
 
 // contendedAt reports the command with that index as contended.
 type contendedAt struct {

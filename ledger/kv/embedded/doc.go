@@ -82,7 +82,7 @@
 //
 // # Copies
 //
-// A restored backup does not know what the original store did after the backup. Two mechanisms handle this
+// A restored backup does not know what the original store did after the backup. Three mechanisms handle this
 // automatically:
 //
 //   - Open starts the versions at the current Unix time in microseconds, or higher. Each group takes longer than a
@@ -90,6 +90,7 @@
 //     unless the copy's clock is behind. FoundationDB's versionepoch setting has the same effect.
 //   - [Store.Settle] notifies the ledger that the store is a copy. It detects file-level copies on Linux, and restored
 //     snapshots ([Store.Snapshot]) on all platforms.
+//   - [Store.Lacks] tells whether the store has a commit that a witness, such as its backup, has seen.
 //
 // # Disk failures
 //

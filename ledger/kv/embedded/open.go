@@ -57,6 +57,8 @@ type Store struct {
 	closeErr   error
 	snapshotMu sync.Mutex // held while a snapshot is taken
 
+	lastCommit atomic.Uint64 // a kv.Version
+
 	opening  change // what Open has written
 	follower atomic.Pointer[func(previous, version kv.Version, writes []byte)]
 
@@ -97,6 +99,7 @@ func Open(opt Options) (*Store, error) {
 	if err != nil {
 		return nil, openError(opt.Dir, errors.Join(err, s.folder.Close()))
 	}
+	s.lastCommit.Store(uint64(last))
 	s.versions.publish(&readVersion{version: last, snap: s.db.NewSnapshot()}, s.clock())
 	if opt.ReadOnly {
 		close(s.ended)
@@ -143,10 +146,14 @@ func (s *Store) openEngine() (last kv.Version, err error) {
 	if s.db, err = s.openPebble(data, s.opt.ReadOnly); err != nil {
 		return 0, err
 	}
-	last, err = reservedVersion(s.db)
-	last = max(last, kv.Version(max(0, s.clock().UnixMicro())))
-	if err == nil && !s.opt.ReadOnly {
-		err = s.beginGroups(last)
+	reserved, reservedErr := reservedVersion(s.db)
+	groups, groupsErr := lastGroupVersions(s.db)
+
+	// A run without a commit has reserved nothing, and its clock may have been later than this one.
+	last = slices.Max(append([]kv.Version{reserved, kv.Version(max(0, s.clock().UnixMicro()))}, groups...))
+
+	if err = errors.Join(reservedErr, groupsErr); err == nil && !s.opt.ReadOnly {
+		err = s.beginGroups(groups, last)
 	}
 	if err != nil {
 		close(s.closeStarted)

@@ -283,6 +283,7 @@ func (s *Store) finish(g *group) {
 	}
 	if wrote {
 		s.mark.synced = g.version
+		s.lastCommit.Store(uint64(g.version))
 	}
 	if visit := s.follower.Load(); wrote && visit != nil {
 		(*visit)(g.change.previous, g.version, g.change.writes)

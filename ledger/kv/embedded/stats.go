@@ -2,6 +2,7 @@ package embedded
 
 import (
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -87,4 +88,16 @@ func (s *Store) Stats() Stats {
 		st.DiskBytes = s.db.Metrics().DiskSpaceUsage()
 	}
 	return st
+}
+
+// Warnings lists what will soon stop the store, or has already cost it data.
+func (s *Store) Warnings() (warnings []string) {
+	stats := s.Stats()
+	if stats.DiskUsed > kv.DiskWarning {
+		warnings = append(warnings, fmt.Sprintf("the store's disk is %.0f %% full; commands stop when it is nearly full", 100*stats.DiskUsed))
+	}
+	if stats.ReadFaults > 0 {
+		warnings = append(warnings, "the store's disk has failed to read a file; stop the node, and run coffer store check")
+	}
+	return warnings
 }

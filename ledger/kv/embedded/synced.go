@@ -40,9 +40,7 @@ const markEvery = time.Second
 // lastPrefix is the key prefix of the row that records the last group's version.
 var lastPrefix = []byte("\xff\xff/last/")
 
-func lastKey(v kv.Version) []byte {
-	return binary.BigEndian.AppendUint64(slices.Clone(lastPrefix), uint64(v))
-}
+func lastKey(v kv.Version) []byte { return versionKey(lastPrefix, v) }
 
 // lastGroupVersions returns the versions of all rows under lastPrefix.
 func lastGroupVersions(db *pebble.DB) (versions []kv.Version, err error) {
@@ -63,25 +61,22 @@ func linkGroup(b *pebble.Batch, previous, version kv.Version) error {
 	return errors.Join(b.SingleDelete(lastKey(previous), nil), b.Set(lastKey(version), nil, nil))
 }
 
-// beginGroups writes the initial row under lastPrefix, which the first group will replace. lastIssued is the highest
-// version that may have been issued so far.
-func (s *Store) beginGroups(lastIssued kv.Version) error {
-	old, err := lastGroupVersions(s.db)
-	if err != nil {
-		return err
+// beginGroups replaces the old rows under lastPrefix with one that the first group will replace. lastIssued is the
+// highest version that may have been issued so far.
+func (s *Store) beginGroups(old []kv.Version, lastIssued kv.Version) (err error) {
+	var previous kv.Version
+	if len(old) == 1 { // otherwise the store is new, or has lost a log
+		previous = old[0]
 	}
+
 	b := s.db.NewBatch()
 	for _, v := range old {
 		err = errors.Join(err, b.SingleDelete(lastKey(v), nil))
 	}
-	if err = errors.Join(err, b.Set(lastKey(lastIssued), nil, nil)); err != nil {
+	if err = errors.Join(err, b.Set(lastKey(lastIssued), nil, nil), recordGap(b, previous, lastIssued)); err != nil {
 		return err
 	}
-
-	s.opening = change{version: lastIssued, writes: slices.Clone(b.Repr())}
-	if len(old) == 1 { // otherwise the store is new, or has lost a log
-		s.opening.previous = old[0]
-	}
+	s.opening = change{previous: previous, version: lastIssued, writes: slices.Clone(b.Repr())}
 
 	if err := b.Commit(pebble.Sync); err != nil || len(old) > 0 {
 		return err

@@ -2,9 +2,12 @@ package fdbkv
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"sync"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // Health is what a cluster reports about the safety of its data.
@@ -17,6 +20,33 @@ type Health struct {
 	RegionLagSeconds float64
 	// DiskUsed is the share that is in use of the fullest disk of any process.
 	DiskUsed float64
+}
+
+// The limits beyond which a cluster's health is a warning. The alert rules have the same.
+const (
+	maxBackupAge = 10 * time.Minute
+	maxRegionLag = 5 * time.Second
+)
+
+// warnings returns nothing for a nil Health.
+func (h *Health) warnings() (warnings []string) {
+	if h == nil {
+		return nil
+	}
+
+	if h.DiskUsed > kv.DiskWarning {
+		warnings = append(warnings, fmt.Sprintf("a disk of FoundationDB is %.0f %% full; commands stop when it is nearly full", 100*h.DiskUsed))
+	}
+	if h.FaultTolerance < 1 {
+		warnings = append(warnings, "FoundationDB cannot lose another machine without stopping or losing data; see status details in fdbcli")
+	}
+	if h.BackupAgeSeconds > maxBackupAge.Seconds() {
+		warnings = append(warnings, "FoundationDB reports no backup of the last ten minutes; see fdbbackup status")
+	}
+	if h.RegionLagSeconds > maxRegionLag.Seconds() {
+		warnings = append(warnings, "FoundationDB's second region is down, or too far behind for a quick failover")
+	}
+	return warnings
 }
 
 // healthStatus holds the fields of the cluster's status document that Health is made of.

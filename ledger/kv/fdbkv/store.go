@@ -189,21 +189,40 @@ func (s *Store) diagnose(ctx context.Context, err error) diagnosis {
 // clusterStatus returns the cluster's status document, which the cluster controller serves even if the database is
 // unavailable.
 func (s *Store) clusterStatus(ctx context.Context) []byte {
+	status, _ := s.readSpecialKey(ctx, "\xff\xff/status/json") // nil says that the cluster has not answered
+	return status
+}
+
+// ClusterID returns the random ID that the cluster got at its creation. No backup has it. A connected client knows it
+// without a round trip.
+func (s *Store) ClusterID(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, s.opt.Timeout)
+	defer cancel()
+
+	id, err := s.readSpecialKey(ctx, "\xff\xff/cluster_id")
+	return string(id), err
+}
+
+// readSpecialKey reads a key that the client library computes. ctx must have a deadline.
+func (s *Store) readSpecialKey(ctx context.Context, key string) ([]byte, error) {
 	tr, err := s.db.CreateTransaction()
 	if err != nil {
-		return nil
+		return nil, wrap("begin", err)
 	}
+
 	// Until it has connected, the client library ignores cancellation and honors only timeouts.
-	if d, ok := ctx.Deadline(); !ok || tr.Options().SetTimeout(max(1, time.Until(d).Milliseconds())) != nil {
-		return nil
+	deadline, _ := ctx.Deadline()
+	if err := tr.Options().SetTimeout(max(1, time.Until(deadline).Milliseconds())); err != nil {
+		return nil, wrap("begin", err)
 	}
 	stop := context.AfterFunc(ctx, tr.Cancel)
 	defer stop()
-	b, err := tr.Get(fdb.Key("\xff\xff/status/json")).Get()
+
+	value, err := tr.Get(fdb.Key(key)).Get()
 	if err != nil {
-		return nil
+		return nil, wrap("get", err)
 	}
-	return b
+	return value, nil
 }
 
 // Version describes the releases of the client library and the cluster.
@@ -243,6 +262,9 @@ func (s *Store) Health() *Health {
 		return s.clusterStatus(ctx)
 	})
 }
+
+// Warnings lists what puts the cluster's data at risk, as of its last known health.
+func (s *Store) Warnings() []string { return s.Health().warnings() }
 
 // count adds an error of a transaction to the counters.
 func (s *Store) count(err error, inCommit bool) {

@@ -2,7 +2,7 @@ package audit
 
 import "github.com/coffer-ledger/coffer/ledger/kv"
 
-// checkRestored reports a restore that the engine detected and no operator has accepted. No other check can find it,
+// checkRestored reports a restore that a witness has noticed, and no operator has accepted. No other check can find it,
 // because a ledger without its latest commits is consistent. row is a read of schema.MetaRestored.
 func checkRestored(row kv.Value, f *findings) error {
 	evidence, restored, err := row.Wait()

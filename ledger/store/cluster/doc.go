@@ -4,4 +4,6 @@
 //
 // Liveness does not depend on synchronized clocks: a node is alive as long as its heartbeat keeps changing, as timed
 // by the observer.
+//
+// A heartbeat also checks that the database has not gone back in time; see [Witness].
 package cluster

@@ -15,7 +15,7 @@ import (
 // StoreID returns twelve hexadecimal digits that tell this incarnation of this ledger from all others.
 func (s *Cluster) StoreID(ctx context.Context) (id string, err error) {
 	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-		seed, err := s.readOrInitMeta(tx, schema.MetaID, []byte(rand.Text()))
+		seed, err := s.ledgerID(tx)
 		if err != nil {
 			return err
 		}
@@ -25,4 +25,9 @@ func (s *Cluster) StoreID(ctx context.Context) (id string, err error) {
 		return err
 	})
 	return id, err
+}
+
+// ledgerID returns the random text that all incarnations of the ledger share.
+func (s *Cluster) ledgerID(tx kv.Tx) ([]byte, error) {
+	return s.readOrInitMeta(tx, schema.MetaID, []byte(rand.Text()))
 }

@@ -12,8 +12,9 @@ import (
 
 // Cluster provides access to leadership, membership, sessions and store metadata.
 type Cluster struct {
-	db   *db.DB
-	keys *schema.Keys
+	db      *db.DB
+	keys    *schema.Keys
+	witness *Witness // nil unless Witnessed has made the Cluster
 }
 
 // New returns a Cluster backed by d.

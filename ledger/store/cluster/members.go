@@ -47,7 +47,7 @@ func (s *Cluster) heartbeat(ctx context.Context, m, stale schema.Member, afterWr
 			Message: "has an invalid id or address",
 		}
 	}
-	err = s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	err = s.transactWitnessed(ctx, func(tx kv.Tx) error {
 		cur, exists, err := s.readMember(tx, m.Node)
 		if err != nil {
 			return err
@@ -96,7 +96,7 @@ func (s *Cluster) readMember(tx kv.Tx, node string) (m schema.Member, exists boo
 
 // Leave removes a node's heartbeat if it was written by the process identified by run.
 func (s *Cluster) Leave(ctx context.Context, node string, run uint64) error {
-	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+	return s.transactWitnessed(ctx, func(tx kv.Tx) error {
 		if cur, exists, err := s.readMember(tx, node); err != nil || !exists || cur.Run != run {
 			return err
 		}

@@ -139,6 +139,16 @@ func (s *Cluster) MarkRestored(tx kv.Tx, evidence string) (uint64, error) {
 	return cur, err
 }
 
+// EvidenceOfLoss returns what MarkRestored has stored, or "" if the store is live.
+func (s *Cluster) EvidenceOfLoss(ctx context.Context) (evidence string, err error) {
+	err = s.db.Read(ctx, func(r kv.Reader) error {
+		stored, _, err := r.Get(s.keys.Meta(schema.MetaRestored)).Wait()
+		evidence = string(stored)
+		return err
+	})
+	return evidence, err
+}
+
 func (s *Cluster) raiseIncarnation(ctx context.Context, choose func(prev uint64) uint64) (prev, cur uint64, err error) {
 	err = s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
 		prev, cur, err = s.writeIncarnation(tx, choose)

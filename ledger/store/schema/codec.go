@@ -300,9 +300,10 @@ const (
 	MetaFormat      = "format"
 	MetaIncarnation = "incarnation" // increases each time the store is restored
 	MetaLive        = "live"        // the last incarnation that was not in standby; absent if it was never restored
-	MetaRestored    = "restored"    // the engine's evidence of lost commits, as text, until the store goes live
+	MetaRestored    = "restored"    // the evidence of lost commits, as text, until the store goes live
 	MetaProbe       = "probe"       // a scratch row for measuring the store's latency
 	MetaID          = "id"          // random text that tells the ledger from others; created when first needed
+	MetaPlace       = "place"       // an incarnation, and the identity of the database that has it, as text
 	MetaMove        = "move"        // the store's part in the latest "coffer store copy"
 	MetaRaised      = "raised"      // present if the store had an earlier format than 5
 	MetaRaisedTo8   = "raised to 8" // when the store got format 8, in Unix milliseconds; absent if it began with it

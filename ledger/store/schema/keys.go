@@ -194,6 +194,8 @@ const (
 	MemberDrain  = 1
 	MemberFormat = 2
 	MemberHealth = 3
+	// MemberBeats counts all heartbeats of a node's ID. The row stays, because a node that returns compares it.
+	MemberBeats = 4
 )
 
 // MembersOf returns the key prefix of a sub-table of the node table.

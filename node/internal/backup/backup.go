@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
@@ -40,21 +41,30 @@ const firstRetry = 10 * time.Second
 // recheckInterval is how often a continuous backup looks for its snapshot. It also bounds the delay after a failure.
 const recheckInterval = time.Minute
 
-// Schedule keeps a store's uploaded snapshots current. The zero value does nothing.
+// Schedule keeps a store's uploaded snapshots current. Set its exported fields before Run.
 type Schedule struct {
-	Engine   Engine
-	Files    Files
-	Store    string // the store's ID
-	Staging  string // a local directory that the schedule owns
-	Interval time.Duration
-	Keep     int
-	Log      zerolog.Logger
+	Engine    Engine
+	History   History
+	Files     Files
+	Store     string // the store's ID
+	Snapshots string // a local directory, in which the schedule stages its uploads
+	Interval  time.Duration
+	Keep      int
+	Log       zerolog.Logger
 	// Stream, if not nil, gets a snapshot whenever its chain breaks.
 	Stream *Stream
 
 	newest   atomic.Pointer[time.Time] // nil until Files has answered
 	failures atomic.Uint64
+	failure  Failure
+	// covered is a kv.Version that the last snapshot of this run has, or 0.
+	covered atomic.Uint64
 }
+
+func (s *Schedule) staging() string { return filepath.Join(s.Snapshots, ".uploading-"+s.Store) }
+
+// Err returns the reason why the last snapshot was not uploaded, or the old ones not deleted.
+func (s *Schedule) Err() error { return s.failure.Err() }
 
 // AgeSeconds returns the age of the newest uploaded snapshot, or infinity if none is known.
 func (s *Schedule) AgeSeconds() float64 {
@@ -75,7 +85,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		lastRetry = min(lastRetry, recheckInterval)
 	}
 
-	for failed := 0; s.Files != nil && ctx.Err() == nil; {
+	for failed := 0; ctx.Err() == nil; {
 		err := s.pass(ctx)
 		if err == nil || ctx.Err() != nil {
 			failed = 0
@@ -107,7 +117,9 @@ func (s *Schedule) pass(ctx context.Context) error {
 	}
 	err := s.upload(ctx)
 	// Prune after a failure too: the partial upload may have filled the destination.
-	return errors.Join(err, os.RemoveAll(s.Staging), s.prune(ctx))
+	err = errors.Join(err, os.RemoveAll(s.staging()), s.prune(ctx))
+	s.failure.Set(err)
+	return err
 }
 
 // await waits for the given time, or until the chain of commits needs a snapshot.
@@ -155,7 +167,7 @@ func (s *Schedule) prune(ctx context.Context) error {
 }
 
 func (s *Schedule) upload(ctx context.Context) error {
-	if err := os.RemoveAll(s.Staging); err != nil { // left by a crash
+	if err := os.RemoveAll(s.staging()); err != nil { // left by a crash
 		return err
 	}
 
@@ -164,8 +176,8 @@ func (s *Schedule) upload(ctx context.Context) error {
 		breaks, _ = s.Stream.chain()
 	}
 
-	taken := time.Now()
-	dir, size, err := s.Engine.Snapshot(ctx, s.Staging, nil)
+	taken, covered := time.Now(), s.History.LastCommit()
+	dir, size, err := s.Engine.Snapshot(ctx, s.staging(), nil)
 	if err != nil {
 		return err
 	}
@@ -173,6 +185,7 @@ func (s *Schedule) upload(ctx context.Context) error {
 		return err
 	}
 	s.newest.Store(&taken)
+	s.covered.Store(uint64(covered))
 	if s.Stream != nil {
 		s.Stream.heal(breaks)
 	}

@@ -56,12 +56,21 @@ func (l *Location) Stores(ctx context.Context) (Stores, error) {
 		if s.record, err = l.read(ctx, id); err != nil {
 			return nil, err
 		}
-		if s.lastCommit, err = l.lastCommit(ctx, s); err != nil {
+		if s.lastPiece, err = l.lastPiece(ctx, s); err != nil {
 			return nil, err
 		}
 		stores = append(stores, s)
 	}
 	return stores, nil
+}
+
+// prepared is Stores for a node. In a location that only seems to be empty, its store would pass the comparison with its
+// backup, become an owner, and forget whom it has replaced.
+func (l *Location) prepared(ctx context.Context) (Stores, error) {
+	if err := l.Prepare(); err != nil {
+		return nil, err
+	}
+	return l.Stores(ctx)
 }
 
 // read returns a store's record. A store without a usable record may be the real ledger, so it counts as an owner.
@@ -86,8 +95,8 @@ func (l *Location) write(ctx context.Context, id string, r record) error {
 	return l.Records.Put(ctx, id, content)
 }
 
-// lastCommit returns the time of the last piece that a store has uploaded, or the zero time.
-func (l *Location) lastCommit(ctx context.Context, s *Store) (time.Time, error) {
+// lastPiece returns the last piece that a store has uploaded, or the zero piece.
+func (l *Location) lastPiece(ctx context.Context, s *Store) (piece, error) {
 	last, _ := parsePiece(max(s.Piece, l.lastPieces[s.ID]))
 	later, err := l.Commits(s.ID, last.name).piecesAfter(ctx, last.version)
 	if len(later) > 0 {
@@ -98,7 +107,7 @@ func (l *Location) lastCommit(ctx context.Context, s *Store) (time.Time, error) 
 		l.lastPieces = map[string]string{}
 	}
 	l.lastPieces[s.ID] = last.name
-	return last.synced, err
+	return last, err
 }
 
 // LacksEnd reports whether the last pieces that a store is known to have uploaded after a snapshot are gone.

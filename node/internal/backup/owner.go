@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 // maxOutliving is how long a rehearsal may go on after the owner's last upload before a restore asks. A store that
@@ -29,6 +31,11 @@ type record struct {
 	// Alive is the store's sign of life, and Piece names the last piece that it had uploaded by then.
 	Alive time.Time `json:"alive"`
 	Piece string    `json:"piece,omitempty"`
+	// Committed is the store's last commit by then, and Snapshot is a commit that its newest snapshot has.
+	Committed kv.Version `json:"committed,omitempty"`
+	Snapshot  kv.Version `json:"snapshot,omitempty"`
+	// Behind says that the store began its standby without commits that the owner's backup has.
+	Behind bool `json:"behind,omitempty"`
 
 	// Saw has the other stores' last uploads as the standby or the claim began, and Rivals the owners among them.
 	Saw    map[string]time.Time `json:"saw,omitempty"`
@@ -42,13 +49,13 @@ type Store struct {
 	ID string
 
 	record
-	snapshots  []Snapshot // newest first
-	lastCommit time.Time
+	snapshots []Snapshot // newest first
+	lastPiece piece
 }
 
 // lastUpload is on the store's own clock. It includes snapshots and pieces, because release 0.7.0 writes no record.
 func (s *Store) lastUpload() time.Time {
-	times := []time.Time{s.Alive, s.lastCommit}
+	times := []time.Time{s.Alive, s.lastPiece.synced}
 	if s.restorable() {
 		times = append(times, s.snapshots[0].Taken)
 	}
@@ -84,6 +91,8 @@ func (all Stores) contends(s *Store) bool {
 		return false
 	case s.Owner:
 		return true
+	case s.Phase == standby && s.Behind:
+		return false
 	case s.Phase == standby:
 		// Unless it has run beside an owner, it may hold the resent calls of a real recovery.
 		return !slices.ContainsFunc(all, func(other *Store) bool { return all.owns(other) && other.uploadedSince(s.Saw) })

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
 const (
@@ -27,13 +29,12 @@ const (
 // Presence keeps the record of a running store. Set its exported fields before Run. Without a Location, it does nothing.
 type Presence struct {
 	Location *Location
-	Store    string // the store's ID
+	Schedule *Schedule
 	Standby  func(context.Context) (bool, error)
-	Stream   *Stream // nil without a continuous backup
-	Log      zerolog.Logger
 
 	claims  chan struct{}
 	warning atomic.Value // a string
+	failure Failure
 
 	own      record // has no phase until the location has answered
 	beats    int    // successful beats in a row since the claim
@@ -57,12 +58,17 @@ func (p *Presence) Warning() string {
 	return warning
 }
 
-// Run writes the record until ctx is done. Failures are logged and retried.
+// Err returns the reason why the record was not written.
+func (p *Presence) Err() error { return p.failure.Err() }
+
+// Run writes the record until ctx is done, and then once more. Failures are logged and retried.
 func (p *Presence) Run(ctx context.Context) {
-	log := p.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
+	defer p.finish(ctx)
+	log := p.Schedule.Log.Sample(&zerolog.BurstSampler{Burst: 1, Period: time.Minute})
 
 	for claimed := false; p.Location != nil && ctx.Err() == nil; {
 		err := p.beat(ctx, claimed)
+		p.failure.Set(err)
 		p.beats++
 		if err != nil && ctx.Err() == nil {
 			p.beats = 0 // an outage silences the owner too
@@ -77,6 +83,18 @@ func (p *Presence) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// finish records the store's last commit, so that the next start notices the loss of any.
+func (p *Presence) finish(ctx context.Context) {
+	if p.own.Phase == "" {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastUploadTimeout)
+	defer cancel()
+	p.touch()
+	_ = p.Location.write(ctx, p.Schedule.Store, p.own) // the previous record remains a witness
 }
 
 // beat writes a sign of life. When that is due, it looks at the other stores first.
@@ -95,7 +113,7 @@ func (p *Presence) beat(ctx context.Context, claimed bool) (err error) {
 	}
 
 	p.touch()
-	return errors.Join(err, p.Location.write(ctx, p.Store, p.own))
+	return errors.Join(err, p.Location.write(ctx, p.Schedule.Store, p.own))
 }
 
 // touch renews the sign of life, which advances even if the clock was set back.
@@ -105,8 +123,10 @@ func (p *Presence) touch() {
 		p.own.Alive = now
 	}
 
-	if p.Stream != nil {
-		p.own.Piece = max(p.own.Piece, p.Stream.lastPiece())
+	p.own.Committed = p.Schedule.History.LastCommit()
+	p.own.Snapshot = max(p.own.Snapshot, kv.Version(p.Schedule.covered.Load()))
+	if stream := p.Schedule.Stream; stream != nil {
+		p.own.Piece = max(p.own.Piece, stream.lastPiece())
 	}
 }
 
@@ -117,23 +137,25 @@ func (p *Presence) survey(ctx context.Context, claimed bool) error {
 		return err
 	}
 
-	// In a location that only seems to be empty, the store would become an owner, and forget whom it has replaced.
-	if err := p.Location.Prepare(); err != nil {
-		return err
-	}
-	all, err := p.Location.Stores(ctx)
+	all, err := p.Location.prepared(ctx)
 	if err != nil {
 		return err
 	}
-	p.surveyed = time.Now()
 
-	self := all.find(p.Store)
+	self := all.find(p.Schedule.Store)
 	if self == nil {
-		self = &Store{ID: p.Store}
+		self = &Store{ID: p.Schedule.Store}
 		all = append(all, self)
 	}
 	if p.own.Phase == "" {
 		p.own = self.record
+	}
+	if p.own.Phase == "" && inStandby {
+		loss, err := p.Location.behind(ctx, all, self.ID, p.Schedule.History)
+		if err != nil {
+			return err
+		}
+		p.own.Behind = loss != nil
 	}
 
 	p.touch()
@@ -141,6 +163,7 @@ func (p *Presence) survey(ctx context.Context, claimed bool) error {
 	p.advance(all, self, inStandby, claimed)
 	p.own = self.record
 
+	p.surveyed = time.Now()
 	p.warn(all, self)
 	return nil
 }
@@ -170,7 +193,7 @@ func (p *Presence) advance(all Stores, self *Store, inStandby, claimed bool) {
 
 	case self.Phase == claiming && p.beats >= claimBeats:
 		self.Phase, self.Owner, self.Replaced = decided, true, self.Saw
-		p.Log.Info().Str("store_id", p.Store).Msg("this store has taken over the backup's location")
+		p.Schedule.Log.Info().Str("store_id", p.Schedule.Store).Msg("this store has taken over the backup's location")
 	}
 }
 
@@ -201,7 +224,7 @@ func (p *Presence) warn(all Stores, self *Store) {
 	}
 
 	if warning != "" && warning != p.Warning() {
-		p.Log.Warn().Str("store_id", p.Store).Msg(warning)
+		p.Schedule.Log.Warn().Str("store_id", p.Schedule.Store).Msg(warning)
 	}
 	p.warning.Store(warning)
 }

@@ -30,6 +30,9 @@ const (
 	// maxPieceBytes is the size before compression at which a piece ends.
 	maxPieceBytes = 16 << 20
 
+	// maxLag is the age of a waiting commit at which the node's status warns. The alert rules have the same.
+	maxLag = 30 * time.Second
+
 	endName = "END"
 )
 
@@ -44,6 +47,7 @@ type Stream struct {
 	Log     zerolog.Logger
 
 	compressor *s2.Writer
+	failure    Failure
 
 	mu      sync.Mutex
 	backlog []commit
@@ -107,12 +111,28 @@ func (s *Stream) LagSeconds() float64 {
 	return 0
 }
 
+// Err returns the reason why the last upload has failed, or an error if commits have waited for too long, as they do
+// for a destination that hangs.
+func (s *Stream) Err() error {
+	if err := s.failure.Err(); err != nil {
+		return err
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.backlog) > 0 && time.Since(s.backlog[0].synced) > maxLag {
+		return fmt.Errorf("it lacks the commits since %s", s.backlog[0].synced.UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
 // Run uploads commits until ctx is done, and then the rest. End ctx after the engine's last commit, or the next run needs
 // a new snapshot. Failures are logged and retried.
 func (s *Stream) Run(ctx context.Context) {
 	for failed, wait := 0, uploadInterval; pause.For(ctx, wait); {
 		began := time.Now()
 		err := s.flush(ctx)
+		s.failure.Set(err)
 		if err == nil {
 			failed, wait = 0, uploadInterval-time.Since(began)
 			continue

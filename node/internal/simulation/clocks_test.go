@@ -90,6 +90,38 @@ var wrongClocks = map[string]func(*clockwork){
 		c.expectHolds(fast)
 	},
 
+	"a fast node is the first to start again": func(c *clockwork) {
+		for _, n := range c.threeWithAFastOne() {
+			c.stop(n)
+		}
+
+		fast := c.start("n3", clockError)
+		c.hold(fast)
+		c.expectHolds(fast)
+		c.expectWarning(fast, "node n3 is about 5m0s ahead of")
+		c.expectHolds(c.start("n1", 0))
+	},
+
+	"a fast node is the first to start after a power cut": func(c *clockwork) {
+		for _, n := range c.threeWithAFastOne() {
+			n.process.crash()
+		}
+
+		fast := c.start("n3", clockError)
+		c.sleep(time.Minute)
+		c.expectHolds(fast)
+	},
+
+	"a fast node is repaired while all are stopped": func(c *clockwork) {
+		for _, n := range c.threeWithAFastOne() {
+			c.stop(n)
+		}
+
+		repaired := c.start("n3", 0)
+		c.hold(repaired)
+		c.expectWarning(repaired, "")
+	},
+
 	"the leader's clock jumps, and is corrected": func(c *clockwork) {
 		first := c.start("n1", 0)
 		c.start("n2", 0)
@@ -189,7 +221,7 @@ func newClockwork(a *agent) *clockwork {
 }
 
 // start returns as soon as the node serves.
-func (c *clockwork) start(id string, wrongBy time.Duration) *clockNode {
+func (c *clockwork) start(id string, wrongBy time.Duration, changes ...func(*process, *node.Deps)) *clockNode {
 	s := c.home
 	n := &clockNode{site: s.entrance(fmt.Sprint("127.0.0.1:", 100+len(s.helpers)))}
 	n.wrongBy.Store(int64(wrongBy))
@@ -198,10 +230,10 @@ func (c *clockwork) start(id string, wrongBy time.Duration) *clockNode {
 	cfg.NodeID, cfg.Listen = id, n.address
 
 	serving := make(chan struct{})
-	n.process = s.launch(cfg, func(_ *process, deps *node.Deps) {
+	n.process = s.launch(cfg, append(changes, func(_ *process, deps *node.Deps) {
 		deps.StoreKind, deps.Clock = "fdb", s.clock(&n.wrongBy)
 		deps.OnReady = func(string) { close(serving) }
-	})
+	})...)
 	s.helpers = append(s.helpers, n.process)
 
 	c.tell("", "%s starts, and its clock is wrong by %s", id, wrongBy)
@@ -212,6 +244,14 @@ func (c *clockwork) start(id string, wrongBy time.Duration) *clockNode {
 		}
 	})
 	return n
+}
+
+// threeWithAFastOne returns nodes that have made a hold, and know that the clock of n3 is fast.
+func (c *clockwork) threeWithAFastOne() []*clockNode {
+	nodes := []*clockNode{c.start("n1", 0), c.start("n2", 0), c.start("n3", clockError)}
+	c.hold(nodes[0])
+	c.expectHolds(nodes[2])
+	return nodes
 }
 
 func (c *clockwork) stop(n *clockNode) {

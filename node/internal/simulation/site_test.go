@@ -84,6 +84,7 @@ func newKeyring(t *testing.T) *keyring {
 type site struct {
 	*world
 	name, address string
+	dataDir       string // of all its nodes
 	engine        *embedded.Store
 	backup        *continuousBackup // nil in a seed without restores
 	distance      time.Duration     // the round trip between its nodes and its store
@@ -107,6 +108,7 @@ type site struct {
 
 func (w *world) addSite(name string) *site {
 	s := &site{world: w, name: name, address: fmt.Sprint("127.0.0.1:", 2+len(w.sites)), clients: map[string]*api{}}
+	s.dataDir = w.t.TempDir()
 	w.sites = append(w.sites, s)
 	s.distance = s.chooseDistance()
 	// The regression seeds keep their stale read versions, which rule out overlapping.
@@ -193,7 +195,7 @@ func (s *site) config() node.Config {
 	c := node.DefaultConfig()
 	c.NodeID, c.Listen = fmt.Sprint(s.name, "-", len(s.processes)), s.address
 	c.Tokens, c.Regions.Tokens = filepath.Join(s.keys.dir, "tokens.yaml"), s.keys.dir
-	c.Regions.TotalAlerts = true
+	c.Regions.TotalAlerts, c.Cluster.DataDir = true, s.dataDir
 	c.Restore.Wait = s.has(standbyFeature, 25)
 	c.Expiry.Interval, c.Work.Interval, c.Reconcile.Interval = scanInterval, scanInterval, scanInterval
 	c.Lists.Interval, c.Regions.Interval, c.Archive.Interval = 2*scanInterval, 2*scanInterval, 2*scanInterval
@@ -282,7 +284,7 @@ func (s *site) launch(cfg node.Config, changes ...func(*process, *node.Deps)) *p
 		p.Store = distant.New(s.engine, distant.Options{IgnoreRecent: true})
 	}
 	deps := node.Deps{
-		StoreKind: kind, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(&s.wallError),
+		StoreKind: kind, UsesDataDir: true, Version: "simulation", Log: zerolog.New(errorLog{s, p}).Level(zerolog.ErrorLevel), Clock: s.clock(&s.wallError),
 		OpenStore:   func(context.Context) (kv.Store, error) { return p, nil },
 		OpenArchive: func(context.Context, string) (archive.Files, error) { return &s.files, nil },
 		OnReady:     func(string) { p.ready.Store(true) },

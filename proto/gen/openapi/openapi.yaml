@@ -4634,6 +4634,10 @@ components:
           $ref: '#/components/schemas/Wallet'
       type: object
     GoLiveRequest:
+      properties:
+        accept_loss:
+          description: Go live even if the location in the setting backup.files has commits that this store lacks, or cannot be read. Whatever those commits have spent can be spent again, unless their calls were resent.
+          type: boolean
       type: object
     GoLiveResponse:
       properties:

@@ -37,7 +37,6 @@ func TestBackupOfACluster(t *testing.T) {
 	checkNeighbor := fundLedger(t, restored+"?prefix=coffer-2") // the destination holds a second ledger
 	fdbScript(t, "restore", next, backup)
 	checkNeighbor()
-	contains(t, must(t, "store", "incarnation", "--store", restored, "--next"), "raised from 1 to ")
 	checkAudit(t, must(t, "audit", "--store", restored))
 	contains(t, must(t, "store", "check", "--store", restored), "store: ok\n")
 	f.resumeOn(t, restored, before)

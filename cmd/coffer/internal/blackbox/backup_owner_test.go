@@ -22,7 +22,7 @@ func TestRehearsalLeavesTheBackupToItsOwner(t *testing.T) {
 	onBackupSite(t, func(original *siteNode) {
 		original.start()
 		rehearsal := original.rehearse()
-		rehearsal.goLive()
+		rehearsal.goLiveAcceptingLoss()
 		rehearsal.sell(0)
 		original.sell(claimTime)
 
@@ -92,11 +92,11 @@ func TestStoreServesWithoutItsBackupLocation(t *testing.T) {
 var ownerStories = map[string]func(original *siteNode){
 	"a rehearsal outlives the original": func(original *siteNode) {
 		original.start()
-		original.rehearse().goLive()
+		original.rehearse().goLiveAcceptingLoss()
 		original.sell(2 * time.Second)
 
 		restarted := original.rehearse()
-		restarted.goLive()
+		restarted.goLiveAcceptingLoss()
 		restarted.stop()
 		original.sell(2 * time.Second)
 
@@ -109,7 +109,7 @@ var ownerStories = map[string]func(original *siteNode){
 	"an idle original takes only snapshots": func(original *siteNode) {
 		original.snapshotsOnly = true
 		original.start()
-		original.rehearse().goLive()
+		original.rehearse().goLiveAcceptingLoss()
 		time.Sleep(claimTime)
 		original.wantRoles("other owner")
 	},
@@ -131,7 +131,7 @@ var ownerStories = map[string]func(original *siteNode){
 		original.start()
 		rehearsal := original.rehearse()
 		original.stop()
-		rehearsal.goLive()
+		rehearsal.goLiveAcceptingLoss()
 		time.Sleep(claimTime)
 
 		original.start()
@@ -152,7 +152,7 @@ var ownerStories = map[string]func(original *siteNode){
 		original.start()
 		rehearsal := original.rehearse()
 		rehearsal.connect(os.DevNull)
-		rehearsal.goLive()
+		rehearsal.goLiveAcceptingLoss()
 		original.sell(2 * time.Second)
 
 		original.loseDisk()
@@ -164,7 +164,7 @@ var ownerStories = map[string]func(original *siteNode){
 		original.start()
 		next := original.recoverFromLoss()
 		next.connect(os.DevNull)
-		next.goLive()
+		next.goLiveAcceptingLoss()
 
 		next.connect(next.location)
 		time.Sleep(claimTime)
@@ -183,7 +183,7 @@ var ownerStories = map[string]func(original *siteNode){
 	"the original writes no record": func(original *siteNode) {
 		original.unrecorded = true
 		original.start()
-		original.rehearse().goLive()
+		original.rehearse().goLiveAcceptingLoss()
 		original.sell(claimTime)
 		original.wantRoles("other owner")
 
@@ -276,7 +276,7 @@ func (q *ownerSequence) addRehearsal() {
 	q.rehearsals = append(q.rehearsals, r)
 
 	if q.random.IntN(4) > 0 {
-		r.goLive()
+		r.goLiveAcceptingLoss()
 	}
 	r.sell(q.upTo(8 * time.Second))
 	if q.random.IntN(2) == 0 {

@@ -1,6 +1,7 @@
 package blackbox
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,9 +32,10 @@ const claimTime = 30 * time.Second
 // backupSite is a backup location and its nodes, in fake time.
 type backupSite struct {
 	*testing.T
-	location      string
-	snapshotsOnly bool
-	cards         int
+	location         string
+	snapshotsOnly    bool
+	snapshotInterval time.Duration // 0 for the default
+	cards            int
 }
 
 // siteNode is a machine with a store. It reaches the location through a link, which an outage breaks.
@@ -100,6 +102,7 @@ func (n *siteNode) start() {
 	cfg := node.DefaultConfig()
 	cfg.NodeID, cfg.Store = "n1", n.dir
 	cfg.Backup.Files = n.link
+	cfg.Backup.Interval = cmp.Or(n.snapshotInterval, cfg.Backup.Interval)
 	if n.snapshotsOnly {
 		cfg.Backup.Continuous = false
 	}
@@ -155,6 +158,13 @@ func (n *siteNode) sell(then time.Duration) {
 
 func (n *siteNode) goLive() {
 	_, err := n.client.GoLive(n.Context())
+	n.check(err)
+	synctest.Wait()
+}
+
+// goLiveAcceptingLoss is for a rehearsal, which lacks what its original has done since, and for an outage of the location.
+func (n *siteNode) goLiveAcceptingLoss() {
+	_, err := n.client.GoLiveAcceptingLoss(n.Context())
 	n.check(err)
 	synctest.Wait()
 }

@@ -42,7 +42,7 @@ func startChild(t testing.TB, args, env []string) (cmd *exec.Cmd, url string) {
 	t.Helper()
 	log := newAnnounced()
 	cmd = exec.Command(args[0], args[1:]...)
-	cmd.Env = append(append(os.Environ(), childEnv+"=1", "COFFER_EXPIRY_INTERVAL=250ms"), env...)
+	cmd.Env = append(append(os.Environ(), childEnv+"=1", "COFFER_EXPIRY_INTERVAL=250ms", newDataDir(t)), env...)
 	cmd.Stderr = log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

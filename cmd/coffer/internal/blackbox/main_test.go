@@ -189,7 +189,7 @@ func serveEnv(t *testing.T, dir string, env []string, args ...string) *served {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &served{log: newAnnounced(), stop: cancel, done: make(chan int, 1)}
-	env = append([]string{"COFFER_SHUTDOWN_TIMEOUT=" + patience.String()}, env...)
+	env = append([]string{"COFFER_SHUTDOWN_TIMEOUT=" + patience.String(), newDataDir(t)}, env...)
 	args = append([]string{"coffer", "serve", "--listen", "127.0.0.1:0", "--store", dir, "--log-format", "json"}, args...)
 	go func() { s.done <- run(ctx, args, io.Discard, s.log, env) }()
 	t.Cleanup(func() { s.end(t) })
@@ -203,6 +203,9 @@ func serveEnv(t *testing.T, dir string, env []string, args ...string) *served {
 	}
 	return s
 }
+
+// newDataDir returns the setting that makes a node a new one, which has seen no store.
+func newDataDir(t testing.TB) string { return "COFFER_CLUSTER_DATA_DIR=" + t.TempDir() }
 
 // end drains the server and waits for it to exit.
 func (s *served) end(t *testing.T) {

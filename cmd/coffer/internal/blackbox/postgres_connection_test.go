@@ -126,7 +126,8 @@ func startWaitingNode(t *testing.T, address string) *served {
 	ctx, cancel := context.WithCancel(context.Background())
 	s := &served{log: newAnnounced(), stop: cancel, done: make(chan int, 1)}
 	args := []string{"coffer", "serve", "--listen", "127.0.0.1:0", "--store", "postgres://postgres@" + address + "/postgres"}
-	go func() { s.done <- run(ctx, args, io.Discard, s.log, nil) }()
+	env := []string{newDataDir(t)}
+	go func() { s.done <- run(ctx, args, io.Discard, s.log, env) }()
 	t.Cleanup(func() { s.end(t) })
 
 	until(t, "the node to wait", func() bool { return len(s.done) > 0 || strings.Contains(s.log.String(), "waiting for the store") })

@@ -30,6 +30,9 @@ is the time since its last heartbeat, and FORMAT is the highest store format it 
 The "format" line shows the store's format and anything that blocks an upgrade. The "voters"
 line shows cluster.peers; any other node serves without a vote.
 
+A "warning" line names what will soon stop the sales or lose data, such as a failing backup, a
+full disk or an expiring certificate. Of these, each node knows only its own.
+
 A node counts as live once its heartbeat has been seen to change. So for its first two
 seconds, a new node shows all nodes as absent and unreachable. A misspelled node_id makes a
 node a non-voter, and the voter shows as absent. Each non-voter therefore logs a warning when
@@ -174,7 +177,9 @@ func (d *clusterDrain) Run(c *cli.Context) error {
 	})
 }
 
-type clusterLive struct{}
+type clusterLive struct {
+	AcceptLoss bool `help:"Go live even if backup.files has commits that this store lacks, or cannot be read."`
+}
 
 func (clusterLive) Help() string {
 	return `A store that was restored from a backup or copied for a test starts in standby ("quiet").
@@ -185,9 +190,14 @@ messages are then sent.
 The store also refuses new spending until this command, unless restore.wait is false. Resend
 the lost calls first.
 
-With the setting backup.files, the store also becomes the owner of that location within half
-a minute, unless the present owner still uploads. "coffer cluster status" warns while a live
-store is not the owner. To try again, stop the other store's node and repeat this command.
+With the setting backup.files, the command first compares the store with the backup there. If
+the backup reaches further, the command names the missing period and refuses, because a gift
+card that was spent in it would pay again. Restore the backup instead. Add --accept-loss in a
+rehearsal, after a restore with --until, or once you have resent the missing calls.
+
+The store then becomes the owner of that location within half a minute, unless the present
+owner still uploads. "coffer cluster status" warns while a live store is not the owner. To try
+again, stop the other store's node and repeat this command.
 
 A waiting store answers UNAVAILABLE to holds with benefits, charges, claims and redemptions of
 codes, reclaims, new sagas, transfers, merges and voids, and to defunding or closing a budget.
@@ -207,8 +217,13 @@ Example:
   coffer cluster live`
 }
 
-func (clusterLive) Run(c *cli.Context) error {
-	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GoLiveResponse, error) { return s.GoLive(ctx) })
+func (l *clusterLive) Run(c *cli.Context) error {
+	res, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.GoLiveResponse, error) {
+		if l.AcceptLoss {
+			return s.GoLiveAcceptingLoss(ctx)
+		}
+		return s.GoLive(ctx)
+	})
 	if err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (s *Serve) Run(c *cli.Context) error {
 	for _, name := range unknown {
 		log.Warn().Str("variable", name).Msg("environment variable matches no setting")
 	}
-	return serve(c, cfg, log, node.Deps{})
+	return serve(c, cfg, log, node.Deps{UsesDataDir: true})
 }
 
 // LoadConfig applies the file, the environment and the flags to the defaults, in that order. unknown lists the COFFER_

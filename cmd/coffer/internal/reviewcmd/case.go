@@ -66,7 +66,7 @@ Kinds of differences:
   CARD_SOLD_TWICE        Two regions have sold a gift card with the same code.
   REGION_OVERSPENT       A region spent funds that another had taken over.
   TERMS_DIFFER           A code or limit differs by region, or cannot be copied.
-  STORE_RESTORED         PostgreSQL may have lost commands.
+  STORE_RESTORED         The store may have lost commands.
 
 The list also has the cases of facts, registered payments, sagas, parked events and approval
 requests. An order opens UNDERPAID, OVERPAID and ORDER_UNCLEAR itself, so "coffer reconcile"

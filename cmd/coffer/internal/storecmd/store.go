@@ -260,18 +260,18 @@ type storeIncarnation struct {
 }
 
 func (storeIncarnation) Help() string {
-	return `Events are ordered by incarnation first, and then by the engine's commit stamps. Stamps can
-go backwards in a store that was restored from a backup or copied to another cluster. Before
-starting the first node on such a store, raise the incarnation above every value that the
-ledger has ever had, including after the backup, so that new events sort after all earlier
-ones.
+	return `A store that was restored or rolled back gets a new incarnation, and is in standby until you
+promote it: see "coffer cluster live --help". Nodes do this by themselves when they notice a
+copy, a restore or a rollback.
 
---next picks such a value. A node does this automatically when it starts on an embedded
-store that was copied file by file. The store is then in standby until you promote it: see
-"coffer cluster live --help".
+Run this command with --next, before you start the nodes, if nothing is left by which they
+could notice: an embedded store's disk went back without backup.files or together with it, or
+a database went back together with the cluster.data_dir of all nodes.
 
-On FoundationDB, also raise the incarnation after force_recovery_with_data_loss or
-"fdbdr switch". The audit's outbox_order check detects events that are out of order.
+Events are ordered by incarnation first, and then by the engine's commit stamps, which can go
+backwards in a restored store. So the new incarnation must be above every value that the
+ledger has ever had, including after the backup. --next picks such a value. The audit's
+outbox_order check detects events that are out of order.
 
 Examples:
   coffer store incarnation --store fdb:/etc/foundationdb/fdb.cluster

@@ -127,6 +127,8 @@ func openSource(ctx context.Context, loc storage.Location) (kv.Store, error) {
 			_, _, err := ledger.Cluster.NextIncarnation(ctx)
 			return err
 		})
+	} else {
+		err = ledger.Cluster.Witnessed(ledger.Witness()).Compare(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, engine.Close())

@@ -58,7 +58,7 @@ renamed to DIR-replaced-TIME. Stop its node first. The disk needs room for both 
 directory must not be a mount point. If the command fails, repeat it before you start a node.
 Delete the old store once you no longer need it, because later erasures do not reach it.
 
-Restore a FoundationDB backup with fdbrestore, then run "coffer store incarnation --next".
+Restore a FoundationDB backup with fdbrestore.
 
 To go back to a moment before a mistake, add --until. If a file is damaged, name another
 snapshot, or give up the later commits with the --until that the error suggests. To test a

@@ -67,6 +67,7 @@ var localKeys = func() []schema.Key {
 	return []schema.Key{
 		k.Meta(schema.MetaIncarnation), k.Meta(schema.MetaLive), k.Meta(schema.MetaMove), k.Meta(schema.MetaProbe),
 		k.MembersOf(schema.MemberRows), k.MembersOf(schema.MemberDrain), k.MembersOf(schema.MemberFormat), k.MembersOf(schema.MemberHealth),
+		k.Meta(schema.MetaPlace), k.MembersOf(schema.MemberBeats),
 	}
 }()
 

@@ -688,7 +688,10 @@ func (x *GetStatusResponse) GetLastExpiryPassSeconds() float64 {
 }
 
 type GoLiveRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Go live even if the location in the setting backup.files has commits that this store lacks, or cannot be read.
+	// Whatever those commits have spent can be spent again, unless their calls were resent.
+	AcceptLoss    bool `protobuf:"varint,1,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -721,6 +724,13 @@ func (x *GoLiveRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use GoLiveRequest.ProtoReflect.Descriptor instead.
 func (*GoLiveRequest) Descriptor() ([]byte, []int) {
 	return file_coffer_v1_operator_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *GoLiveRequest) GetAcceptLoss() bool {
+	if x != nil {
+		return x.AcceptLoss
+	}
+	return false
 }
 
 type GoLiveResponse struct {
@@ -2101,8 +2111,10 @@ const file_coffer_v1_operator_proto_rawDesc = "" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12'\n" +
 	"\x0fqueued_commands\x18\x05 \x01(\x04R\x0equeuedCommands\x124\n" +
 	"\x16oldest_overdue_seconds\x18\x06 \x01(\x01R\x14oldestOverdueSeconds\x127\n" +
-	"\x18last_expiry_pass_seconds\x18\a \x01(\x01R\x15lastExpiryPassSeconds\"\x0f\n" +
-	"\rGoLiveRequest\"-\n" +
+	"\x18last_expiry_pass_seconds\x18\a \x01(\x01R\x15lastExpiryPassSeconds\"0\n" +
+	"\rGoLiveRequest\x12\x1f\n" +
+	"\vaccept_loss\x18\x01 \x01(\bR\n" +
+	"acceptLoss\"-\n" +
 	"\x0eGoLiveResponse\x12\x1b\n" +
 	"\twas_quiet\x18\x01 \x01(\bR\bwasQuiet\"\x15\n" +
 	"\x13TakeSnapshotRequest\"\x87\x01\n" +

@@ -4702,11 +4702,17 @@ class OperatorService(AsyncService):
 
     async def go_live(
         self,
+        *,
+        accept_loss: bool | None = None,
     ) -> messages.GoLiveResponse:
         """GoLive marks this store as the live one. A restored or copied store is in standby until then: it does not
         deliver events to sinks, query payment channels or run saga steps.
+
+        accept_loss: Go live even if the location in the setting backup.files has commits that this store lacks, or
+        cannot be read. Whatever those commits have spent can be spent again, unless their calls were resent.
         """
         return await self._unary("OperatorService/GoLive", messages.GoLiveResponse, {
+            "accept_loss": accept_loss,
         })
 
     def take_snapshot(
