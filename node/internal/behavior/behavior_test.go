@@ -93,7 +93,7 @@ func isClaim(c call) bool { return strings.Contains(c.Method, "/ClaimCode") }
 // changesOf replays a session, and describes each call whose result differs in a way that is not listed.
 func changesOf(t *testing.T, listed *breaks.List, s session) (changes []string) {
 	t.Helper()
-	for i, got := range replay(t, upgraded(s.Calls)) {
+	for i, got := range replay(t, s.Calls) {
 		c := s.Calls[i]
 
 		var lines []string
