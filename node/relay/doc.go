@@ -30,6 +30,8 @@
 // backoff. A sink with Config.MaxParked parked events in a partition gets no more events from that partition until an
 // operator retries or skips some. The sink's status reports that it is blocked, and no event is lost.
 //
+// A driver that has only failed for five seconds is replaced by a new one before its next call (see reopeningDriver).
+//
 // A relay gives up all of its partitions while its node cannot reach the store, or any one receiver, as its peers do. A lease
 // covers all sinks. Package node/internal/health makes that comparison.
 //

@@ -185,14 +185,7 @@ func (r *Relay) readSinks(ctx context.Context) error {
 		if r.sinks[id] != nil {
 			continue
 		}
-		octx, cancel := context.WithTimeout(ctx, r.cfg.Lease/2)
-		driver, err := r.open(octx, s)
-		cancel()
-		if err != nil {
-			r.log.Error().Err(err).Str("tenant", id.Tenant).Str("sink", id.Name).Msg("sink cannot be opened")
-			driver = brokenDriver{err}
-		}
-		r.sinks[id] = newActiveSink(s, r.watch(ctx, s, driver), r)
+		r.sinks[id] = newActiveSink(s, r.watch(ctx, s, r.openSink(ctx, s)), r)
 	}
 	r.running.Store(int64(len(r.sinks)))
 	r.dropTotals(exists)

@@ -170,7 +170,7 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	}
 	ack, err := js.PublishMsgAsync(msg, jetstream.WithMsgID(msgID(ctx, e)))
 	if err != nil {
-		return natsError(err, msg.Subject)
+		return natsError(withCause(err, js.Conn()), msg.Subject)
 	}
 	select {
 	case <-ack.Ok():
@@ -180,6 +180,15 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 	case <-ctx.Done():
 		return &outbound.TransientError{Err: fmt.Errorf("nats: no ack: %w", ctx.Err())}
 	}
+}
+
+// withCause adds to an error why the connection is down, if it is. The client itself reports only that its buffer is full
+// or that it is closed.
+func withCause(err error, conn *nats.Conn) error {
+	if cause := conn.LastError(); cause != nil && !conn.IsConnected() {
+		return fmt.Errorf("the connection is lost: %w (%w)", cause, err)
+	}
+	return err
 }
 
 // Limits returns the client's limit on unacknowledged messages.
