@@ -1,5 +1,3 @@
-//go:build long
-
 // Package explorer checks the rules of wallets by enumeration. It visits the states of the reference model (package
 // model) breadth first, replays every transition on a store, and compares the response, the credits by their terms and
 // origin, the debts and the journal.
@@ -13,7 +11,6 @@
 package explorer
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"os"
@@ -21,7 +18,6 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/kv/memkv"
@@ -145,32 +141,4 @@ func (x *search) explore(sc *scenario, depth int, visit func(*position) error) {
 			}
 		}
 	}
-}
-
-// eachScenario runs a parallel subtest with a new search for each scenario.
-func eachScenario(t *testing.T, run func(*search, *scenario)) {
-	t.Helper()
-	testengine.OnlyEmbedded(t, "it has its own engine")
-	for _, sc := range scenarios {
-		t.Run(sc.name, func(t *testing.T) {
-			t.Parallel()
-			run(newSearch(t, model.New(sc.policy, sc.policy)), &sc)
-		})
-	}
-}
-
-func TestEveryTransition(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	eachScenario(t, func(x *search, sc *scenario) {
-		states := 0
-		x.explore(sc, sc.depth+setting(x.t, deeperEnv, 0), func(at *position) error {
-			states++
-			if err := x.compareJournal(at.state); err != nil || states%auditEvery != 0 {
-				return err
-			}
-			return cmp.Or(x.audit(), x.compareReports(at.state))
-		})
-		x.t.Logf("%d states, %d transitions", states, x.transitions)
-	})
 }

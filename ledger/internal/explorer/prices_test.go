@@ -1,13 +1,9 @@
-//go:build long
-
 package explorer
 
 import (
 	"cmp"
 	"fmt"
 	"math/big"
-	"slices"
-	"testing"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -83,56 +79,4 @@ func (p *product) endedAt(midnight time.Time) (money int64, _ error) {
 		}
 	}
 	return money, nil
-}
-
-// closingEvents are those that matter only for the books.
-var closingEvents = events{
-	event(model.Forfeit, 1), event(model.Cancel, 0), nextDay,
-	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 1}},
-	{Kind: model.Schedule, Amount: 2, Terms: model.Terms{Ends: 2}},
-	{Kind: model.Schedule, Amount: 2, Price: 7, Overage: true},
-}
-
-// A credit costs so much that rounding cannot hide one in the wrong place.
-func TestWalksWithPrices(t *testing.T) {
-	t.Parallel()
-	const leastPrice = 100_000
-
-	for name, tc := range map[string]struct {
-		without  []model.Kind
-		policies []model.Policy
-	}{
-		"everything":   {nil, walkPolicies},
-		"only charges": {[]model.Kind{model.Pay, model.Reserve}, walkPolicies},
-		"only orders":  {[]model.Kind{model.Spend, model.Hold}, walkPolicies},
-		"no debts":     {[]model.Kind{model.Void, model.VoidIntoDebt, model.VoidToTotal}, []model.Policy{{}, {Grace: 1}}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			choices := slices.DeleteFunc(slices.Concat(everything, billing, closingEvents), func(e model.Event) bool { return slices.Contains(tc.without, e.Kind) })
-
-			eachWalk(t, tc.policies, func(w *walk) {
-				if !w.hasBooks {
-					w.t.Fatal("the store has no books")
-				}
-
-				w.scansDaily = true
-				for range 2 * checkedEvents {
-					e := w.draw(choices)
-					if e.Kind == model.Schedule && !e.Overage { // grants that start together have no order of age across wallets
-						e.Priority = 2 + e.Wallet
-					}
-					sells := slices.Contains([]model.Kind{model.Grant, model.Schedule, model.SetPlan, model.Renew, model.BillOverage}, e.Kind)
-					if sells && !e.Free && w.random.IntN(8) > 0 {
-						e.Price = leastPrice + w.random.IntN(leastPrice)
-					}
-
-					w.take(e)
-					w.check(w.scan())
-					w.check(w.compareBooks(w.state))
-				}
-				w.check(w.audit())
-			})
-		})
-	}
 }

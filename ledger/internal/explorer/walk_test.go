@@ -1,14 +1,10 @@
-//go:build long
-
 package explorer
 
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"testing"
 
-	"github.com/coffer-ledger/coffer/internal/long"
 	"github.com/coffer-ledger/coffer/ledger/internal/explorer/model"
 	"github.com/coffer-ledger/coffer/ledger/store/storetest"
 )
@@ -34,6 +30,8 @@ type walk struct {
 	random        *rand.Rand
 	origin, state *model.State
 	path          events
+	// mixesTerms makes each event draw all of its terms, instead of keeping those of its scenario.
+	mixesTerms bool
 }
 
 // eachWalk runs a parallel subtest for each seed.
@@ -60,6 +58,10 @@ func (w *walk) draw(from events) model.Event {
 		e.Wallet = w.random.IntN(len(wallets))
 		if e.Amount > 0 {
 			e.Amount += w.random.IntN(3)
+		}
+
+		if w.mixesTerms {
+			e = w.withAnyTerms(e)
 		}
 
 		choices := targets(w.state, e)
@@ -104,51 +106,4 @@ func (w *walk) check(err error) {
 		w.t.Fatalf("a replay in memory, without the refused events, has no difference after %+v", w.path[len(w.path)-1])
 	}
 	w.t.Fatalf("%v%s%s", shortened, saveAdvice, w.script(w.origin, path))
-}
-
-func TestWalks(t *testing.T) {
-	t.Parallel()
-	eachWalk(t, walkPolicies, func(w *walk) {
-		w.compare(walkEvents, everything)
-		w.check(w.compareReports(w.state))
-	})
-}
-
-func TestWalksWithMetering(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	eachWalk(t, walkPolicies, func(w *walk) {
-		w.compare(walkEvents, slices.Concat(everything, metering))
-		w.check(w.compareReports(w.state))
-	})
-}
-
-func TestWalksWithBilling(t *testing.T) {
-	t.Parallel()
-	eachWalk(t, walkPolicies, func(w *walk) {
-		w.compare(walkEvents, slices.Concat(everything, billing))
-		w.check(w.compareReports(w.state))
-	})
-}
-
-// In a custom unit, finished work may cause any debt by default.
-func TestWalksWithoutADebtCap(t *testing.T) {
-	t.Parallel()
-	policies := []model.Policy{{InCredits: true, SettleIntoDebt: true}, {InCredits: true, Overdraft: 4, Grace: 1}}
-	eachWalk(t, policies, func(w *walk) {
-		priced := model.Event{Kind: model.Grant, Amount: 3, Price: 1000, Terms: model.Terms{Ends: 3}}
-		w.compare(walkEvents, slices.Concat(everything, billing, metering, events{priced}))
-		w.check(w.compareReports(w.state))
-	})
-}
-
-// A wallet that collects more grants than its row holds keeps the others in rows of their own.
-func TestWalksWithManyGrants(t *testing.T) {
-	long.Test(t)
-	t.Parallel()
-	rewards := events{plain, restricted, granting(1, model.Terms{Ends: 5, Free: true}), granting(1, model.Terms{Ends: 9}), lastResort}
-	eachWalk(t, walkPolicies, func(w *walk) {
-		w.compare(walkEvents/4, rewards)
-		w.compare(walkEvents/4, slices.Concat(events{event(model.Pay, 70), event(model.Refund, 30)}, everything, billing))
-	})
 }

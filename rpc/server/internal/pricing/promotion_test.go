@@ -277,42 +277,6 @@ func TestSeveralPromotions(t *testing.T) {
 	}
 }
 
-var someTags = rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "b", "c"}), 0, 2, rapid.ID)
-
-func drawTerms(t *rapid.T) *terms {
-	d := &terms{Combines: rapid.Bool().Draw(t, "combines"), Automatic: rapid.Bool().Draw(t, "automatic"), FreeShipping: sometimes(t, "ships")}
-
-	switch rapid.IntRange(0, 4).Draw(t, "kind") {
-	case 0:
-		d.Percent = percents.Draw(t, "percent")
-	case 1:
-		d.AmountMinor, d.PerUnit = amounts.Draw(t, "amount"), sometimes(t, "is per unit")
-	case 2:
-		d.Buy, d.Get = rapid.Uint32Range(1, 2).Draw(t, "buy"), rapid.Uint32Range(1, 2).Draw(t, "get")
-	case 3:
-		d.Buy, d.Get = rapid.Uint32Range(0, 2).Draw(t, "buy"), rapid.Uint32Range(1, 2).Draw(t, "get")
-		d.GiftTags = []string{rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "gift")}
-	default:
-		d.FreeShipping = true
-	}
-
-	if (d.GetAmountMinor() == 0 || d.GetPerUnit()) && sometimes(t, "has a cap") {
-		d.CapMinor = amounts.Draw(t, "cap")
-	}
-	if sometimes(t, "has a minimum") {
-		d.MinimumMinor = amounts.Draw(t, "minimum")
-	}
-	if list := rapid.SampledFrom([]*[]string{nil, nil, &d.Only, &d.Except, &d.Requires}).Draw(t, "list"); list != nil {
-		*list = someTags.Draw(t, "its tags")
-	}
-
-	canRise := d.GetAmountMinor() > 0 || d.GetPercent() > 0 && d.GetPercent() <= 50
-	if canRise && sometimes(t, "has a tier") {
-		d.Tiers = []*tier{{MinimumMinor: d.GetMinimumMinor() + amounts.Draw(t, "step"), Percent: 2 * d.GetPercent(), AmountMinor: 2 * d.GetAmountMinor()}}
-	}
-	return d
-}
-
 func forAnySale(t *testing.T, property func(*rapid.T, sale)) {
 	seeded.Check(t, func(t *rapid.T) {
 		for range 5 {
