@@ -86,7 +86,7 @@ const RegionOverspent Kind = 96
 // StoreRestored is the kind of case in which the engine may have lost acknowledged commits.
 const StoreRestored Kind = 97
 
-// CardSoldTwice is the kind of case in which two regions have each sold a gift card with the same code. Its subject is
+// CardSoldTwice is the kind of case in which two regions have each made the same sale of a gift card. Its subject is
 // the code's ID.
 const CardSoldTwice Kind = 98
 
@@ -172,6 +172,7 @@ var kinds = map[Kind]struct {
 
 	RegionOverspent: {"REGION_OVERSPENT", Critical, ""},
 	CardSoldTwice:   {"CARD_SOLD_TWICE", Critical, ""},
+	FundedTwice:     {"FUNDED_TWICE", Critical, ""},
 	StoreRestored:   {"STORE_RESTORED", Critical, ""},
 	WalletHistory:   {"WALLET_HISTORY", Warning, ""},
 	RefundUnusable:  {"REFUND_UNUSABLE", Warning, ""},

@@ -16,6 +16,8 @@ type Definitions struct {
 	Limits []*ledger.Limit
 	// Approvals is the number of approvals that the region requires to change a code or limit.
 	Approvals int
+	// Terms is nil if the region does not share them, because its store or its release is older than format 11.
+	Terms *Terms
 }
 
 // CodeDefinition is a shared code without its usage. Terms.Uses is the region's part of the maximum. Only a code that is

@@ -10,12 +10,12 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 )
 
-// Differences says how the codes and limits of a budget differ between regions, by their names in [Share.Limits]. An
-// empty text stands for a comparison that must wait, because a change is still on its way.
+// Differences says how the codes, limits and terms of a budget differ between regions, by their names in [Share.Limits]
+// or [TermsName]. An empty text stands for a comparison that must wait, because a change is still on its way.
 type Differences map[string]string
 
 // Compare returns how the codes and limits of the local region, shares[0], differ from those of the others. It compares
-// every shared code that two regions have, and the limits that were created for all regions.
+// the campaign's terms, every shared code that two regions have, and the limits that were created for all regions.
 func Compare(shares []Share) Differences {
 	own, found := &shares[0], Differences{}
 	if own.Definitions == nil {
@@ -24,6 +24,8 @@ func Compare(shares []Share) Differences {
 
 	for i := range shares[1:] {
 		other := &shares[i+1]
+		found.addTerms(own, other)
+
 		for name, d := range own.Definitions.Codes {
 			if theirs := other.Definitions.code(name); theirs != nil {
 				found.add(name, own, other, d.differences(theirs), d.AllRegions || theirs.AllRegions)
@@ -121,6 +123,9 @@ func limitDifferences(a, b *ledger.Limit) (fields ledger.Diff) {
 
 // Label returns a name of [Share.Limits] for people, such as "code SAVE20" or "limit first-100".
 func Label(name string) string {
+	if name == TermsName {
+		return "the campaign's discount or schedule"
+	}
 	if text, isCode := strings.CutPrefix(name, CodePrefix); isCode {
 		return "code " + text
 	}

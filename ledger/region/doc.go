@@ -18,9 +18,11 @@
 //   - Regions cannot be read atomically. Each reports its cumulative totals sent to and received from every other
 //     region. [Add] uses these totals to reconcile snapshots from different times, so that the shares and the funds
 //     in transit always add up to the funded total.
-//   - A budget's state and the changes to its limits are last-writer-wins registers ([Settings]). Each region fetches
+//   - A budget's state and the changes to its [Terms] and limits are last-writer-wins registers ([Settings]). Each region fetches
 //     them from its peers when it fetches their shares. It therefore accepts settings only from the addresses that are
 //     configured for those peers.
+//   - Only a change makes a term a setting. Terms that differ without one, as after an upgrade, open a case: no region's
+//     are more right than another's.
 //   - A code or limit for all regions travels the same way ([Definitions]). Only the region where it was created offers
 //     it, so a region that has missed a revocation cannot spread the code. A copy starts with no part of the maximum.
 //   - A refused order writes one row and reads nothing ([Refusal]). Every region plans from the same reports of them, and

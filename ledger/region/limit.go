@@ -14,12 +14,8 @@ func LimitChanges(old, next *ledger.Limit) (changes Settings) {
 			changes = append(changes, Setting{Limit: next.Name, Name: name, Value: value, Subject: subject})
 		}
 	}
-	paused := int64(0)
-	if next.Paused {
-		paused = 1
-	}
 	add(old.Max != next.Max, SettingMax, next.Max)
-	add(old.Paused != next.Paused, SettingPaused, paused)
+	add(old.Paused != next.Paused, SettingPaused, flagValue(next.Paused))
 	add(!old.Starts.Equal(next.Starts), SettingStarts, next.Starts.UnixMilli())
 	add(!old.Ends.Equal(next.Ends), SettingEnds, next.Ends.UnixMilli())
 	for _, e := range next.Exceptions {

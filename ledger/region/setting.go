@@ -12,9 +12,11 @@ import (
 // SettingName identifies a setting that all regions of a budget share. The names are stored.
 type SettingName string
 
-// Setting names. SettingState applies to a budget, and the others to one of its limits.
+// Setting names. SettingState and SettingDiscount apply to a budget, its start and end to a budget or a limit, and the
+// others to a limit.
 const (
 	SettingState     SettingName = "state"      // a ledger.BudgetState
+	SettingDiscount  SettingName = "discount"   // in Setting.Text; the value is 1 if it is automatic
 	SettingMax       SettingName = "max"        // per subject, or the total of all regions if the limit has no attributes
 	SettingPaused    SettingName = "paused"     // 0 or 1
 	SettingStarts    SettingName = "start_time" // Unix milliseconds
@@ -68,7 +70,11 @@ func (s *Setting) Valid() bool {
 	switch s.Name {
 	case SettingState:
 		return s.Limit == "" && s.Value >= int64(ledger.BudgetOpen) && s.Value <= int64(ledger.BudgetClosed)
-	case SettingMax, SettingPaused, SettingStarts, SettingEnds, SettingException, SettingEndingException, SettingPayload, settingPerCustomer:
+	case SettingDiscount:
+		return s.Limit == ""
+	case SettingStarts, SettingEnds:
+		return true
+	case SettingMax, SettingPaused, SettingException, SettingEndingException, SettingPayload, settingPerCustomer:
 		return s.Limit != "" && ledger.CheckAttributes(s.Subject) == nil
 	}
 	return false

@@ -153,6 +153,9 @@ func (b *batch) finalizeBudgetDecision(c *ledger.Command, v *ledger.BudgetView, 
 func (b *batch) writeBudget(c *ledger.Command, v *ledger.BudgetView, d *ledger.BudgetDecision, credited *rows.Order) error {
 	b.applying = true // stays set after an error, which then aborts the attempt
 
+	if err := b.s.Regions.RecordTermsChange(b.tx, b.now, c, v.Budget, d.Budget); err != nil {
+		return err
+	}
 	if err := b.applyBudget(c, d); err != nil {
 		return err
 	}

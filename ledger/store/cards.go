@@ -30,6 +30,16 @@ type CardRequest struct {
 	Text string
 }
 
+// SoldWallet returns the wallet that the request's sale creates.
+func (req *CardRequest) SoldWallet() ledger.BudgetID {
+	wallet := req.Wallet
+	if wallet.IsZero() {
+		sum := sha256.Sum256([]byte(req.Key))
+		wallet.Key = fmt.Sprintf("card-%x", sum[:8])
+	}
+	return wallet
+}
+
 // Card is the result of a [CardRequest].
 type Card struct {
 	Code     *coupon.Code
@@ -41,10 +51,7 @@ type Card struct {
 // SellCard creates a wallet, grants it fund and creates its code, in one transaction. After APPROVAL_REQUIRED the wallet
 // and the code exist, and after any other rejection nothing does. holder may be empty.
 func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Command, holder string) (Card, error) {
-	if req.Wallet.IsZero() {
-		sum := sha256.Sum256([]byte(req.Key))
-		req.Wallet.Key = fmt.Sprintf("card-%x", sum[:8])
-	}
+	req.Wallet = req.SoldWallet()
 	create := createWallet(fund.Currency)
 	if fund.TTL == 0 && fund.Terms == nil {
 		fund.Priority = ledger.MaxPriority // a FUND without any term would create no grant
@@ -79,8 +86,8 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 		if exists && b.soldOtherwise(&fund) {
 			return coupon.Exists("code", code)
 		}
-		if !exists && req.Text != "" {
-			if err := b.awaitOtherRegions(code); err != nil {
+		if !exists {
+			if err := b.awaitOtherRegions(code, req.Text == ""); err != nil {
 				return err
 			}
 		}
@@ -98,10 +105,15 @@ func (s *Store) SellCard(ctx context.Context, req CardRequest, fund ledger.Comma
 }
 
 // awaitOtherRegions lists the sale of a card as unconfirmed if there are other regions, to which its retry may have gone.
-func (b *batch) awaitOtherRegions(code *coupon.Code) error {
+func (b *batch) awaitOtherRegions(code *coupon.Code, generated bool) error {
+	var value []byte
+	if generated {
+		value = []byte{schema.SaleByWallet}
+	}
+
 	others, _, err := b.tx.Snapshot().Range(b.s.keys.Regions().All(), kv.RangeOptions{Limit: 1}).Wait()
 	if len(others) > 0 {
-		b.tx.Set(b.s.keys.UnconfirmedSale(code.Budget.Tenant, code.ID), nil)
+		b.tx.Set(b.s.keys.UnconfirmedSale(code.Budget.Tenant, code.ID), value)
 	}
 	return err
 }

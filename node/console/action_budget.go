@@ -240,6 +240,6 @@ func (v *visit) update() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	_, err = v.budgets.UpdateBudget(v.ctx, m)
-	return v.successURL(err, "budget", "id", v.arg("id"))
+	updated, err := v.budgets.UpdateBudget(v.ctx, m)
+	return v.successURL(err, "budget", "id", v.arg("id"), "unconfirmed", unconfirmed(updated.GetRegions()))
 }

@@ -56,7 +56,7 @@ func (v *visit) confirmChangeDiscount() (*confirmation, error) {
 	form.Button, form.Text = "Save discount", "The change applies to carts from now on. Paid orders keep their discount."
 	form.Chosen = &link{To: v.To("change-discount", "id", b.GetBudget(), "offer", askKind), Name: choiceLabel(offerKinds, kind)}
 	if b.GetPolicy().GetRegion() != "" {
-		form.Notes = []string{"This sets the discount only in this region. Set it in the console of each other region too."}
+		form.Notes = []string{"This sets the discount in all regions of the campaign."}
 	}
 
 	var offered []field
@@ -146,7 +146,7 @@ func (v *visit) previewDiscount(form *confirmation, b *cofferv1.Budget) ([]field
 
 	hint := "Removes their own discounts. Single-use codes keep theirs"
 	if b.GetPolicy().GetRegion() != "" {
-		hint += ". Shared codes change in all regions, so do this only once every region has the discount"
+		hint += ". Shared codes change in all regions"
 	}
 	return []field{checkbox("clear", "Give the shared codes the campaign's discount", hint, v.checked("clear"))}, nil
 }
@@ -201,8 +201,9 @@ func (v *visit) changeDiscount() (string, error) {
 		return "", err
 	}
 
+	var res *cofferv1.UpdateBudgetResponse
 	if !keepsDiscount(m, b) {
-		if _, err := v.budgets.UpdateBudget(v.ctx, m); err != nil {
+		if res, err = v.budgets.UpdateBudget(v.ctx, m); err != nil {
 			return "", err
 		}
 	}
@@ -210,7 +211,7 @@ func (v *visit) changeDiscount() (string, error) {
 	if v.checked("clear") && !discount.IsEmpty(m.GetDiscount()) {
 		err = v.clearSharedPayloads(b.GetBudget())
 	}
-	return v.successURL(err, "budget", "id", b.GetBudget())
+	return v.successURL(err, "budget", "id", b.GetBudget(), "unconfirmed", unconfirmed(res.GetRegions()))
 }
 
 func (v *visit) clearSharedPayloads(id string) error {

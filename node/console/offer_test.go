@@ -341,7 +341,7 @@ func TestChangeOfDiscountNeedsApproval(t *testing.T) {
 	}
 }
 
-func TestDiscountIsSetInEachRegion(t *testing.T) {
+func TestDiscountIsSetInAllRegions(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)
 	b := o.browserOf(t, "marketing")
@@ -349,7 +349,7 @@ func TestDiscountIsSetInEachRegion(t *testing.T) {
 		`CouponService/CreateCode {"budget":"SPRING","code":"OLD","terms":{"payload":"{\"percent\":5}"}}`)
 
 	preview := b.previewOf(b.open(changeSpring+"&offer=shipping"), "reason", "r")
-	preview.has(t, "only in this region", "only once every region has the discount")
+	preview.has(t, "in all regions of the campaign", "Shared codes change in all regions")
 	b.fill(preview).has(t, "<b>Free shipping</b>")
 }
 

@@ -78,6 +78,10 @@ func (silentRegion) ConfirmState(context.Context, ledger.BudgetID) (confirmed, u
 	return nil, []string{"us"}, nil
 }
 
+func (silentRegion) ConfirmTerms(context.Context, ledger.BudgetID, ledger.Changes) (confirmed, unconfirmed []string, err error) {
+	return nil, []string{"us"}, nil
+}
+
 func (silentRegion) ConfirmCode(context.Context, ledger.BudgetID, string) (confirmed, unconfirmed []string, err error) {
 	return nil, []string{"us"}, nil
 }

@@ -22,8 +22,8 @@ func (s *Shares) adoptPolled(ctx context.Context, id ledger.BudgetID, p poll) er
 	return s.adoptDefinitions(ctx, id, shares, false)
 }
 
-// adoptDefinitions copies what other regions have created for all, and opens a case for whatever differs or cannot be
-// copied. complete is set if every region that is not drained has just responded.
+// adoptDefinitions copies the campaign's changed terms and what other regions have created for all, and opens a case for
+// whatever differs or cannot be copied. complete is set if every region that is not drained has just responded.
 func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, shares []region.Share, complete bool) error {
 	found := region.Compare(shares)
 	var errs []error
@@ -36,6 +36,11 @@ func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, share
 		default:
 			found[name] = fmt.Sprintf("cannot be copied to region %s: %s; %s", shares[0].Region, r.Reason(), r.Advice())
 		}
+	}
+
+	if shares[0].LacksTerms() {
+		note(region.TermsName, s.adoptTerms(ctx, id, region.Schedule))
+		note(region.TermsName, s.adoptTerms(ctx, id, region.Discount))
 	}
 
 	for _, name := range region.BecomeUnlimited(shares) {
@@ -57,6 +62,15 @@ func (s *Shares) adoptDefinitions(ctx context.Context, id ledger.BudgetID, share
 
 	comparedAll := complete && len(errs) == 0
 	return errors.Join(append(errs, s.store.ReportDifferences(ctx, id, found, comparedAll))...)
+}
+
+// adoptTerms applies what another region has changed in a part of the campaign's terms.
+func (s *Shares) adoptTerms(ctx context.Context, id ledger.BudgetID, part ledger.Changes) error {
+	cmds, err := s.store.TermsCommands(ctx, id, part)
+	if err != nil || len(cmds) == 0 {
+		return err
+	}
+	return s.exec.DoAll(ctx, cmds)[0].Err
 }
 
 // resolvesItself reports whether the rejection of a copy needs no case, because a later pass succeeds or an approval

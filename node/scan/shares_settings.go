@@ -55,6 +55,11 @@ func (s *Shares) ConfirmState(ctx context.Context, id ledger.BudgetID) (confirme
 	})
 }
 
+// ConfirmTerms is like ConfirmState for the named ones of a shared campaign's discount and schedule.
+func (s *Shares) ConfirmTerms(ctx context.Context, id ledger.BudgetID, named ledger.Changes) (confirmed, unconfirmed []string, err error) {
+	return s.confirm(ctx, id, func(own, other *region.Share) bool { return own.HasTerms(named, other) })
+}
+
 // ConfirmLimit makes the other regions fetch the changes to a limit, and reports which regions have every
 // change. Both lists are empty if no shared budget lists the limit.
 func (s *Shares) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {

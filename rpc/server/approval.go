@@ -27,6 +27,7 @@ type approvalService struct {
 	// nonLedgerOps applies approved changes that are not ledger commands.
 	nonLedgerOps map[ledger.Op]func(ctx context.Context, r *approval.Request) error
 	sharing      sharing
+	regions      locator
 }
 
 func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approvalService {
@@ -41,6 +42,7 @@ func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approva
 			ledger.OpWaive:         deps.Store.Due.RedoWaiver,
 		},
 		sharing: sharing{deps.Sharing},
+		regions: locator{deps.Locator},
 	}
 }
 
@@ -197,6 +199,9 @@ func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveReques
 	res := &cofferv1.ApproveResponse{}
 	// A request to change the policy has no command to run: the vote itself applies the new policy.
 	if st := r.Status(s.store.Now()); r.Policy == nil && (st == approval.Approved || st == approval.Done) {
+		if err := s.regions.checkApproved(ctx, &r.Command); err != nil {
+			return nil, err
+		}
 		if err = s.applyApproved(ctx, r, res); errors.Is(err, &ledger.Rejection{Code: ledger.ApprovalRequired}) {
 			return nil, approval.Moved(r) // the request's subject has changed, which voids its approvals
 		}
@@ -222,6 +227,8 @@ func (s *approvalService) confirmRegions(ctx context.Context, r *approval.Reques
 	switch op := r.Command.Op; {
 	case op == ledger.OpUnfreeze, op == ledger.OpClose:
 		return s.sharing.confirmState(ctx, b)
+	case op == ledger.OpUpdate:
+		return s.sharing.confirmTerms(ctx, &r.Command, b)
 	case op == ledger.OpLimit && r.Change != nil && r.Subject != 0: // an update to an existing limit
 		return s.sharing.confirmLimit(ctx, r.Command.ID)
 	}

@@ -16,10 +16,11 @@ type budgetService struct {
 	store   *store.Store
 	shard   Shard
 	sharing sharing
+	regions Locator
 }
 
 func newBudgetService(deps *Deps, exec Executor) *budgetService {
-	return &budgetService{exec: exec, store: deps.Store, shard: deps.Shard, sharing: sharing{deps.Sharing}}
+	return &budgetService{exec: exec, store: deps.Store, shard: deps.Shard, sharing: sharing{deps.Sharing}, regions: deps.Locator}
 }
 
 // runExternal runs a budget command whose idempotency key was supplied by the caller. It returns the updated budget and
@@ -27,6 +28,9 @@ func newBudgetService(deps *Deps, exec Executor) *budgetService {
 func (s *budgetService) runExternal(ctx context.Context, c ledger.Command) (*cofferv1.Budget, bool, error) {
 	if r := c.AcceptCallerKey(); r != nil {
 		return nil, false, r
+	}
+	if err := s.regions.CheckFunding(ctx, &c); err != nil {
+		return nil, false, err
 	}
 	return s.run(ctx, c)
 }
@@ -173,7 +177,11 @@ func (s *budgetService) UpdateBudget(ctx context.Context, m *cofferv1.UpdateBudg
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.UpdateBudgetResponse{Budget: b, Replayed: replayed}, nil
+	regions, err := s.sharing.confirmTerms(ctx, &c, b)
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.UpdateBudgetResponse{Budget: b, Replayed: replayed, Regions: regions}, nil
 }
 
 func (s *budgetService) ListBudgetChanges(ctx context.Context, m *cofferv1.ListBudgetChangesRequest) (*cofferv1.ListBudgetChangesResponse, error) {

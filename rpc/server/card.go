@@ -40,7 +40,7 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if r = cmp.Or(r, fund.AcceptCallerKey()); r != nil {
 		return nil, r
 	}
-	if err := s.regions.checkSale(ctx, m.GetCode()); err != nil {
+	if err := s.regions.CheckSale(ctx, req.SoldWallet(), m.GetCode()); err != nil {
 		return nil, err
 	}
 	card, err := s.store.SellCard(withAliases(ctx), req, fund, m.GetCustomer())

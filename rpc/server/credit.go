@@ -38,6 +38,10 @@ func (s *creditService) runChargeCommand(ctx context.Context, c ledger.Command) 
 
 // runWalletCommand runs a wallet command. It returns the updated wallet and the command's result.
 func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) (*cofferv1.Wallet, ledger.Result, error) {
+	if err := s.regions.CheckFunding(ctx, &c); err != nil {
+		return nil, ledger.Result{}, err
+	}
+
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {
 		return nil, res, err

@@ -97,7 +97,12 @@ var errNoRegions = errors.New("this server knows no regions")
 func (noRegions) Refresh(context.Context, ledger.BudgetID, string) error     { return nil }
 func (noRegions) Sync(context.Context, ledger.BudgetID, string) error        { return nil }
 func (noRegions) Redirect(context.Context, []ledger.Command, []ledger.Reply) {}
-func (noRegions) CheckSale(context.Context, string, string) error            { return nil }
+func (noRegions) CheckSale(context.Context, ledger.BudgetID, string) error   { return nil }
+func (noRegions) CheckFunding(context.Context, *ledger.Command) error        { return nil }
+
+func (noRegions) ConfirmTerms(context.Context, ledger.BudgetID, ledger.Changes) (confirmed, unconfirmed []string, err error) {
+	return nil, nil, nil
+}
 
 func (noRegions) ConfirmState(context.Context, ledger.BudgetID) (confirmed, unconfirmed []string, err error) {
 	return nil, nil, nil

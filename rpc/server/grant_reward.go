@@ -42,6 +42,9 @@ func (s *creditService) redeem(ctx context.Context, redemption ledger.Command) (
 	if err := s.checkIsWallet(ctx, wallet); err != nil {
 		return nil, paid, err
 	}
+	if err := s.regions.CheckFunding(ctx, &redemption); err != nil {
+		return nil, paid, err
+	}
 	if paid, err = execute(ctx, s.exec, redemption); err != nil {
 		return nil, paid, err
 	}

@@ -20,8 +20,10 @@ type Locator interface {
 	// Redirect amends the replies to those commands that have missed what another region has. All belong to one tenant.
 	// It stores a fact for each misdirected payment or refund.
 	Redirect(ctx context.Context, cmds []ledger.Command, replies []ledger.Reply)
-	// CheckSale rejects the sale of a gift card whose code only another region has.
-	CheckSale(ctx context.Context, tenant, code string) error
+	// CheckSale rejects the sale of a gift card that only another region has sold. code is empty if it is to be generated.
+	CheckSale(ctx context.Context, wallet ledger.BudgetID, code string) error
+	// CheckFunding rejects a command that adds funds, if only another region has run it. It passes all other commands.
+	CheckFunding(ctx context.Context, c *ledger.Command) error
 	// Answer serves the question of another region.
 	Answer(ctx context.Context, tenant string, question *cofferv1.LocateRequest) (*cofferv1.LocateResponse, error)
 }
@@ -57,11 +59,19 @@ func (l locator) redirect(ctx context.Context, c ledger.Command, reply ledger.Re
 	return replies[0]
 }
 
-func (l locator) checkSale(ctx context.Context, code string) error {
-	if code == "" {
-		return nil
+// checkApproved is CheckFunding for a command that has waited for approval. Its rejection is not for clients to follow,
+// because the request belongs to this region.
+func (l locator) checkApproved(ctx context.Context, c *ledger.Command) error {
+	err := l.CheckFunding(ctx, c)
+	elsewhere, rejected := errors.AsType[*ledger.Rejection](err)
+	if !rejected || elsewhere.Code != ledger.WrongRegion {
+		return err
 	}
-	return l.CheckSale(ctx, tenantOf(ctx), code)
+
+	return &ledger.Rejection{
+		Code: ledger.IdempotencyConflict, Message: "region " + elsewhere.Region + " has already added these funds",
+		Instead: "reject the request (coffer approval reject)",
+	}
 }
 
 // checkOrder rejects the read of an order of which this region has only what misdirected calls have left.

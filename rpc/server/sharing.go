@@ -22,6 +22,7 @@ type Sharing interface {
 
 	// The Confirm methods make the other regions fetch this region's changes, and report which regions applied them.
 	ConfirmState(ctx context.Context, id ledger.BudgetID) (confirmed, unconfirmed []string, err error)
+	ConfirmTerms(ctx context.Context, id ledger.BudgetID, named ledger.Changes) (confirmed, unconfirmed []string, err error)
 	ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error)
 	ConfirmCode(ctx context.Context, id ledger.BudgetID, name string) (confirmed, unconfirmed []string, err error)
 	ConfirmRevocation(ctx context.Context, id ledger.BudgetID, code string) (confirmed, unconfirmed []string, err error)
@@ -41,6 +42,14 @@ func (s sharing) confirmState(ctx context.Context, b *cofferv1.Budget) (*cofferv
 		return nil, nil
 	}
 	return confirmations(s.ConfirmState(ctx, ledger.ParseBudget(tenantOf(ctx), b.GetBudget())))
+}
+
+// confirmTerms is like confirmState after the update c. It also returns nil if c names nothing that regions share.
+func (s sharing) confirmTerms(ctx context.Context, c *ledger.Command, b *cofferv1.Budget) (*cofferv1.RegionConfirmations, error) {
+	if b.GetPolicy().GetRegion() == "" || !region.SharesTerms(c) {
+		return nil, nil
+	}
+	return confirmations(s.ConfirmTerms(ctx, c.Budget, c.Changes))
 }
 
 // confirmLimit asks the other regions to confirm a limit's changes. It returns nil unless a shared budget uses the limit.

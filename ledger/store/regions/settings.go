@@ -82,6 +82,9 @@ func (s *Regions) MergeSettings(ctx context.Context, id ledger.BudgetID, polledS
 		for i := range polledShares {
 			merged = merged.Merge(polledShares[i].Settings.Of(""))
 		}
+		if local.Definitions.Terms == nil { // nodes of the last release could not read them
+			merged = slices.DeleteFunc(merged, func(s region.Setting) bool { return s.Name != region.SettingState })
+		}
 		if len(own.Missing(merged)) > 0 {
 			s.putSettings(tx, s.keys.BudgetSettings(id), merged)
 		}

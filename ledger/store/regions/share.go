@@ -47,11 +47,13 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 	}
 	var demand demandRows
 	var approvals int
+	var terms *region.Terms
 	err = db.Steps(r,
 		func(r kv.Reader) (err error) {
 			approvals, err = s.limits.Approvals(r, id.Tenant, ledger.Caller{})
 			return err
 		},
+		func(r kv.Reader) (err error) { terms, err = s.sharedTerms(r, b); return err },
 		func(r kv.Reader) (err error) { demand, err = s.readDemand(r, id); return err },
 		func(r kv.Reader) error {
 			all, err := s.readAll(r)
@@ -75,7 +77,7 @@ func (s *Regions) share(r kv.Reader, id ledger.BudgetID) (v region.Share, err er
 		return v, err
 	}
 	demand.addTo(&v)
-	v.Definitions.Approvals = approvals
+	v.Definitions.Approvals, v.Definitions.Terms = approvals, terms
 	for _, row := range rows {
 		_, name, direction, err := s.keys.ReadMoved(row.Key)
 		if err != nil {

@@ -21,7 +21,7 @@ func EncodeSettings(settings region.Settings) []byte {
 		e.svarint(s.Value)
 		e.time(s.At)
 		e.str(s.Region)
-		if s.Name == region.SettingPayload { // format 4
+		if hasText(s.Name) {
 			e.str(s.Text)
 		}
 		if s.Name == region.SettingEndingException { // format 6
@@ -29,6 +29,11 @@ func EncodeSettings(settings region.Settings) []byte {
 		}
 	}
 	return e
+}
+
+// hasText reports whether a setting is stored with its text. A discount requires format 11.
+func hasText(name region.SettingName) bool {
+	return name == region.SettingPayload || name == region.SettingDiscount
 }
 
 // AwaitSettings waits for v and decodes the shared settings of a limit, or of a budget if limitName is empty. It
@@ -50,7 +55,7 @@ func DecodeSettings(limitName string, raw []byte) (settings region.Settings, err
 			s.Subject = append(s.Subject, ledger.Attribute{Name: d.str(), Value: d.str()})
 		}
 		s.Value, s.At, s.Region = d.svarint(), d.time(), d.str()
-		if s.Name == region.SettingPayload {
+		if hasText(s.Name) {
 			s.Text = d.str()
 		}
 		if s.Name == region.SettingEndingException {

@@ -136,6 +136,9 @@ var rowTypes = map[string]rowType{
 	"EncodePosition":         row(EncodePosition, func(v []byte) (event.Position, error) { return goldenKeys.AwaitPosition(present(v), 0) }),
 	"EncodeRecent":           row(EncodeRecent, DecodeRecent),
 	"EncodeRefusedAmount":    row(EncodeRefusedAmount, func(v []byte) (*region.Refusal, error) { return ref(decodeRefusedAmount(v)) }),
+	"EncodeFunding": row(EncodeFunding, func(v []byte) (*region.Funding, error) {
+		return ref(goldenKeys.DecodeFunding(at(goldenKeys.UnconfirmedFunding(goldenBudget, "k"), v)))
+	}),
 	"EncodeRegion": row(EncodeRegion, func(v []byte) (*region.Region, error) {
 		return ref(goldenKeys.DecodeRegion(at(goldenKeys.Region("r"), v)))
 	}),

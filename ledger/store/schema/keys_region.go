@@ -15,10 +15,11 @@ import (
 //	e, 0, region                              another region
 //	e, 1, tenant, funder, key, region         a region's last reported share; for the local region, its spend rate
 //	e, 2, tenant, funder, key, region, dir    total sent to (0) or received from (1) a region
-//	e, 3, tenant, funder, key                 a budget's shared settings: open, frozen or closed (format 3)
+//	e, 3, tenant, funder, key                 a budget's shared settings: its state, and from format 11 its terms
 //	e, 4, tenant, limit                       a limit's shared settings (format 3)
 //	e, 5 to 8                                 demand and definitions; see demand.go (format 6)
-//	e, 9, tenant, code ID                     a card whose code other regions may have sold too (format 6)
+//	e, 9, tenant, code ID                     a card that other regions may have sold too (format 6)
+//	e, 10, tenant, funder, key, idem. key     a funding that other regions may have made too
 //	W, 9, tenant, "", due, idempotency key    pending transfer to another region
 const TableRegion = "e"
 

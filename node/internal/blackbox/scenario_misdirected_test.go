@@ -27,10 +27,13 @@ const foreignCard = "CARD-7Q4M-2X9K"
 // askingRegion is a region with its own share of SPRING, whose follow-up runs only when the test calls it.
 type askingRegion struct {
 	*world
+	name   string
 	remote *regions.Regions
 	// cut is true while the region cannot reach the other. questions and codes count what it has tried to ask.
 	cut              atomic.Bool
 	questions, codes atomic.Int64
+	// peerIsOlder makes the other region answer as the last release does, which knows no question about fundings.
+	peerIsOlder atomic.Bool
 }
 
 func (r *askingRegion) Locate(
@@ -42,6 +45,10 @@ func (r *askingRegion) Locate(
 		return nil, http.ErrServerClosed
 	}
 
+	if r.peerIsOlder.Load() {
+		question = &cofferv1.LocateRequest{Orders: question.GetOrders(), Wallets: question.GetWallets(), Codes: question.GetCodes()}
+	}
+
 	// A loaded machine must not look like a partition.
 	return r.remote.Locate(context.WithoutCancel(ctx), target, tenant, question)
 }
@@ -50,10 +57,12 @@ func askingRegions(t *testing.T) (eu, us *askingRegion) {
 	t.Helper()
 	open := func(name string) *askingRegion {
 		st := storetest.New(t)
-		r := &askingRegion{remote: regions.New("", nil, false)}
+		r := &askingRegion{name: name, remote: regions.New("", nil, false)}
 		r.world = newWorld(t, st, func(deps *server.Deps) { deps.Locator = locate.New(st.Store, r) })
 		r.succeeds(r.client.CreateBudget(t.Context(), &cofferv1.CreateBudgetRequest{Budget: "SPRING", Currency: "BRL", Policy: &cofferv1.BudgetPolicy{Region: name}}))
-		r.fund("SPRING", 1000)
+
+		// A funding through the API would make the locator remember that it has no other region yet.
+		st.Must(ledger.Command{Op: ledger.OpFund, Budget: ledger.ParseBudget("default", "SPRING"), ID: "initial", Amount: 1000, Currency: "BRL"})
 		return r
 	}
 

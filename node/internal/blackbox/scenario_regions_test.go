@@ -76,6 +76,10 @@ func (l *testRegion) ConfirmState(ctx context.Context, id ledger.BudgetID) (conf
 	return l.shares.ConfirmState(ctx, id)
 }
 
+func (l *testRegion) ConfirmTerms(ctx context.Context, id ledger.BudgetID, named ledger.Changes) (confirmed, unconfirmed []string, err error) {
+	return l.shares.ConfirmTerms(ctx, id, named)
+}
+
 func (l *testRegion) ConfirmLimit(ctx context.Context, tenant, name string) (confirmed, unconfirmed []string, err error) {
 	return l.shares.ConfirmLimit(ctx, tenant, name)
 }
@@ -91,12 +95,18 @@ func (l *testRegion) ConfirmCode(ctx context.Context, id ledger.BudgetID, name s
 // openRegions creates regions that share a clock and the budget SPRING. The first region has all the funds.
 func openRegions(t *testing.T, funds int64, names ...string) []*testRegion {
 	t.Helper()
+	return connectRegions(t, funds, schema.MaxFormat, names...)
+}
+
+// connectRegions is openRegions for stores of the given format.
+func connectRegions(t *testing.T, funds int64, format uint64, names ...string) []*testRegion {
+	t.Helper()
 	ctx, clock := context.Background(), &storetest.Clock{}
 	testRegions := make([]*testRegion, len(names))
 	for i, name := range names {
 		engine, prefix := testengine.Open(t)
 		l := &testRegion{name: name, clock: clock, cut: &atomic.Bool{}}
-		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now}), func(deps *server.Deps) {
+		l.world = newWorld(t, storetest.Open(t, engine, store.Options{Prefix: prefix, Writer: name, Now: clock.Now, MaxFormat: format}), func(deps *server.Deps) {
 			deps.Sharing = l
 		})
 		others := regionLink{regions.New("", nil, false), l.cut}

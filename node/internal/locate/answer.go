@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
-// Answer says what this region has of the orders, wallets and codes of a question.
+// Answer says what this region has of the orders, wallets, codes and fundings of a question.
 func (l *Locator) Answer(ctx context.Context, tenant string, question *cofferv1.LocateRequest) (*cofferv1.LocateResponse, error) {
 	orders, err := l.answerOrders(ctx, tenant, question.GetOrders())
 	if err != nil {
@@ -28,7 +28,12 @@ func (l *Locator) Answer(ctx context.Context, tenant string, question *cofferv1.
 	if err != nil {
 		return nil, err
 	}
-	return &cofferv1.LocateResponse{Orders: orders, Wallets: wallets, Codes: codes}, nil
+
+	fundings, err := l.answerFundings(ctx, tenant, question.GetFundings())
+	if err != nil {
+		return nil, err
+	}
+	return &cofferv1.LocateResponse{Orders: orders, Wallets: wallets, Codes: codes, Fundings: fundings}, nil
 }
 
 func (l *Locator) answerOrders(ctx context.Context, tenant string, questions []*cofferv1.OrderQuestion) ([]*cofferv1.OrderAnswer, error) {

@@ -6,7 +6,10 @@
 //	reply ──▶ miss ──▶ what this region has ──▶ question to all others ──▶ amended reply
 //
 // A question has a short deadline, and the reply stays as it is without an answer. [FollowUp] repeats the questions on
-// which money depends: about facts that are still open, and about cards that were sold with a given code.
+// which money depends: about facts that are still open, and about sales and fundings.
+//
+// Only those two are asked about before they run, because a retry in another region misses nothing and would create the
+// money again.
 //
 // # Design decisions
 //

@@ -20,18 +20,18 @@ type FollowUp struct {
 	pages capped.Map[factList, string]
 	// notBefore holds the time of the next question about each open fact.
 	notBefore capped.Map[factVersion, time.Time]
-	// nextSale is the key from which the next pass reads unconfirmed sales, or nil for the first.
-	nextSale []byte
+	// nextSale and nextFunding are the keys from which the next pass reads unconfirmed ones, or nil for the first.
+	nextSale, nextFunding []byte
 }
 
 // NewFollowUp returns the follow-up of l's questions. Run it on the leader.
 func NewFollowUp(l *Locator) *FollowUp { return &FollowUp{Locator: l} }
 
-// Pass asks about a page of each tenant's open facts, and a page of unconfirmed sales.
+// Pass asks about a page of each tenant's open facts, and a page each of unconfirmed sales and fundings.
 func (f *FollowUp) Pass(ctx context.Context) error {
 	peers, err := f.store.Regions.All(ctx)
 	if err != nil || len(peers) == 0 {
 		return err
 	}
-	return errors.Join(f.followFacts(ctx, peers), f.followSales(ctx, peers))
+	return errors.Join(f.followFacts(ctx, peers), f.followSales(ctx, peers), f.followFundings(ctx, peers))
 }

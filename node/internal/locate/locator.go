@@ -119,7 +119,7 @@ func (l *Locator) setSilentUntil(name string, until time.Time) {
 	l.silentUntil[name] = until
 }
 
-// fits reports whether a response has an entry for each of the question.
+// fits reports whether a response has an entry for each of the question. Fundings may lack theirs; see hasFunding.
 func fits(question *cofferv1.LocateRequest, response *cofferv1.LocateResponse) bool {
 	hasFacts := func(q *cofferv1.OrderQuestion, a *cofferv1.OrderAnswer) bool {
 		return len(q.GetFacts()) == len(a.GetHasFacts())

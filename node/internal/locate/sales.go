@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
@@ -15,58 +16,76 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// A card with a given code may have been sold in another region, if its sale is a retry. The question before the sale
-// cannot see a concurrent one, and may get no answer. So the sale stays unconfirmed until a later question is answered.
+// A card may have been sold in another region, if its sale is a retry. The question before the sale cannot see a concurrent
+// one, and may get no answer. So the sale stays unconfirmed until a later question is answered.
 
 // salesPerPass stays within what a peer answers at once.
 const salesPerPass = answeredPerSecond * savedSeconds
 
-// CheckSale rejects the sale of a gift card whose code only another region has.
-func (l *Locator) CheckSale(ctx context.Context, tenant, code string) error {
+// sale is a card whose sale is unconfirmed.
+type sale struct {
+	*coupon.Code
+	generated bool
+}
+
+// CheckSale rejects the sale of a gift card that only another region has sold. code is empty if it is to be generated.
+func (l *Locator) CheckSale(ctx context.Context, wallet ledger.BudgetID, code string) error {
 	peers, err := l.peers(ctx)
 	if err != nil || len(peers) == 0 {
 		return err
 	}
 
-	// The sale itself rejects a text that is no code.
-	if canonical, _ := coupon.Canonical("code", code); canonical == "" {
-		return nil
-	}
-
-	own, err := l.store.Coupons.Lookup(ctx, tenant, code)
-	if err != nil || own[0] != nil {
+	if isNew, err := l.isNewSale(ctx, wallet, code); err != nil || !isNew {
 		return err
 	}
 
-	answers := l.ask(ctx, l.withoutSilent(peers), tenant, &cofferv1.LocateRequest{Codes: []string{code}}, questionTimeout)
-	if seller := sellerOf(answers, 0); seller != nil {
+	// Like a funding, a sale is worth the wait for a region that was silent a moment ago.
+	request := &cofferv1.LocateRequest{}
+	hasCard := addCard(request, wallet, code)
+	answers := l.ask(ctx, peers, wallet.Tenant, request, questionTimeout)
+
+	switch seller, _ := whoHas(peers, answers, hasCard); {
+	case seller == nil:
+		return nil
+	case code == "":
+		return wrongRegion(seller.region, "region", "has the wallet of this sale")
+	default:
 		return wrongRegion(seller.region, "region", "has the code")
 	}
-	return nil
 }
 
-// sellerOf returns the answer of a region that has the question's code i, or nil.
-func sellerOf(answers []answer, i int) *answer {
-	for n := range answers {
-		known := answers[n].GetCodes()[i]
-		if known == cofferv1.CodeAnswer_CODE_ANSWER_USABLE || known == cofferv1.CodeAnswer_CODE_ANSWER_ENDED {
-			return &answers[n]
-		}
+// isNewSale reports whether a sale would create a card in this region.
+func (l *Locator) isNewSale(ctx context.Context, wallet ledger.BudgetID, code string) (bool, error) {
+	if code == "" {
+		own, err := l.answerWallets(ctx, wallet.Tenant, []string{wallet.String()})
+		return err == nil && !own[0], err
 	}
-	return nil
+
+	// The sale itself rejects a text that is no code.
+	if canonical, _ := coupon.Canonical("code", code); canonical == "" {
+		return false, nil
+	}
+
+	own, err := l.store.Coupons.Lookup(ctx, wallet.Tenant, code)
+	return err == nil && own[0] == nil, err
 }
 
-// isUnknownToAll reports whether every region that is not drained has denied having the question's code i.
-func isUnknownToAll(peers map[string]region.Region, answers []answer, i int) bool {
-	for _, peer := range peers {
-		denies := func(a answer) bool {
-			return a.region.Name == peer.Name && a.GetCodes()[i] == cofferv1.CodeAnswer_CODE_ANSWER_UNKNOWN
-		}
-		if !peer.Drained && !slices.ContainsFunc(answers, denies) {
-			return false
-		}
+// addCard adds a card to a question. Each region generates other codes, so without a given code it asks for the wallet,
+// whose name follows from the sale's key.
+func addCard(request *cofferv1.LocateRequest, wallet ledger.BudgetID, givenCode string) verdict {
+	if givenCode == "" {
+		i := len(request.Wallets)
+		request.Wallets = append(request.Wallets, wallet.String())
+		return func(a answer) (has, answered bool) { return a.GetWallets()[i], true }
 	}
-	return true
+
+	i := len(request.Codes)
+	request.Codes = append(request.Codes, givenCode)
+	return func(a answer) (has, answered bool) {
+		known := a.GetCodes()[i]
+		answered = known != cofferv1.CodeAnswer_CODE_ANSWER_UNSPECIFIED
+		return answered && known != cofferv1.CodeAnswer_CODE_ANSWER_UNKNOWN, answered
+	}
 }
 
 func (f *FollowUp) followSales(ctx context.Context, peers map[string]region.Region) error {
@@ -75,7 +94,7 @@ func (f *FollowUp) followSales(ctx context.Context, peers map[string]region.Regi
 		return err
 	}
 
-	byTenant := map[string][]*coupon.Code{}
+	byTenant := map[string][]sale{}
 	for _, card := range cards {
 		byTenant[card.Budget.Tenant] = append(byTenant[card.Budget.Tenant], card)
 	}
@@ -90,7 +109,7 @@ func (f *FollowUp) followSales(ctx context.Context, peers map[string]region.Regi
 }
 
 // readSales returns the cards of the next page of unconfirmed sales.
-func (f *FollowUp) readSales(ctx context.Context) (cards []*coupon.Code, err error) {
+func (f *FollowUp) readSales(ctx context.Context) (cards []sale, err error) {
 	keys := &f.store.DB().Keys
 	prefix := keys.UnconfirmedSales()
 	rest := prefix.All()
@@ -109,28 +128,34 @@ func (f *FollowUp) readSales(ctx context.Context) (cards []*coupon.Code, err err
 			f.nextSale = append(slices.Clone(rows[len(rows)-1].Key), 0)
 		}
 
-		cards, err = db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (*coupon.Code, error) {
+		cards, err = db.Gather(r, rows, func(r kv.Reader, row kv.KeyValue) (sale, error) {
 			key := schema.KeyReader{B: row.Key[len(prefix):]}
-			return schema.Codes.Get(keys, r, keys.Code(key.Str(), key.Str()))
+			code, err := schema.Codes.Get(keys, r, keys.Code(key.Str(), key.Str()))
+			return sale{code, slices.Contains(row.Value, schema.SaleByWallet)}, err
 		})
 		return err
 	})
-	return slices.DeleteFunc(cards, func(c *coupon.Code) bool { return c == nil }), err
+	return slices.DeleteFunc(cards, func(s sale) bool { return s.Code == nil }), err
 }
 
 // confirmSales asks about cards of one tenant, and opens a case for each that another region has too.
-func (f *FollowUp) confirmSales(ctx context.Context, peers map[string]region.Region, cards []*coupon.Code) error {
+func (f *FollowUp) confirmSales(ctx context.Context, peers map[string]region.Region, cards []sale) error {
 	request := &cofferv1.LocateRequest{}
-	for _, card := range cards {
-		request.Codes = append(request.Codes, card.Text)
+	hasCard := make([]verdict, len(cards))
+	for i, card := range cards {
+		givenCode := card.Text
+		if card.generated {
+			givenCode = ""
+		}
+		hasCard[i] = addCard(request, card.Budget, givenCode)
 	}
 	answers := f.ask(ctx, f.withoutSilent(peers), cards[0].Budget.Tenant, request, followUpTimeout)
 
-	var answered []*coupon.Code
+	var answered []sale
 	var found []casefile.Case
 	for i, card := range cards {
-		seller := sellerOf(answers, i)
-		if seller == nil && !isUnknownToAll(peers, answers, i) {
+		seller, decided := whoHas(peers, answers, hasCard[i])
+		if !decided {
 			continue
 		}
 		answered = append(answered, card)
@@ -156,15 +181,20 @@ func (f *FollowUp) confirmSales(ctx context.Context, peers map[string]region.Reg
 	})
 }
 
-func (f *FollowUp) soldTwice(ctx context.Context, card *coupon.Code, seller string) (casefile.Case, error) {
+func (f *FollowUp) soldTwice(ctx context.Context, card sale, seller string) (casefile.Case, error) {
 	wallet, err := f.store.Budget(ctx, card.Budget)
 	if err != nil {
 		return casefile.Case{}, err
 	}
 
-	const evidence = "region %s also has the code of card %s; keep the card in one region, and void its credits in the other (coffer wallet void)"
+	finding := "also has the code of"
+	if card.generated {
+		finding = "has made the same sale, with another code, as that of"
+	}
+
+	const evidence = "region %s %s card %s; keep the card in one region, and void its credits in the other (coffer wallet void)"
 	return casefile.Case{
 		Tenant: card.Budget.Tenant, Kind: casefile.CardSoldTwice, Subject: card.ID, Budget: card.Budget,
-		Amount: wallet.Total.Funded, Currency: wallet.Currency, Evidence: fmt.Sprintf(evidence, seller, card.Masked()),
+		Amount: wallet.Total.Funded, Currency: wallet.Currency, Evidence: fmt.Sprintf(evidence, seller, finding, card.Masked()),
 	}, nil
 }

@@ -46,7 +46,10 @@ func TestSimulationOfRegions(t *testing.T) {
 			}
 		}
 
-		for _, name := range []string{"followed calls", "payments that did not arrive", "payments accepted in the wrong region", "cards sold twice", "redirected sales"} {
+		for _, name := range []string{
+			"followed calls", "payments that did not arrive", "payments accepted in the wrong region", "cards sold twice", "redirected sales",
+			"redirected fundings", "fundings made twice", "unconfirmed discounts",
+		} {
 			t.Log(total[name], name)
 			if total["seeds"] >= enoughSeeds && total[name] == 0 {
 				t.Errorf("no seed exercised %s", name)
@@ -91,7 +94,8 @@ func (w *world) runRegions() {
 	w.configure = func(c *node.Config) { c.Archive.Retention = 24 * time.Hour }
 
 	var shoppers []*traveller
-	sold := map[string][]*site{}
+	var retries []*retriedCall
+	var percent float64
 
 	w.phase("setup", func(a *agent) {
 		a.openGlobalCampaign()
@@ -103,9 +107,12 @@ func (w *world) runRegions() {
 			a.spawn(shopper.id, shopper.region, roleShop, shopper.shop)
 		}
 		for i := range 4 {
-			code := fmt.Sprint("CARD-7Q4M-2X9K-", i)
-			a.spawn(code, a.home, roleOperator, func(a *agent) { sold[code] = a.sellAndRetry(code) })
+			retries = append(retries, cardSale(i, fmt.Sprint("CARD-7Q4M-2X9K-", i)), cardSale(4+i, ""), campaignFunding(i))
 		}
+		for _, call := range retries {
+			a.spawn(call.key, a.home, roleOperator, call.sendTwice)
+		}
+		a.spawn("discounts", a.home, roleOperator, func(a *agent) { percent = a.changeDiscounts() })
 		a.spawn("partitions", a.home, roleOperator, cutRegionsOff)
 	})
 	w.faulty.Store(false)
@@ -116,8 +123,9 @@ func (w *world) runRegions() {
 		}
 	})
 	w.phase("oracle", func(a *agent) {
-		a.judgeTravellers(shoppers)
-		a.judgeSales(sold)
+		a.judgeTravellers(shoppers, globalFunds+addedFunds(retries))
+		a.judgeRetries(retries)
+		a.judgeDiscount(percent)
 	})
 	w.phase("repairs", func(a *agent) {
 		for _, shopper := range shoppers {
@@ -130,7 +138,7 @@ func (w *world) runRegions() {
 		for range 2 {
 			a.quiesce(10 * time.Minute)
 		}
-		a.judgeTravellers(shoppers)
+		a.judgeTravellers(shoppers, globalFunds+addedFunds(retries))
 	})
 }
 
@@ -242,22 +250,6 @@ func route[Q any](a *agent, s *traveller, method func(*api, context.Context, Q) 
 	return order
 }
 
-// sellAndRetry sells a card, and retries the sale in another region. It returns the regions that have sold it.
-func (a *agent) sellAndRetry(code string) (sellers []*site) {
-	a.pause(0, arrivalPeriod)
-	first := a.rng.IntN(len(a.sites))
-
-	for _, s := range []*site{a.sites[first], a.sites[(first+1)%len(a.sites)]} {
-		sale := &cofferv1.SellGiftCardRequest{IdempotencyKey: "sale-" + code[len(code)-1:], Code: code, AmountMinor: 5000, Currency: currency}
-		if _, refused := sendOnce(a.at(s), (*api).SellGiftCard, sale, ledger.WrongRegion); refused == "" {
-			sellers = append(sellers, s)
-		} else {
-			a.note("redirected sales")
-		}
-	}
-	return sellers
-}
-
 // casesOfAllRegions returns the open cases.
 func (a *agent) casesOfAllRegions() (all []*cofferv1.Case) {
 	for _, s := range a.sites {
@@ -269,7 +261,7 @@ func (a *agent) casesOfAllRegions() (all []*cofferv1.Case) {
 
 // judgeTravellers requires that each paid order is spent once or has a case that names its region, and that all regions
 // agree on the totals.
-func (a *agent) judgeTravellers(shoppers []*traveller) {
+func (a *agent) judgeTravellers(shoppers []*traveller, funds int64) {
 	cases := a.casesOfAllRegions()
 
 	var want int64
@@ -295,28 +287,11 @@ func (a *agent) judgeTravellers(shoppers []*traveller) {
 			for _, share := range totals.GetShares() {
 				spent += share.GetBalances().GetCommittedMinor()
 			}
-			return totals.GetFundedMinor() == globalFunds && len(totals.GetShares()) == len(a.sites)
+			return totals.GetFundedMinor() == funds && len(totals.GetShares()) == len(a.sites)
 		})
 
 		if spent != want {
 			a.fail(globalBudget, "%s counts %d as spent, want %d", s.name, spent, want)
-		}
-	}
-}
-
-// judgeSales requires a case for exactly those cards that two regions have sold.
-func (a *agent) judgeSales(sold map[string][]*site) {
-	cases := a.casesOfAllRegions()
-
-	for code, sellers := range sold {
-		id := read(a.at(sellers[0]), (*api).GetCode, &cofferv1.GetCodeRequest{Code: code}).GetCoupon().GetBudget()
-		hasCase := slices.ContainsFunc(cases, func(c *cofferv1.Case) bool { return c.GetKind() == "CARD_SOLD_TWICE" && c.GetBudget() == id })
-
-		if hasCase != (len(sellers) > 1) {
-			a.fail(code, "%d regions have sold it, and the cases are %v", len(sellers), cases)
-		}
-		if hasCase {
-			a.note("cards sold twice")
 		}
 	}
 }

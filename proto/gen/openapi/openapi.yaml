@@ -1013,6 +1013,23 @@ components:
             - RISK_CLASS_STRICT
           type: string
       type: object
+    CampaignTerms:
+      description: CampaignTerms has the discount and schedule of a shared campaign in one region.
+      properties:
+        automatic:
+          type: boolean
+        discount:
+          description: The discount as the ledger stores it, or empty.
+          type: string
+        end_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+        start_time:
+          example: "2026-05-31T12:00:00Z"
+          format: date-time
+          type: string
+      type: object
     CancelCodeBatchRequest:
       properties:
         batch_id:
@@ -1294,7 +1311,7 @@ components:
           description: If true, a success reported for a failed payment is applied. Otherwise it opens a case.
           type: boolean
         url:
-          description: The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
+          description: The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept. Responses show the path and query values as "***", and a url that is sent back in that form stays unchanged.
           maxLength: 2048
           type: string
       required:
@@ -3717,6 +3734,19 @@ components:
           example: "1250"
           pattern: ^-?[0-9]+$
           type: string
+      type: object
+    FundingQuestion:
+      description: FundingQuestion asks whether a region has used an idempotency key for a campaign or a wallet.
+      properties:
+        budget:
+          maxLength: 257
+          type: string
+        idempotency_key:
+          maxLength: 128
+          type: string
+      required:
+        - budget
+        - idempotency_key
       type: object
     GenerateCodesRequest:
       properties:
@@ -6456,6 +6486,10 @@ components:
           items:
             type: string
           type: array
+        fundings:
+          items:
+            $ref: '#/components/schemas/FundingQuestion'
+          type: array
         orders:
           items:
             $ref: '#/components/schemas/OrderQuestion'
@@ -6476,6 +6510,10 @@ components:
               - CODE_ANSWER_USABLE
               - CODE_ANSWER_ENDED
             type: string
+          type: array
+        fundings:
+          items:
+            type: boolean
           type: array
         orders:
           items:
@@ -9559,7 +9597,7 @@ components:
           format: date-time
           type: string
         definition:
-          description: The saga's definition as JSON, with defaults filled in. ListSagas omits it.
+          description: The saga's definition as JSON, with defaults filled in. The paths and query values of its URLs are "***". ListSagas omits it.
           type: string
         due_time:
           description: The time of the next retry or response timeout.
@@ -10143,6 +10181,10 @@ components:
           items:
             $ref: '#/components/schemas/Limit'
           type: array
+        terms:
+          allOf:
+            - $ref: '#/components/schemas/CampaignTerms'
+          description: Unset if the region does not share a campaign's terms, because its upgrade is not finished.
       type: object
     ShareDemand:
       description: ShareDemand lists the orders that a region has refused in the last five minutes because its part was too small.
@@ -10188,12 +10230,12 @@ components:
           description: The limit that the setting belongs to. Empty for a budget setting.
           type: string
         name:
-          description: '"state" for the budget; "max", "paused", "start_time", "end_time", "exception" or "ending_exception" for a limit.'
+          description: '"state", "discount", "start_time" or "end_time" for the budget; "max", "paused", "start_time", "end_time", "exception" or "ending_exception" for a limit.'
           type: string
         region:
           type: string
         text:
-          description: The value of "payload". A shared code has that setting, "per_customer" and those of a limit.
+          description: The text of "payload" or of "discount", whose value says whether it is automatic. A shared code has "payload", "per_customer" and the settings of a limit.
           type: string
         time:
           description: When and in which region the value was set.
@@ -11129,6 +11171,10 @@ components:
       properties:
         budget:
           $ref: '#/components/schemas/Budget'
+        regions:
+          allOf:
+            - $ref: '#/components/schemas/RegionConfirmations'
+          description: Set if the call names the discount, start or end of a budget that is shared with other regions.
         replayed:
           type: boolean
       type: object
@@ -12464,7 +12510,10 @@ paths:
         - BudgetService
   /coffer.v1.BudgetService/UpdateBudget:
     post:
-      description: UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
+      description: |-
+        UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
+
+        The discount, start and end of a shared budget change in all of its regions, and need approval only in the region that takes the call. The other fields change in that region alone.
       operationId: BudgetUpdateBudget
       parameters:
         - $ref: '#/components/parameters/tenant'
@@ -14119,7 +14168,7 @@ paths:
   /coffer.v1.LedgerService/Locate:
     post:
       description: |-
-        Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+        Locate says which of the given orders, wallets, codes and fundings this region has. The nodes of other regions call it after they have missed one, and before a call that may be a retry. Questions about unknown codes are limited, and are left unanswered beyond that.
 
         A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it would get without regions, such as RESERVATION_NOT_FOUND.
 
@@ -14131,7 +14180,9 @@ paths:
 
         An unknown code counts as a failed guess, also if another region has it. Each node asks about at most 10 wrong codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions with TLS.
 
-        The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case opens once they can reach each other.
+        The sale of a card asks first. It gets WRONG_REGION if another region has its given code or, for a generated code, its wallet, whose default name follows from the idempotency key. A retry of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case opens once they can reach each other.
+
+        The funding of a shared campaign asks first too, and so do grants and plans for a wallet that has no credits yet. Such a call gets WRONG_REGION if another region has used its idempotency key for the budget of the same name. An approval that would repeat it gets IDEMPOTENCY_CONFLICT. Without an answer the call succeeds, and a FUNDED_TWICE case opens if the key later turns up in another region. The keys of all other calls count in one region.
       operationId: LedgerLocate
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -17,6 +17,9 @@ func definitionsMessage(d *region.Definitions) *cofferv1.ShareDefinitions {
 	}
 
 	m := &cofferv1.ShareDefinitions{Approvals: uint32(d.Approvals)}
+	if t := d.Terms; t != nil {
+		m.Terms = &cofferv1.CampaignTerms{Discount: t.Discount, Automatic: t.Automatic, StartTime: Timestamp(t.Starts), EndTime: Timestamp(t.Ends)}
+	}
 	for _, name := range slices.Sorted(maps.Keys(d.Codes)) {
 		c := d.Codes[name]
 		m.Codes = append(m.Codes, &cofferv1.CodeDefinition{
@@ -38,6 +41,16 @@ func definitionsFrom(m *cofferv1.ShareDefinitions) *region.Definitions {
 	}
 
 	d := &region.Definitions{Codes: map[string]*region.CodeDefinition{}, Approvals: int(m.GetApprovals())}
+	if t := m.GetTerms(); t != nil {
+		d.Terms = &region.Terms{Discount: t.GetDiscount(), Automatic: t.GetAutomatic()}
+		if t.GetStartTime() != nil {
+			d.Terms.Starts = t.GetStartTime().AsTime()
+		}
+		if t.GetEndTime() != nil {
+			d.Terms.Ends = t.GetEndTime().AsTime()
+		}
+	}
+
 	for _, c := range m.GetCodes() {
 		canonical, badText := coupon.Canonical("code", c.GetCode())
 		terms, badTerms := CodeTermsOf(&cofferv1.CodeTerms{

@@ -42,31 +42,34 @@ func (t *budgetSettings) alerts(current *cofferv1.BudgetAlerts) *cofferv1.Budget
 }
 
 type budgetUpdate struct {
-	Budget         string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
-	discountFlags  `embed:""`
-	NoDiscount     bool           `help:"Remove the discount."`
-	ClearPayloads  bool           `help:"Remove the payloads of the shared codes, so that they give the campaign's discount."`
-	LateCommit     string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
-	Exhaustion     string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
-	OnUnavailable  string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
-	Risk           string         `help:"Which findings freeze the campaign immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
-	OverPercent    *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
-	OverAmount     string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
-	ReversalSink   string         `help:"Campaign that receives refunds after this one is closed; specify this campaign to clear the setting." placeholder:"CAMPAIGN"`
-	MaxLifetime    time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
-	Retention      *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
-	Region         string         `help:"Name of this region, to share the campaign with other regions. Cannot be changed later." placeholder:"REGION"`
-	Limit          []string       `help:"Limit that applies to the campaign's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
-	NoLimits       bool           `help:"Remove all limits from the campaign." xor:"limits"`
-	budgetSettings `embed:""`
-	Version        uint64 `help:"Update only if the campaign is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
-	cli.KeyFlag    `embed:""`
-	cli.DryRunFlag `embed:""`
+	Budget          string `arg:"" help:"Name of the campaign: KEY or FUNDER/KEY."`
+	discountFlags   `embed:""`
+	NoDiscount      bool           `help:"Remove the discount."`
+	ClearPayloads   bool           `help:"Remove the payloads of the shared codes, so that they give the campaign's discount."`
+	LateCommit      string         `help:"How to handle a commit after expiry: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
+	Exhaustion      string         `help:"When to reject a reserve for insufficient funds: exact or strict." enum:",exact,strict" default:"" placeholder:"POLICY"`
+	OnUnavailable   string         `help:"How a reserve responds when the store is unavailable: fail-closed or skip-benefit." enum:",fail-closed,skip-benefit" default:"" placeholder:"POLICY"`
+	Risk            string         `help:"Which findings freeze the campaign immediately: default or strict." enum:",default,strict" default:"" placeholder:"CLASS"`
+	OverPercent     *int32         `help:"Percent by which a commit may exceed what was reserved." placeholder:"10" range:"0 to 1000"`
+	OverAmount      string         `help:"Amount by which a commit may exceed what was reserved, in major units." type:"decimal" placeholder:"5.00" range:"0 or more"`
+	ReversalSink    string         `help:"Campaign that receives refunds after this one is closed; specify this campaign to clear the setting." placeholder:"CAMPAIGN"`
+	MaxLifetime     time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
+	Retention       *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
+	Region          string         `help:"Name of this region, to share the campaign with other regions. Cannot be changed later." placeholder:"REGION"`
+	Limit           []string       `help:"Limit that applies to the campaign's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
+	NoLimits        bool           `help:"Remove all limits from the campaign." xor:"limits"`
+	budgetSettings  `embed:""`
+	Version         uint64 `help:"Update only if the campaign is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
+	cli.KeyFlag     `embed:""`
+	cli.DryRunFlag  `embed:""`
+	cli.ConfirmFlag `embed:""`
 }
 
 func (budgetUpdate) Help() string {
 	return `Only the specified settings change. They take effect immediately on every node and also
 apply to existing reservations, which stay reserved. The history keeps the previous values.
+The discount, start and end of a shared campaign change in all regions, and its other settings
+only in this region.
 
 A discount keeps the terms that you do not name, except that a percentage, an amount and a bundle
 replace each other. In a bundle, --percent stays that of its free units; end the bundle with
@@ -144,10 +147,7 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if err == nil && b.isGiven() {
 			err = b.reviewPayloads(ctx, c, s)
 		}
-		if region := res.GetBudget().GetPolicy().GetRegion(); err == nil && region != "" && b.Region == "" && !c.JSON {
-			c.Hintf("\nThis changed region %s only; repeat it in the %s's other regions.\n", region, display.Noun(c))
-		}
-		return err
+		return b.CheckConfirmed(c, res.GetRegions(), err)
 	})
 }
 

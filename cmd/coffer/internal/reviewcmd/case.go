@@ -63,9 +63,10 @@ Kinds of differences:
   EVENT_GAP              Entries lack events. Run "coffer events restore".
   WALLET_HISTORY         A refund or late success is older than its wallet
                          remembers. Grant or take back any difference.
-  CARD_SOLD_TWICE        Two regions have sold a gift card with the same code.
+  CARD_SOLD_TWICE        Two regions have made the same sale of a gift card.
+  FUNDED_TWICE           Two regions have added funds with the same key.
   REGION_OVERSPENT       A region spent funds that another had taken over.
-  TERMS_DIFFER           A code or limit differs by region, or cannot be copied.
+  TERMS_DIFFER           A discount, schedule, code or limit differs by region.
   STORE_RESTORED         The store may have lost commands.
 
 The list also has the cases of facts, registered payments, sagas, parked events and approval

@@ -2050,9 +2050,11 @@ func (x *BudgetLimits) GetNames() []string {
 }
 
 type UpdateBudgetResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Budget        *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
-	Replayed      bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Budget   *Budget                `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	Replayed bool                   `protobuf:"varint,2,opt,name=replayed,proto3" json:"replayed,omitempty"`
+	// Set if the call names the discount, start or end of a budget that is shared with other regions.
+	Regions       *RegionConfirmations `protobuf:"bytes,3,opt,name=regions,proto3" json:"regions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2099,6 +2101,13 @@ func (x *UpdateBudgetResponse) GetReplayed() bool {
 		return x.Replayed
 	}
 	return false
+}
+
+func (x *UpdateBudgetResponse) GetRegions() *RegionConfirmations {
+	if x != nil {
+		return x.Regions
+	}
+	return nil
 }
 
 type ListBudgetChangesRequest struct {
@@ -3311,7 +3320,9 @@ type ShareDefinitions struct {
 	// The limits that the budget lists. Only one that is to be copied has its exceptions.
 	Limits []*Limit `protobuf:"bytes,2,rep,name=limits,proto3" json:"limits,omitempty"`
 	// The number of approvals that the region requires to change a code or limit.
-	Approvals     uint32 `protobuf:"varint,3,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	Approvals uint32 `protobuf:"varint,3,opt,name=approvals,proto3" json:"approvals,omitempty"`
+	// Unset if the region does not share a campaign's terms, because its upgrade is not finished.
+	Terms         *CampaignTerms `protobuf:"bytes,4,opt,name=terms,proto3" json:"terms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3367,6 +3378,83 @@ func (x *ShareDefinitions) GetApprovals() uint32 {
 	return 0
 }
 
+func (x *ShareDefinitions) GetTerms() *CampaignTerms {
+	if x != nil {
+		return x.Terms
+	}
+	return nil
+}
+
+// CampaignTerms has the discount and schedule of a shared campaign in one region.
+type CampaignTerms struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The discount as the ledger stores it, or empty.
+	Discount      string                 `protobuf:"bytes,1,opt,name=discount,proto3" json:"discount,omitempty"`
+	Automatic     bool                   `protobuf:"varint,2,opt,name=automatic,proto3" json:"automatic,omitempty"`
+	StartTime     *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
+	EndTime       *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CampaignTerms) Reset() {
+	*x = CampaignTerms{}
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CampaignTerms) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CampaignTerms) ProtoMessage() {}
+
+func (x *CampaignTerms) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CampaignTerms.ProtoReflect.Descriptor instead.
+func (*CampaignTerms) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *CampaignTerms) GetDiscount() string {
+	if x != nil {
+		return x.Discount
+	}
+	return ""
+}
+
+func (x *CampaignTerms) GetAutomatic() bool {
+	if x != nil {
+		return x.Automatic
+	}
+	return false
+}
+
+func (x *CampaignTerms) GetStartTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StartTime
+	}
+	return nil
+}
+
+func (x *CampaignTerms) GetEndTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.EndTime
+	}
+	return nil
+}
+
 // CodeDefinition has the terms of a shared code in one region; see CodeTerms.
 type CodeDefinition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3393,7 +3481,7 @@ type CodeDefinition struct {
 
 func (x *CodeDefinition) Reset() {
 	*x = CodeDefinition{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3405,7 +3493,7 @@ func (x *CodeDefinition) String() string {
 func (*CodeDefinition) ProtoMessage() {}
 
 func (x *CodeDefinition) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[43]
+	mi := &file_coffer_v1_budget_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3418,7 +3506,7 @@ func (x *CodeDefinition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CodeDefinition.ProtoReflect.Descriptor instead.
 func (*CodeDefinition) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{43}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *CodeDefinition) GetCode() string {
@@ -3527,7 +3615,7 @@ type SharedCodes struct {
 
 func (x *SharedCodes) Reset() {
 	*x = SharedCodes{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3539,7 +3627,7 @@ func (x *SharedCodes) String() string {
 func (*SharedCodes) ProtoMessage() {}
 
 func (x *SharedCodes) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[44]
+	mi := &file_coffer_v1_budget_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3552,7 +3640,7 @@ func (x *SharedCodes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedCodes.ProtoReflect.Descriptor instead.
 func (*SharedCodes) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{44}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SharedCodes) GetUsable() []string {
@@ -3588,8 +3676,8 @@ type SharedSetting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The limit that the setting belongs to. Empty for a budget setting.
 	Limit string `protobuf:"bytes,1,opt,name=limit,proto3" json:"limit,omitempty"`
-	// "state" for the budget; "max", "paused", "start_time", "end_time", "exception" or
-	// "ending_exception" for a limit.
+	// "state", "discount", "start_time" or "end_time" for the budget; "max", "paused", "start_time", "end_time",
+	// "exception" or "ending_exception" for a limit.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// For an exception, the attributes that identify its subject.
 	Attributes map[string]string `protobuf:"bytes,3,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -3599,7 +3687,8 @@ type SharedSetting struct {
 	// When and in which region the value was set.
 	Time   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=time,proto3" json:"time,omitempty"`
 	Region string                 `protobuf:"bytes,6,opt,name=region,proto3" json:"region,omitempty"`
-	// The value of "payload". A shared code has that setting, "per_customer" and those of a limit.
+	// The text of "payload" or of "discount", whose value says whether it is automatic. A shared code has "payload",
+	// "per_customer" and the settings of a limit.
 	Text string `protobuf:"bytes,7,opt,name=text,proto3" json:"text,omitempty"`
 	// The end of an "ending_exception".
 	EndTime       *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
@@ -3609,7 +3698,7 @@ type SharedSetting struct {
 
 func (x *SharedSetting) Reset() {
 	*x = SharedSetting{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3621,7 +3710,7 @@ func (x *SharedSetting) String() string {
 func (*SharedSetting) ProtoMessage() {}
 
 func (x *SharedSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[45]
+	mi := &file_coffer_v1_budget_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3634,7 +3723,7 @@ func (x *SharedSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedSetting.ProtoReflect.Descriptor instead.
 func (*SharedSetting) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{45}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SharedSetting) GetLimit() string {
@@ -3714,7 +3803,7 @@ type LimitShare struct {
 
 func (x *LimitShare) Reset() {
 	*x = LimitShare{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3726,7 +3815,7 @@ func (x *LimitShare) String() string {
 func (*LimitShare) ProtoMessage() {}
 
 func (x *LimitShare) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[46]
+	mi := &file_coffer_v1_budget_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3739,7 +3828,7 @@ func (x *LimitShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitShare.ProtoReflect.Descriptor instead.
 func (*LimitShare) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{46}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *LimitShare) GetLimit() string {
@@ -3802,7 +3891,7 @@ type MoneyInTransit struct {
 
 func (x *MoneyInTransit) Reset() {
 	*x = MoneyInTransit{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +3903,7 @@ func (x *MoneyInTransit) String() string {
 func (*MoneyInTransit) ProtoMessage() {}
 
 func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[47]
+	mi := &file_coffer_v1_budget_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +3916,7 @@ func (x *MoneyInTransit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoneyInTransit.ProtoReflect.Descriptor instead.
 func (*MoneyInTransit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{47}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MoneyInTransit) GetFromRegion() string {
@@ -3864,7 +3953,7 @@ type SendShareRequest struct {
 
 func (x *SendShareRequest) Reset() {
 	*x = SendShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3876,7 +3965,7 @@ func (x *SendShareRequest) String() string {
 func (*SendShareRequest) ProtoMessage() {}
 
 func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[48]
+	mi := &file_coffer_v1_budget_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3889,7 +3978,7 @@ func (x *SendShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareRequest.ProtoReflect.Descriptor instead.
 func (*SendShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{48}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SendShareRequest) GetBudget() string {
@@ -3933,7 +4022,7 @@ type SendShareResponse struct {
 
 func (x *SendShareResponse) Reset() {
 	*x = SendShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[49]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3945,7 +4034,7 @@ func (x *SendShareResponse) String() string {
 func (*SendShareResponse) ProtoMessage() {}
 
 func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[49]
+	mi := &file_coffer_v1_budget_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3958,7 +4047,7 @@ func (x *SendShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendShareResponse.ProtoReflect.Descriptor instead.
 func (*SendShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{49}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SendShareResponse) GetBudget() *Budget {
@@ -3996,7 +4085,7 @@ type ReceiveShareRequest struct {
 
 func (x *ReceiveShareRequest) Reset() {
 	*x = ReceiveShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[50]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4097,7 @@ func (x *ReceiveShareRequest) String() string {
 func (*ReceiveShareRequest) ProtoMessage() {}
 
 func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[50]
+	mi := &file_coffer_v1_budget_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4110,7 @@ func (x *ReceiveShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareRequest.ProtoReflect.Descriptor instead.
 func (*ReceiveShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{50}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReceiveShareRequest) GetBudget() string {
@@ -4075,7 +4164,7 @@ type ReceiveShareResponse struct {
 
 func (x *ReceiveShareResponse) Reset() {
 	*x = ReceiveShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[51]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4087,7 +4176,7 @@ func (x *ReceiveShareResponse) String() string {
 func (*ReceiveShareResponse) ProtoMessage() {}
 
 func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[51]
+	mi := &file_coffer_v1_budget_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4100,7 +4189,7 @@ func (x *ReceiveShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveShareResponse.ProtoReflect.Descriptor instead.
 func (*ReceiveShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{51}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ReceiveShareResponse) GetReplayed() bool {
@@ -4124,7 +4213,7 @@ type RecoverShareRequest struct {
 
 func (x *RecoverShareRequest) Reset() {
 	*x = RecoverShareRequest{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[52]
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4136,7 +4225,7 @@ func (x *RecoverShareRequest) String() string {
 func (*RecoverShareRequest) ProtoMessage() {}
 
 func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[52]
+	mi := &file_coffer_v1_budget_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4149,7 +4238,7 @@ func (x *RecoverShareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareRequest.ProtoReflect.Descriptor instead.
 func (*RecoverShareRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{52}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RecoverShareRequest) GetBudget() string {
@@ -4187,7 +4276,7 @@ type RecoverShareResponse struct {
 
 func (x *RecoverShareResponse) Reset() {
 	*x = RecoverShareResponse{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	mi := &file_coffer_v1_budget_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4199,7 +4288,7 @@ func (x *RecoverShareResponse) String() string {
 func (*RecoverShareResponse) ProtoMessage() {}
 
 func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[53]
+	mi := &file_coffer_v1_budget_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4212,7 +4301,7 @@ func (x *RecoverShareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverShareResponse.ProtoReflect.Descriptor instead.
 func (*RecoverShareResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{53}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RecoverShareResponse) GetBudget() *Budget {
@@ -4257,7 +4346,7 @@ type RecoveredLimit struct {
 
 func (x *RecoveredLimit) Reset() {
 	*x = RecoveredLimit{}
-	mi := &file_coffer_v1_budget_proto_msgTypes[54]
+	mi := &file_coffer_v1_budget_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4269,7 +4358,7 @@ func (x *RecoveredLimit) String() string {
 func (*RecoveredLimit) ProtoMessage() {}
 
 func (x *RecoveredLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_budget_proto_msgTypes[54]
+	mi := &file_coffer_v1_budget_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4282,7 +4371,7 @@ func (x *RecoveredLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoveredLimit.ProtoReflect.Descriptor instead.
 func (*RecoveredLimit) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{54}
+	return file_coffer_v1_budget_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RecoveredLimit) GetLimit() string {
@@ -4463,10 +4552,11 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	" \x01(\v2\x13.coffer.v1.DiscountR\bdiscountB\x0f\n" +
 	"\r_display_name\".\n" +
 	"\fBudgetLimits\x12\x1e\n" +
-	"\x05names\x18\x01 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x05names\"]\n" +
+	"\x05names\x18\x01 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10\bR\x05names\"\x97\x01\n" +
 	"\x14UpdateBudgetResponse\x12)\n" +
 	"\x06budget\x18\x01 \x01(\v2\x11.coffer.v1.BudgetR\x06budget\x12\x1a\n" +
-	"\breplayed\x18\x02 \x01(\bR\breplayed\"\x8e\x01\n" +
+	"\breplayed\x18\x02 \x01(\bR\breplayed\x128\n" +
+	"\aregions\x18\x03 \x01(\v2\x1e.coffer.v1.RegionConfirmationsR\aregions\"\x8e\x01\n" +
 	"\x18ListBudgetChangesRequest\x12\"\n" +
 	"\x06budget\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x12%\n" +
@@ -4570,11 +4660,18 @@ const file_coffer_v1_budget_proto_rawDesc = "" +
 	"\rRefusedAmount\x12\x16\n" +
 	"\x06amount\x18\x01 \x01(\x03R\x06amount\x12\x13\n" +
 	"\x05up_to\x18\x02 \x01(\bR\x04upTo\x12.\n" +
-	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x8b\x01\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\xbb\x01\n" +
 	"\x10ShareDefinitions\x12/\n" +
 	"\x05codes\x18\x01 \x03(\v2\x19.coffer.v1.CodeDefinitionR\x05codes\x12(\n" +
 	"\x06limits\x18\x02 \x03(\v2\x10.coffer.v1.LimitR\x06limits\x12\x1c\n" +
-	"\tapprovals\x18\x03 \x01(\rR\tapprovals\"\xc3\x03\n" +
+	"\tapprovals\x18\x03 \x01(\rR\tapprovals\x12.\n" +
+	"\x05terms\x18\x04 \x01(\v2\x18.coffer.v1.CampaignTermsR\x05terms\"\xbb\x01\n" +
+	"\rCampaignTerms\x12\x1a\n" +
+	"\bdiscount\x18\x01 \x01(\tR\bdiscount\x12\x1c\n" +
+	"\tautomatic\x18\x02 \x01(\bR\tautomatic\x129\n" +
+	"\n" +
+	"start_time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\tstartTime\x125\n" +
+	"\bend_time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\aendTime\"\xc3\x03\n" +
 	"\x0eCodeDefinition\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04uses\x18\x02 \x01(\x03R\x04uses\x12*\n" +
@@ -4734,7 +4831,7 @@ func file_coffer_v1_budget_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_budget_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
+var file_coffer_v1_budget_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_coffer_v1_budget_proto_goTypes = []any{
 	(BudgetState)(0),                  // 0: coffer.v1.BudgetState
 	(LateCommit)(0),                   // 1: coffer.v1.LateCommit
@@ -4785,58 +4882,59 @@ var file_coffer_v1_budget_proto_goTypes = []any{
 	(*ShareDemand)(nil),               // 46: coffer.v1.ShareDemand
 	(*RefusedAmount)(nil),             // 47: coffer.v1.RefusedAmount
 	(*ShareDefinitions)(nil),          // 48: coffer.v1.ShareDefinitions
-	(*CodeDefinition)(nil),            // 49: coffer.v1.CodeDefinition
-	(*SharedCodes)(nil),               // 50: coffer.v1.SharedCodes
-	(*SharedSetting)(nil),             // 51: coffer.v1.SharedSetting
-	(*LimitShare)(nil),                // 52: coffer.v1.LimitShare
-	(*MoneyInTransit)(nil),            // 53: coffer.v1.MoneyInTransit
-	(*SendShareRequest)(nil),          // 54: coffer.v1.SendShareRequest
-	(*SendShareResponse)(nil),         // 55: coffer.v1.SendShareResponse
-	(*ReceiveShareRequest)(nil),       // 56: coffer.v1.ReceiveShareRequest
-	(*ReceiveShareResponse)(nil),      // 57: coffer.v1.ReceiveShareResponse
-	(*RecoverShareRequest)(nil),       // 58: coffer.v1.RecoverShareRequest
-	(*RecoverShareResponse)(nil),      // 59: coffer.v1.RecoverShareResponse
-	(*RecoveredLimit)(nil),            // 60: coffer.v1.RecoveredLimit
-	nil,                               // 61: coffer.v1.Share.SentMinorEntry
-	nil,                               // 62: coffer.v1.Share.ReceivedMinorEntry
-	nil,                               // 63: coffer.v1.SharedSetting.AttributesEntry
-	nil,                               // 64: coffer.v1.LimitShare.GivenEntry
-	nil,                               // 65: coffer.v1.LimitShare.GotEntry
-	(*durationpb.Duration)(nil),       // 66: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 67: google.protobuf.Timestamp
-	(*Balances)(nil),                  // 68: coffer.v1.Balances
-	(*Discount)(nil),                  // 69: coffer.v1.Discount
-	(Availability)(0),                 // 70: coffer.v1.Availability
-	(*RegionConfirmations)(nil),       // 71: coffer.v1.RegionConfirmations
-	(EntryType)(0),                    // 72: coffer.v1.EntryType
-	(*Limit)(nil),                     // 73: coffer.v1.Limit
+	(*CampaignTerms)(nil),             // 49: coffer.v1.CampaignTerms
+	(*CodeDefinition)(nil),            // 50: coffer.v1.CodeDefinition
+	(*SharedCodes)(nil),               // 51: coffer.v1.SharedCodes
+	(*SharedSetting)(nil),             // 52: coffer.v1.SharedSetting
+	(*LimitShare)(nil),                // 53: coffer.v1.LimitShare
+	(*MoneyInTransit)(nil),            // 54: coffer.v1.MoneyInTransit
+	(*SendShareRequest)(nil),          // 55: coffer.v1.SendShareRequest
+	(*SendShareResponse)(nil),         // 56: coffer.v1.SendShareResponse
+	(*ReceiveShareRequest)(nil),       // 57: coffer.v1.ReceiveShareRequest
+	(*ReceiveShareResponse)(nil),      // 58: coffer.v1.ReceiveShareResponse
+	(*RecoverShareRequest)(nil),       // 59: coffer.v1.RecoverShareRequest
+	(*RecoverShareResponse)(nil),      // 60: coffer.v1.RecoverShareResponse
+	(*RecoveredLimit)(nil),            // 61: coffer.v1.RecoveredLimit
+	nil,                               // 62: coffer.v1.Share.SentMinorEntry
+	nil,                               // 63: coffer.v1.Share.ReceivedMinorEntry
+	nil,                               // 64: coffer.v1.SharedSetting.AttributesEntry
+	nil,                               // 65: coffer.v1.LimitShare.GivenEntry
+	nil,                               // 66: coffer.v1.LimitShare.GotEntry
+	(*durationpb.Duration)(nil),       // 67: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),     // 68: google.protobuf.Timestamp
+	(*Balances)(nil),                  // 69: coffer.v1.Balances
+	(*Discount)(nil),                  // 70: coffer.v1.Discount
+	(Availability)(0),                 // 71: coffer.v1.Availability
+	(*RegionConfirmations)(nil),       // 72: coffer.v1.RegionConfirmations
+	(EntryType)(0),                    // 73: coffer.v1.EntryType
+	(*Limit)(nil),                     // 74: coffer.v1.Limit
 }
 var file_coffer_v1_budget_proto_depIdxs = []int32{
 	1,   // 0: coffer.v1.BudgetPolicy.late_commit:type_name -> coffer.v1.LateCommit
 	2,   // 1: coffer.v1.BudgetPolicy.exhaustion:type_name -> coffer.v1.Exhaustion
 	3,   // 2: coffer.v1.BudgetPolicy.on_unavailable:type_name -> coffer.v1.OnUnavailable
 	6,   // 3: coffer.v1.BudgetPolicy.over_commit:type_name -> coffer.v1.OverCommit
-	66,  // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
+	67,  // 4: coffer.v1.BudgetPolicy.max_lifetime:type_name -> google.protobuf.Duration
 	4,   // 5: coffer.v1.BudgetPolicy.risk:type_name -> coffer.v1.RiskClass
-	66,  // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
+	67,  // 6: coffer.v1.BudgetPolicy.retention:type_name -> google.protobuf.Duration
 	0,   // 7: coffer.v1.Budget.state:type_name -> coffer.v1.BudgetState
 	7,   // 8: coffer.v1.Budget.policy:type_name -> coffer.v1.BudgetPolicy
-	67,  // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
-	68,  // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
+	68,  // 9: coffer.v1.Budget.create_time:type_name -> google.protobuf.Timestamp
+	69,  // 10: coffer.v1.Budget.balances:type_name -> coffer.v1.Balances
 	5,   // 11: coffer.v1.Budget.kind:type_name -> coffer.v1.BudgetKind
-	67,  // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
+	68,  // 12: coffer.v1.Budget.start_time:type_name -> google.protobuf.Timestamp
+	68,  // 13: coffer.v1.Budget.end_time:type_name -> google.protobuf.Timestamp
 	10,  // 14: coffer.v1.Budget.alerts:type_name -> coffer.v1.BudgetAlerts
-	69,  // 15: coffer.v1.Budget.discount:type_name -> coffer.v1.Discount
-	70,  // 16: coffer.v1.Budget.availability:type_name -> coffer.v1.Availability
+	70,  // 15: coffer.v1.Budget.discount:type_name -> coffer.v1.Discount
+	71,  // 16: coffer.v1.Budget.availability:type_name -> coffer.v1.Availability
 	9,   // 17: coffer.v1.Budget.total_uses:type_name -> coffer.v1.TotalUses
-	66,  // 18: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
-	68,  // 19: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
+	67,  // 18: coffer.v1.BudgetAlerts.dry_within:type_name -> google.protobuf.Duration
+	69,  // 19: coffer.v1.BucketBalances.balances:type_name -> coffer.v1.Balances
 	7,   // 20: coffer.v1.CreateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	67,  // 21: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 22: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	68,  // 21: coffer.v1.CreateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	68,  // 22: coffer.v1.CreateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
 	10,  // 23: coffer.v1.CreateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
-	69,  // 24: coffer.v1.CreateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	70,  // 24: coffer.v1.CreateBudgetRequest.discount:type_name -> coffer.v1.Discount
 	8,   // 25: coffer.v1.CreateBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,   // 26: coffer.v1.GetBudgetResponse.budget:type_name -> coffer.v1.Budget
 	11,  // 27: coffer.v1.GetBudgetResponse.buckets:type_name -> coffer.v1.BucketBalances
@@ -4844,101 +4942,105 @@ var file_coffer_v1_budget_proto_depIdxs = []int32{
 	8,   // 29: coffer.v1.FundBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,   // 30: coffer.v1.DefundBudgetResponse.budget:type_name -> coffer.v1.Budget
 	8,   // 31: coffer.v1.FreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	71,  // 32: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	72,  // 32: coffer.v1.FreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	8,   // 33: coffer.v1.UnfreezeBudgetResponse.budget:type_name -> coffer.v1.Budget
-	71,  // 34: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	72,  // 34: coffer.v1.UnfreezeBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	8,   // 35: coffer.v1.CloseBudgetResponse.budget:type_name -> coffer.v1.Budget
-	71,  // 36: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	72,  // 36: coffer.v1.CloseBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
 	7,   // 37: coffer.v1.UpdateBudgetRequest.policy:type_name -> coffer.v1.BudgetPolicy
-	67,  // 38: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 39: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
+	68,  // 38: coffer.v1.UpdateBudgetRequest.start_time:type_name -> google.protobuf.Timestamp
+	68,  // 39: coffer.v1.UpdateBudgetRequest.end_time:type_name -> google.protobuf.Timestamp
 	10,  // 40: coffer.v1.UpdateBudgetRequest.alerts:type_name -> coffer.v1.BudgetAlerts
 	29,  // 41: coffer.v1.UpdateBudgetRequest.limits:type_name -> coffer.v1.BudgetLimits
-	69,  // 42: coffer.v1.UpdateBudgetRequest.discount:type_name -> coffer.v1.Discount
+	70,  // 42: coffer.v1.UpdateBudgetRequest.discount:type_name -> coffer.v1.Discount
 	8,   // 43: coffer.v1.UpdateBudgetResponse.budget:type_name -> coffer.v1.Budget
-	33,  // 44: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
-	72,  // 45: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
-	67,  // 46: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
-	34,  // 47: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
-	8,   // 48: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 49: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
-	39,  // 50: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
-	11,  // 51: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
-	66,  // 52: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
-	42,  // 53: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
-	67,  // 54: coffer.v1.GetSpendingResponse.order_times:type_name -> google.protobuf.Timestamp
-	67,  // 55: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
-	68,  // 56: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
-	67,  // 57: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
-	45,  // 58: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
-	53,  // 59: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
-	68,  // 60: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
-	45,  // 61: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
-	0,   // 62: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
-	68,  // 63: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
-	67,  // 64: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
-	61,  // 65: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
-	62,  // 66: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
-	52,  // 67: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
-	51,  // 68: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
-	50,  // 69: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
-	46,  // 70: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
-	48,  // 71: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
-	47,  // 72: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
-	67,  // 73: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
-	49,  // 74: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
-	73,  // 75: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
-	67,  // 76: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
-	67,  // 77: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
-	66,  // 78: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
-	63,  // 79: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
-	67,  // 80: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
-	67,  // 81: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
-	64,  // 82: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
-	65,  // 83: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
-	46,  // 84: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
-	8,   // 85: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
-	8,   // 86: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
-	60,  // 87: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
-	12,  // 88: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
-	14,  // 89: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
-	16,  // 90: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
-	18,  // 91: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
-	20,  // 92: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
-	22,  // 93: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
-	24,  // 94: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
-	26,  // 95: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
-	28,  // 96: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
-	31,  // 97: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
-	35,  // 98: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
-	37,  // 99: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
-	40,  // 100: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
-	43,  // 101: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
-	54,  // 102: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
-	56,  // 103: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
-	58,  // 104: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
-	13,  // 105: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
-	15,  // 106: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
-	17,  // 107: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
-	19,  // 108: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
-	21,  // 109: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
-	23,  // 110: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
-	25,  // 111: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
-	27,  // 112: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
-	30,  // 113: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
-	32,  // 114: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
-	36,  // 115: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
-	38,  // 116: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
-	41,  // 117: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
-	44,  // 118: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
-	55,  // 119: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
-	57,  // 120: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
-	59,  // 121: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
-	105, // [105:122] is the sub-list for method output_type
-	88,  // [88:105] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	88,  // [88:88] is the sub-list for extension extendee
-	0,   // [0:88] is the sub-list for field type_name
+	72,  // 44: coffer.v1.UpdateBudgetResponse.regions:type_name -> coffer.v1.RegionConfirmations
+	33,  // 45: coffer.v1.ListBudgetChangesResponse.changes:type_name -> coffer.v1.BudgetChange
+	73,  // 46: coffer.v1.BudgetChange.type:type_name -> coffer.v1.EntryType
+	68,  // 47: coffer.v1.BudgetChange.time:type_name -> google.protobuf.Timestamp
+	34,  // 48: coffer.v1.BudgetChange.fields:type_name -> coffer.v1.FieldChange
+	8,   // 49: coffer.v1.ReshardBudgetResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 50: coffer.v1.GetBucketsResponse.budget:type_name -> coffer.v1.Budget
+	39,  // 51: coffer.v1.GetBucketsResponse.buckets:type_name -> coffer.v1.BucketStatus
+	11,  // 52: coffer.v1.BucketStatus.balances:type_name -> coffer.v1.BucketBalances
+	67,  // 53: coffer.v1.GetSpendingRequest.period:type_name -> google.protobuf.Duration
+	42,  // 54: coffer.v1.GetSpendingResponse.points:type_name -> coffer.v1.SpendingPoint
+	68,  // 55: coffer.v1.GetSpendingResponse.order_times:type_name -> google.protobuf.Timestamp
+	68,  // 56: coffer.v1.SpendingPoint.time:type_name -> google.protobuf.Timestamp
+	69,  // 57: coffer.v1.SpendingPoint.balances:type_name -> coffer.v1.Balances
+	68,  // 58: coffer.v1.GetSharesRequest.cutoff_times:type_name -> google.protobuf.Timestamp
+	45,  // 59: coffer.v1.GetSharesResponse.shares:type_name -> coffer.v1.Share
+	54,  // 60: coffer.v1.GetSharesResponse.in_transit:type_name -> coffer.v1.MoneyInTransit
+	69,  // 61: coffer.v1.GetSharesResponse.total:type_name -> coffer.v1.Balances
+	45,  // 62: coffer.v1.GetSharesResponse.history:type_name -> coffer.v1.Share
+	0,   // 63: coffer.v1.Share.state:type_name -> coffer.v1.BudgetState
+	69,  // 64: coffer.v1.Share.balances:type_name -> coffer.v1.Balances
+	68,  // 65: coffer.v1.Share.time:type_name -> google.protobuf.Timestamp
+	62,  // 66: coffer.v1.Share.sent_minor:type_name -> coffer.v1.Share.SentMinorEntry
+	63,  // 67: coffer.v1.Share.received_minor:type_name -> coffer.v1.Share.ReceivedMinorEntry
+	53,  // 68: coffer.v1.Share.limits:type_name -> coffer.v1.LimitShare
+	52,  // 69: coffer.v1.Share.settings:type_name -> coffer.v1.SharedSetting
+	51,  // 70: coffer.v1.Share.codes:type_name -> coffer.v1.SharedCodes
+	46,  // 71: coffer.v1.Share.demand:type_name -> coffer.v1.ShareDemand
+	48,  // 72: coffer.v1.Share.definitions:type_name -> coffer.v1.ShareDefinitions
+	47,  // 73: coffer.v1.ShareDemand.refusals:type_name -> coffer.v1.RefusedAmount
+	68,  // 74: coffer.v1.RefusedAmount.time:type_name -> google.protobuf.Timestamp
+	50,  // 75: coffer.v1.ShareDefinitions.codes:type_name -> coffer.v1.CodeDefinition
+	74,  // 76: coffer.v1.ShareDefinitions.limits:type_name -> coffer.v1.Limit
+	49,  // 77: coffer.v1.ShareDefinitions.terms:type_name -> coffer.v1.CampaignTerms
+	68,  // 78: coffer.v1.CampaignTerms.start_time:type_name -> google.protobuf.Timestamp
+	68,  // 79: coffer.v1.CampaignTerms.end_time:type_name -> google.protobuf.Timestamp
+	68,  // 80: coffer.v1.CodeDefinition.start_time:type_name -> google.protobuf.Timestamp
+	68,  // 81: coffer.v1.CodeDefinition.end_time:type_name -> google.protobuf.Timestamp
+	67,  // 82: coffer.v1.CodeDefinition.notice:type_name -> google.protobuf.Duration
+	64,  // 83: coffer.v1.SharedSetting.attributes:type_name -> coffer.v1.SharedSetting.AttributesEntry
+	68,  // 84: coffer.v1.SharedSetting.time:type_name -> google.protobuf.Timestamp
+	68,  // 85: coffer.v1.SharedSetting.end_time:type_name -> google.protobuf.Timestamp
+	65,  // 86: coffer.v1.LimitShare.given:type_name -> coffer.v1.LimitShare.GivenEntry
+	66,  // 87: coffer.v1.LimitShare.got:type_name -> coffer.v1.LimitShare.GotEntry
+	46,  // 88: coffer.v1.LimitShare.demand:type_name -> coffer.v1.ShareDemand
+	8,   // 89: coffer.v1.SendShareResponse.budget:type_name -> coffer.v1.Budget
+	8,   // 90: coffer.v1.RecoverShareResponse.budget:type_name -> coffer.v1.Budget
+	61,  // 91: coffer.v1.RecoverShareResponse.limits:type_name -> coffer.v1.RecoveredLimit
+	12,  // 92: coffer.v1.BudgetService.CreateBudget:input_type -> coffer.v1.CreateBudgetRequest
+	14,  // 93: coffer.v1.BudgetService.GetBudget:input_type -> coffer.v1.GetBudgetRequest
+	16,  // 94: coffer.v1.BudgetService.ListBudgets:input_type -> coffer.v1.ListBudgetsRequest
+	18,  // 95: coffer.v1.BudgetService.FundBudget:input_type -> coffer.v1.FundBudgetRequest
+	20,  // 96: coffer.v1.BudgetService.DefundBudget:input_type -> coffer.v1.DefundBudgetRequest
+	22,  // 97: coffer.v1.BudgetService.FreezeBudget:input_type -> coffer.v1.FreezeBudgetRequest
+	24,  // 98: coffer.v1.BudgetService.UnfreezeBudget:input_type -> coffer.v1.UnfreezeBudgetRequest
+	26,  // 99: coffer.v1.BudgetService.CloseBudget:input_type -> coffer.v1.CloseBudgetRequest
+	28,  // 100: coffer.v1.BudgetService.UpdateBudget:input_type -> coffer.v1.UpdateBudgetRequest
+	31,  // 101: coffer.v1.BudgetService.ListBudgetChanges:input_type -> coffer.v1.ListBudgetChangesRequest
+	35,  // 102: coffer.v1.BudgetService.ReshardBudget:input_type -> coffer.v1.ReshardBudgetRequest
+	37,  // 103: coffer.v1.BudgetService.GetBuckets:input_type -> coffer.v1.GetBucketsRequest
+	40,  // 104: coffer.v1.BudgetService.GetSpending:input_type -> coffer.v1.GetSpendingRequest
+	43,  // 105: coffer.v1.BudgetService.GetShares:input_type -> coffer.v1.GetSharesRequest
+	55,  // 106: coffer.v1.BudgetService.SendShare:input_type -> coffer.v1.SendShareRequest
+	57,  // 107: coffer.v1.BudgetService.ReceiveShare:input_type -> coffer.v1.ReceiveShareRequest
+	59,  // 108: coffer.v1.BudgetService.RecoverShare:input_type -> coffer.v1.RecoverShareRequest
+	13,  // 109: coffer.v1.BudgetService.CreateBudget:output_type -> coffer.v1.CreateBudgetResponse
+	15,  // 110: coffer.v1.BudgetService.GetBudget:output_type -> coffer.v1.GetBudgetResponse
+	17,  // 111: coffer.v1.BudgetService.ListBudgets:output_type -> coffer.v1.ListBudgetsResponse
+	19,  // 112: coffer.v1.BudgetService.FundBudget:output_type -> coffer.v1.FundBudgetResponse
+	21,  // 113: coffer.v1.BudgetService.DefundBudget:output_type -> coffer.v1.DefundBudgetResponse
+	23,  // 114: coffer.v1.BudgetService.FreezeBudget:output_type -> coffer.v1.FreezeBudgetResponse
+	25,  // 115: coffer.v1.BudgetService.UnfreezeBudget:output_type -> coffer.v1.UnfreezeBudgetResponse
+	27,  // 116: coffer.v1.BudgetService.CloseBudget:output_type -> coffer.v1.CloseBudgetResponse
+	30,  // 117: coffer.v1.BudgetService.UpdateBudget:output_type -> coffer.v1.UpdateBudgetResponse
+	32,  // 118: coffer.v1.BudgetService.ListBudgetChanges:output_type -> coffer.v1.ListBudgetChangesResponse
+	36,  // 119: coffer.v1.BudgetService.ReshardBudget:output_type -> coffer.v1.ReshardBudgetResponse
+	38,  // 120: coffer.v1.BudgetService.GetBuckets:output_type -> coffer.v1.GetBucketsResponse
+	41,  // 121: coffer.v1.BudgetService.GetSpending:output_type -> coffer.v1.GetSpendingResponse
+	44,  // 122: coffer.v1.BudgetService.GetShares:output_type -> coffer.v1.GetSharesResponse
+	56,  // 123: coffer.v1.BudgetService.SendShare:output_type -> coffer.v1.SendShareResponse
+	58,  // 124: coffer.v1.BudgetService.ReceiveShare:output_type -> coffer.v1.ReceiveShareResponse
+	60,  // 125: coffer.v1.BudgetService.RecoverShare:output_type -> coffer.v1.RecoverShareResponse
+	109, // [109:126] is the sub-list for method output_type
+	92,  // [92:109] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_budget_proto_init() }
@@ -4956,7 +5058,7 @@ func file_coffer_v1_budget_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_budget_proto_rawDesc), len(file_coffer_v1_budget_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   60,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

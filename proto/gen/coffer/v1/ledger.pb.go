@@ -1641,6 +1641,7 @@ type LocateRequest struct {
 	Orders        []*OrderQuestion       `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
 	Wallets       []string               `protobuf:"bytes,2,rep,name=wallets,proto3" json:"wallets,omitempty"`
 	Codes         []string               `protobuf:"bytes,3,rep,name=codes,proto3" json:"codes,omitempty"`
+	Fundings      []*FundingQuestion     `protobuf:"bytes,4,rep,name=fundings,proto3" json:"fundings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1696,6 +1697,66 @@ func (x *LocateRequest) GetCodes() []string {
 	return nil
 }
 
+func (x *LocateRequest) GetFundings() []*FundingQuestion {
+	if x != nil {
+		return x.Fundings
+	}
+	return nil
+}
+
+// FundingQuestion asks whether a region has used an idempotency key for a campaign or a wallet.
+type FundingQuestion struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Budget         string                 `protobuf:"bytes,1,opt,name=budget,proto3" json:"budget,omitempty"`
+	IdempotencyKey string                 `protobuf:"bytes,2,opt,name=idempotency_key,json=idempotencyKey,proto3" json:"idempotency_key,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *FundingQuestion) Reset() {
+	*x = FundingQuestion{}
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FundingQuestion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FundingQuestion) ProtoMessage() {}
+
+func (x *FundingQuestion) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FundingQuestion.ProtoReflect.Descriptor instead.
+func (*FundingQuestion) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *FundingQuestion) GetBudget() string {
+	if x != nil {
+		return x.Budget
+	}
+	return ""
+}
+
+func (x *FundingQuestion) GetIdempotencyKey() string {
+	if x != nil {
+		return x.IdempotencyKey
+	}
+	return ""
+}
+
 // OrderQuestion asks about an order or a charge.
 type OrderQuestion struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1708,7 +1769,7 @@ type OrderQuestion struct {
 
 func (x *OrderQuestion) Reset() {
 	*x = OrderQuestion{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1781,7 @@ func (x *OrderQuestion) String() string {
 func (*OrderQuestion) ProtoMessage() {}
 
 func (x *OrderQuestion) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[20]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1794,7 @@ func (x *OrderQuestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderQuestion.ProtoReflect.Descriptor instead.
 func (*OrderQuestion) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{20}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OrderQuestion) GetOrderId() string {
@@ -1756,13 +1817,14 @@ type LocateResponse struct {
 	Orders        []*OrderAnswer         `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
 	Wallets       []bool                 `protobuf:"varint,2,rep,packed,name=wallets,proto3" json:"wallets,omitempty"`
 	Codes         []CodeAnswer           `protobuf:"varint,3,rep,packed,name=codes,proto3,enum=coffer.v1.CodeAnswer" json:"codes,omitempty"`
+	Fundings      []bool                 `protobuf:"varint,4,rep,packed,name=fundings,proto3" json:"fundings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LocateResponse) Reset() {
 	*x = LocateResponse{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1774,7 +1836,7 @@ func (x *LocateResponse) String() string {
 func (*LocateResponse) ProtoMessage() {}
 
 func (x *LocateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[21]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1787,7 +1849,7 @@ func (x *LocateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateResponse.ProtoReflect.Descriptor instead.
 func (*LocateResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{21}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LocateResponse) GetOrders() []*OrderAnswer {
@@ -1811,6 +1873,13 @@ func (x *LocateResponse) GetCodes() []CodeAnswer {
 	return nil
 }
 
+func (x *LocateResponse) GetFundings() []bool {
+	if x != nil {
+		return x.Fundings
+	}
+	return nil
+}
+
 // OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold behind, so the
 // fields are in the order in which they decide whose order it is.
 type OrderAnswer struct {
@@ -1828,7 +1897,7 @@ type OrderAnswer struct {
 
 func (x *OrderAnswer) Reset() {
 	*x = OrderAnswer{}
-	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1840,7 +1909,7 @@ func (x *OrderAnswer) String() string {
 func (*OrderAnswer) ProtoMessage() {}
 
 func (x *OrderAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_ledger_proto_msgTypes[22]
+	mi := &file_coffer_v1_ledger_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1853,7 +1922,7 @@ func (x *OrderAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OrderAnswer.ProtoReflect.Descriptor instead.
 func (*OrderAnswer) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{22}
+	return file_coffer_v1_ledger_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OrderAnswer) GetHasBenefits() bool {
@@ -2029,19 +2098,26 @@ const file_coffer_v1_ledger_proto_rawDesc = "" +
 	"unreadable\x18\x06 \x03(\tR\n" +
 	"unreadable\x12*\n" +
 	"\x11only_with_wallets\x18\a \x01(\rR\x0fonlyWithWallets\x120\n" +
-	"\x14only_without_wallets\x18\b \x01(\rR\x12onlyWithoutWallets\"\x91\x01\n" +
+	"\x14only_without_wallets\x18\b \x01(\rR\x12onlyWithoutWallets\"\xd4\x01\n" +
 	"\rLocateRequest\x12;\n" +
 	"\x06orders\x18\x01 \x03(\v2\x18.coffer.v1.OrderQuestionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\x06orders\x12#\n" +
 	"\awallets\x18\x02 \x03(\tB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\awallets\x12\x1e\n" +
-	"\x05codes\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05codes\"k\n" +
+	"\x05codes\x18\x03 \x03(\tB\b\xbaH\x05\x92\x01\x02\x10@R\x05codes\x12A\n" +
+	"\bfundings\x18\x04 \x03(\v2\x1a.coffer.v1.FundingQuestionB\t\xbaH\x06\x92\x01\x03\x10\xe8\aR\bfundings\"j\n" +
+	"\x0fFundingQuestion\x12\"\n" +
+	"\x06budget\x18\x01 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x81\x02R\x06budget\x123\n" +
+	"\x0fidempotency_key\x18\x02 \x01(\tB\n" +
+	"\xbaH\ar\x05\x10\x01(\x80\x01R\x0eidempotencyKey\"k\n" +
 	"\rOrderQuestion\x12%\n" +
 	"\border_id\x18\x01 \x01(\tB\n" +
 	"\xbaH\ar\x05\x10\x01(\x80\x01R\aorderId\x123\n" +
-	"\x05facts\x18\x02 \x03(\v2\x12.coffer.v1.NewFactB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\x05facts\"\x87\x01\n" +
+	"\x05facts\x18\x02 \x03(\v2\x12.coffer.v1.NewFactB\t\xbaH\x06\x92\x01\x03\x10\x80\x02R\x05facts\"\xa3\x01\n" +
 	"\x0eLocateResponse\x12.\n" +
 	"\x06orders\x18\x01 \x03(\v2\x16.coffer.v1.OrderAnswerR\x06orders\x12\x18\n" +
 	"\awallets\x18\x02 \x03(\bR\awallets\x12+\n" +
-	"\x05codes\x18\x03 \x03(\x0e2\x15.coffer.v1.CodeAnswerR\x05codes\"\x97\x01\n" +
+	"\x05codes\x18\x03 \x03(\x0e2\x15.coffer.v1.CodeAnswerR\x05codes\x12\x1a\n" +
+	"\bfundings\x18\x04 \x03(\bR\bfundings\"\x97\x01\n" +
 	"\vOrderAnswer\x12!\n" +
 	"\fhas_benefits\x18\x01 \x01(\bR\vhasBenefits\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12,\n" +
@@ -2080,7 +2156,7 @@ func file_coffer_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_coffer_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_coffer_v1_ledger_proto_goTypes = []any{
 	(OrderState)(0),               // 0: coffer.v1.OrderState
 	(CodeAnswer)(0),               // 1: coffer.v1.CodeAnswer
@@ -2104,65 +2180,67 @@ var file_coffer_v1_ledger_proto_goTypes = []any{
 	(*Difference)(nil),            // 19: coffer.v1.Difference
 	(*ReconcileResponse)(nil),     // 20: coffer.v1.ReconcileResponse
 	(*LocateRequest)(nil),         // 21: coffer.v1.LocateRequest
-	(*OrderQuestion)(nil),         // 22: coffer.v1.OrderQuestion
-	(*LocateResponse)(nil),        // 23: coffer.v1.LocateResponse
-	(*OrderAnswer)(nil),           // 24: coffer.v1.OrderAnswer
-	nil,                           // 25: coffer.v1.ExplainOrderResponse.AttributesEntry
-	(*Entry)(nil),                 // 26: coffer.v1.Entry
-	(*timestamppb.Timestamp)(nil), // 27: google.protobuf.Timestamp
-	(*Balances)(nil),              // 28: coffer.v1.Balances
-	(*Reservation)(nil),           // 29: coffer.v1.Reservation
-	(*TimelineEvent)(nil),         // 30: coffer.v1.TimelineEvent
-	(*durationpb.Duration)(nil),   // 31: google.protobuf.Duration
-	(*NewFact)(nil),               // 32: coffer.v1.NewFact
+	(*FundingQuestion)(nil),       // 22: coffer.v1.FundingQuestion
+	(*OrderQuestion)(nil),         // 23: coffer.v1.OrderQuestion
+	(*LocateResponse)(nil),        // 24: coffer.v1.LocateResponse
+	(*OrderAnswer)(nil),           // 25: coffer.v1.OrderAnswer
+	nil,                           // 26: coffer.v1.ExplainOrderResponse.AttributesEntry
+	(*Entry)(nil),                 // 27: coffer.v1.Entry
+	(*timestamppb.Timestamp)(nil), // 28: google.protobuf.Timestamp
+	(*Balances)(nil),              // 29: coffer.v1.Balances
+	(*Reservation)(nil),           // 30: coffer.v1.Reservation
+	(*TimelineEvent)(nil),         // 31: coffer.v1.TimelineEvent
+	(*durationpb.Duration)(nil),   // 32: google.protobuf.Duration
+	(*NewFact)(nil),               // 33: coffer.v1.NewFact
 }
 var file_coffer_v1_ledger_proto_depIdxs = []int32{
-	26, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
-	27, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	28, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
-	28, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
-	27, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	27, // 0: coffer.v1.ListEntriesResponse.entries:type_name -> coffer.v1.Entry
+	28, // 1: coffer.v1.ReplayRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	29, // 2: coffer.v1.BucketReplay.replayed:type_name -> coffer.v1.Balances
+	29, // 3: coffer.v1.BucketReplay.stored:type_name -> coffer.v1.Balances
+	28, // 4: coffer.v1.ReplayResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	5,  // 5: coffer.v1.ReplayResponse.buckets:type_name -> coffer.v1.BucketReplay
-	28, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
-	29, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
-	30, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
+	29, // 6: coffer.v1.ReplayResponse.total:type_name -> coffer.v1.Balances
+	30, // 7: coffer.v1.ExplainOrderResponse.reservations:type_name -> coffer.v1.Reservation
+	31, // 8: coffer.v1.ExplainOrderResponse.timeline:type_name -> coffer.v1.TimelineEvent
 	9,  // 9: coffer.v1.ExplainOrderResponse.history:type_name -> coffer.v1.OrderHistoryEvent
-	25, // 10: coffer.v1.ExplainOrderResponse.attributes:type_name -> coffer.v1.ExplainOrderResponse.AttributesEntry
-	27, // 11: coffer.v1.OrderHistoryEvent.time:type_name -> google.protobuf.Timestamp
+	26, // 10: coffer.v1.ExplainOrderResponse.attributes:type_name -> coffer.v1.ExplainOrderResponse.AttributesEntry
+	28, // 11: coffer.v1.OrderHistoryEvent.time:type_name -> google.protobuf.Timestamp
 	12, // 12: coffer.v1.ListRefusalsResponse.refusals:type_name -> coffer.v1.Refusal
 	12, // 13: coffer.v1.ListRefusalsResponse.counts:type_name -> coffer.v1.Refusal
-	27, // 14: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
+	28, // 14: coffer.v1.Refusal.last_time:type_name -> google.protobuf.Timestamp
 	14, // 15: coffer.v1.VerifyChainResponse.buckets:type_name -> coffer.v1.BucketChain
-	27, // 16: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
-	31, // 17: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
+	28, // 16: coffer.v1.ReconcileRequest.cutoff_time:type_name -> google.protobuf.Timestamp
+	32, // 17: coffer.v1.ReconcileRequest.grace:type_name -> google.protobuf.Duration
 	17, // 18: coffer.v1.ReconcileRequest.orders:type_name -> coffer.v1.OrderLine
 	0,  // 19: coffer.v1.OrderLine.state:type_name -> coffer.v1.OrderState
 	18, // 20: coffer.v1.OrderLine.benefits:type_name -> coffer.v1.OrderBenefit
-	27, // 21: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
+	28, // 21: coffer.v1.ReconcileResponse.cutoff_time:type_name -> google.protobuf.Timestamp
 	19, // 22: coffer.v1.ReconcileResponse.differences:type_name -> coffer.v1.Difference
-	22, // 23: coffer.v1.LocateRequest.orders:type_name -> coffer.v1.OrderQuestion
-	32, // 24: coffer.v1.OrderQuestion.facts:type_name -> coffer.v1.NewFact
-	24, // 25: coffer.v1.LocateResponse.orders:type_name -> coffer.v1.OrderAnswer
-	1,  // 26: coffer.v1.LocateResponse.codes:type_name -> coffer.v1.CodeAnswer
-	2,  // 27: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
-	4,  // 28: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
-	7,  // 29: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
-	10, // 30: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
-	13, // 31: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
-	16, // 32: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
-	21, // 33: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
-	3,  // 34: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
-	6,  // 35: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
-	8,  // 36: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
-	11, // 37: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
-	15, // 38: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
-	20, // 39: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
-	23, // 40: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
-	34, // [34:41] is the sub-list for method output_type
-	27, // [27:34] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	23, // 23: coffer.v1.LocateRequest.orders:type_name -> coffer.v1.OrderQuestion
+	22, // 24: coffer.v1.LocateRequest.fundings:type_name -> coffer.v1.FundingQuestion
+	33, // 25: coffer.v1.OrderQuestion.facts:type_name -> coffer.v1.NewFact
+	25, // 26: coffer.v1.LocateResponse.orders:type_name -> coffer.v1.OrderAnswer
+	1,  // 27: coffer.v1.LocateResponse.codes:type_name -> coffer.v1.CodeAnswer
+	2,  // 28: coffer.v1.LedgerService.ListEntries:input_type -> coffer.v1.ListEntriesRequest
+	4,  // 29: coffer.v1.LedgerService.Replay:input_type -> coffer.v1.ReplayRequest
+	7,  // 30: coffer.v1.LedgerService.ExplainOrder:input_type -> coffer.v1.ExplainOrderRequest
+	10, // 31: coffer.v1.LedgerService.ListRefusals:input_type -> coffer.v1.ListRefusalsRequest
+	13, // 32: coffer.v1.LedgerService.VerifyChain:input_type -> coffer.v1.VerifyChainRequest
+	16, // 33: coffer.v1.LedgerService.Reconcile:input_type -> coffer.v1.ReconcileRequest
+	21, // 34: coffer.v1.LedgerService.Locate:input_type -> coffer.v1.LocateRequest
+	3,  // 35: coffer.v1.LedgerService.ListEntries:output_type -> coffer.v1.ListEntriesResponse
+	6,  // 36: coffer.v1.LedgerService.Replay:output_type -> coffer.v1.ReplayResponse
+	8,  // 37: coffer.v1.LedgerService.ExplainOrder:output_type -> coffer.v1.ExplainOrderResponse
+	11, // 38: coffer.v1.LedgerService.ListRefusals:output_type -> coffer.v1.ListRefusalsResponse
+	15, // 39: coffer.v1.LedgerService.VerifyChain:output_type -> coffer.v1.VerifyChainResponse
+	20, // 40: coffer.v1.LedgerService.Reconcile:output_type -> coffer.v1.ReconcileResponse
+	24, // 41: coffer.v1.LedgerService.Locate:output_type -> coffer.v1.LocateResponse
+	35, // [35:42] is the sub-list for method output_type
+	28, // [28:35] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_ledger_proto_init() }
@@ -2180,7 +2258,7 @@ func file_coffer_v1_ledger_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_ledger_proto_rawDesc), len(file_coffer_v1_ledger_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

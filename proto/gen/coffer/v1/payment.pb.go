@@ -1743,7 +1743,8 @@ type Channel struct {
 	// If true, the channel is under maintenance: it is not queried, and its payments do not change.
 	Paused bool `protobuf:"varint,8,opt,name=paused,proto3" json:"paused,omitempty"`
 	// The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never
-	// returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
+	// returned. If it is omitted and url and key_id are unchanged, the stored secret is kept. Responses show the path
+	// and query values as "***", and a url that is sent back in that form stays unchanged.
 	Url      string `protobuf:"bytes,9,opt,name=url,proto3" json:"url,omitempty"`
 	Insecure bool   `protobuf:"varint,10,opt,name=insecure,proto3" json:"insecure,omitempty"`
 	KeyId    string `protobuf:"bytes,11,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`

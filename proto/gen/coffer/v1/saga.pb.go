@@ -182,7 +182,8 @@ type Saga struct {
 	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The saga's human-readable history. ListSagas omits it.
 	Story []*SagaEvent `protobuf:"bytes,10,rep,name=story,proto3" json:"story,omitempty"`
-	// The saga's definition as JSON, with defaults filled in. ListSagas omits it.
+	// The saga's definition as JSON, with defaults filled in. The paths and query values of its URLs are "***".
+	// ListSagas omits it.
 	Definition    string `protobuf:"bytes,11,opt,name=definition,proto3" json:"definition,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

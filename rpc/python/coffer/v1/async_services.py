@@ -331,6 +331,9 @@ class BudgetService(AsyncService):
         """UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live
         budget. Unset fields are left unchanged. Existing reservations are kept and follow the new policy.
 
+        The discount, start and end of a shared budget change in all of its regions, and need approval only in the
+        region that takes the call. The other fields change in that region alone.
+
         version: If nonzero, the update is rejected unless this is the current version.
 
         policy: Unset policy fields are left unchanged. over_commit is replaced as a whole. To send refunds to the
@@ -4351,10 +4354,11 @@ class LedgerService(AsyncService):
         orders: List[messages.OrderQuestion] | None = None,
         wallets: List[str] | None = None,
         codes: List[str] | None = None,
+        fundings: List[messages.FundingQuestion] | None = None,
     ) -> messages.LocateResponse:
-        """Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call
-        it after they have missed one. Questions about unknown codes are limited, and are left unanswered beyond
-        that.
+        """Locate says which of the given orders, wallets, codes and fundings this region has. The nodes of other
+        regions call it after they have missed one, and before a call that may be a retry. Questions about unknown
+        codes are limited, and are left unanswered beyond that.
 
         A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that
         it would get without regions, such as RESERVATION_NOT_FOUND.
@@ -4381,14 +4385,22 @@ class LedgerService(AsyncService):
         wrong codes of a tenant a second, and the others are just refused. The question has the code's text, so
         connect regions with TLS.
 
-        The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A
-        retry of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell
-        one, and a CARD_SOLD_TWICE case opens once they can reach each other.
+        The sale of a card asks first. It gets WRONG_REGION if another region has its given code or, for a generated
+        code, its wallet, whose default name follows from the idempotency key. A retry of the sale therefore sells
+        one card. If the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case
+        opens once they can reach each other.
+
+        The funding of a shared campaign asks first too, and so do grants and plans for a wallet that has no credits
+        yet. Such a call gets WRONG_REGION if another region has used its idempotency key for the budget of the same
+        name. An approval that would repeat it gets IDEMPOTENCY_CONFLICT. Without an answer the call succeeds, and a
+        FUNDED_TWICE case opens if the key later turns up in another region. The keys of all other calls count in
+        one region.
         """
         return await self._unary("LedgerService/Locate", messages.LocateResponse, {
             "orders": orders,
             "wallets": wallets,
             "codes": codes,
+            "fundings": fundings,
         })
 
 

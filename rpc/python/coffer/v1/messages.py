@@ -479,6 +479,8 @@ class BudgetLimits(TypedDict, total=False):
 class UpdateBudgetResponse(TypedDict):
     budget: NotRequired[Budget]
     replayed: bool
+    #: Set if the call names the discount, start or end of a budget that is shared with other regions.
+    regions: NotRequired[RegionConfirmations]
 
 
 #: EntryType is the kind of transition that a ledger entry records.
@@ -650,8 +652,8 @@ class SharedSetting(TypedDict):
     """
     #: The limit that the setting belongs to. Empty for a budget setting.
     limit: str
-    #: "state" for the budget; "max", "paused", "start_time", "end_time", "exception" or "ending_exception" for a
-    #: limit.
+    #: "state", "discount", "start_time" or "end_time" for the budget; "max", "paused", "start_time", "end_time",
+    #: "exception" or "ending_exception" for a limit.
     name: str
     #: For an exception, the attributes that identify its subject.
     attributes: Dict[str, str]
@@ -661,7 +663,8 @@ class SharedSetting(TypedDict):
     #: When and in which region the value was set.
     time: NotRequired[str]
     region: str
-    #: The value of "payload". A shared code has that setting, "per_customer" and those of a limit.
+    #: The text of "payload" or of "discount", whose value says whether it is automatic. A shared code has
+    #: "payload", "per_customer" and the settings of a limit.
     text: str
     #: The end of an "ending_exception".
     end_time: NotRequired[str]
@@ -700,6 +703,16 @@ class CodeDefinition(TypedDict):
     copied: bool
 
 
+class CampaignTerms(TypedDict):
+    """CampaignTerms has the discount and schedule of a shared campaign in one region.
+    """
+    #: The discount as the ledger stores it, or empty.
+    discount: str
+    automatic: bool
+    start_time: NotRequired[str]
+    end_time: NotRequired[str]
+
+
 class ShareDefinitions(TypedDict):
     """ShareDefinitions lets regions copy and compare their codes and limits.
     """
@@ -709,6 +722,8 @@ class ShareDefinitions(TypedDict):
     limits: List[Limit]
     #: The number of approvals that the region requires to change a code or limit.
     approvals: int
+    #: Unset if the region does not share a campaign's terms, because its upgrade is not finished.
+    terms: NotRequired[CampaignTerms]
 
 
 class Share(TypedDict):
@@ -4195,7 +4210,8 @@ class Channel(TypedDict, total=False):
     #: If true, the channel is under maintenance: it is not queried, and its payments do not change.
     paused: bool
     #: The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is
-    #: never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
+    #: never returned. If it is omitted and url and key_id are unchanged, the stored secret is kept. Responses show
+    #: the path and query values as "***", and a url that is sent back in that form stays unchanged.
     url: str
     insecure: bool
     key_id: str
@@ -5009,6 +5025,13 @@ class OrderQuestion(TypedDict, total=False):
     facts: List[NewFact]
 
 
+class FundingQuestion(TypedDict, total=False):
+    """FundingQuestion asks whether a region has used an idempotency key for a campaign or a wallet.
+    """
+    budget: str
+    idempotency_key: str
+
+
 class OrderAnswer(TypedDict):
     """OrderAnswer is what a region has of an order. A misdirected call can leave a revision or an ended hold
     behind, so the fields are in the order in which they decide whose order it is.
@@ -5039,6 +5062,7 @@ class LocateResponse(TypedDict):
     orders: List[OrderAnswer]
     wallets: List[bool]
     codes: List[CodeAnswer]
+    fundings: List[bool]
 
 
 class ExportCustomerResponse(TypedDict):
@@ -6063,7 +6087,8 @@ class Saga(TypedDict):
     reason: str
     #: The saga's human-readable history. ListSagas omits it.
     story: List[SagaEvent]
-    #: The saga's definition as JSON, with defaults filled in. ListSagas omits it.
+    #: The saga's definition as JSON, with defaults filled in. The paths and query values of its URLs are "***".
+    #: ListSagas omits it.
     definition: str
 
 

@@ -217,6 +217,9 @@ type BudgetServiceClient interface {
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
 	// UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset
 	// fields are left unchanged. Existing reservations are kept and follow the new policy.
+	//
+	// The discount, start and end of a shared budget change in all of its regions, and need approval only in the region
+	// that takes the call. The other fields change in that region alone.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
 	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)
@@ -273,6 +276,9 @@ type BudgetServiceHandler interface {
 	CloseBudget(context.Context, *v1.CloseBudgetRequest) (*v1.CloseBudgetResponse, error)
 	// UpdateBudget changes the discount, policy, display name, validity period, alerts or limits of a live budget. Unset
 	// fields are left unchanged. Existing reservations are kept and follow the new policy.
+	//
+	// The discount, start and end of a shared budget change in all of its regions, and need approval only in the region
+	// that takes the call. The other fields change in that region alone.
 	UpdateBudget(context.Context, *v1.UpdateBudgetRequest) (*v1.UpdateBudgetResponse, error)
 	// ListBudgetChanges lists the changes to a budget's settings and state with their old and new values, newest first.
 	ListBudgetChanges(context.Context, *v1.ListBudgetChangesRequest) (*v1.ListBudgetChangesResponse, error)

@@ -119,8 +119,9 @@ type LedgerServiceClient interface {
 	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
 	// that time final.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
-	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
-	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	// Locate says which of the given orders, wallets, codes and fundings this region has. The nodes of other regions
+	// call it after they have missed one, and before a call that may be a retry. Questions about unknown codes are
+	// limited, and are left unanswered beyond that.
 	//
 	// A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it
 	// would get without regions, such as RESERVATION_NOT_FOUND.
@@ -146,9 +147,15 @@ type LedgerServiceClient interface {
 	// codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions
 	// with TLS.
 	//
-	// The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry
-	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
-	// CARD_SOLD_TWICE case opens once they can reach each other.
+	// The sale of a card asks first. It gets WRONG_REGION if another region has its given code or, for a generated code,
+	// its wallet, whose default name follows from the idempotency key. A retry of the sale therefore sells one card. If
+	// the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case opens once they can
+	// reach each other.
+	//
+	// The funding of a shared campaign asks first too, and so do grants and plans for a wallet that has no credits yet.
+	// Such a call gets WRONG_REGION if another region has used its idempotency key for the budget of the same name. An
+	// approval that would repeat it gets IDEMPOTENCY_CONFLICT. Without an answer the call succeeds, and a FUNDED_TWICE
+	// case opens if the key later turns up in another region. The keys of all other calls count in one region.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 }
 
@@ -179,8 +186,9 @@ type LedgerServiceHandler interface {
 	// "coffer reconcile" replays each wallet in a call of its own, and writes its cutoff to it unless a report has made
 	// that time final.
 	Reconcile(context.Context, *v1.ReconcileRequest) (*v1.ReconcileResponse, error)
-	// Locate says which of the given orders, wallets and codes this region has. The nodes of other regions call it after
-	// they have missed one. Questions about unknown codes are limited, and are left unanswered beyond that.
+	// Locate says which of the given orders, wallets, codes and fundings this region has. The nodes of other regions
+	// call it after they have missed one, and before a call that may be a retry. Questions about unknown codes are
+	// limited, and are left unanswered beyond that.
 	//
 	// A region waits up to a second for the answer. Without an answer, the misdirected call gets the response that it
 	// would get without regions, such as RESERVATION_NOT_FOUND.
@@ -206,9 +214,15 @@ type LedgerServiceHandler interface {
 	// codes of a tenant a second, and the others are just refused. The question has the code's text, so connect regions
 	// with TLS.
 	//
-	// The sale of a card with a given code asks first, and gets WRONG_REGION if another region has that code. A retry
-	// of the sale therefore sells one card. If the two calls overlap, or the regions are apart, both sell one, and a
-	// CARD_SOLD_TWICE case opens once they can reach each other.
+	// The sale of a card asks first. It gets WRONG_REGION if another region has its given code or, for a generated code,
+	// its wallet, whose default name follows from the idempotency key. A retry of the sale therefore sells one card. If
+	// the two calls overlap, or the regions are apart, both sell one, and a CARD_SOLD_TWICE case opens once they can
+	// reach each other.
+	//
+	// The funding of a shared campaign asks first too, and so do grants and plans for a wallet that has no credits yet.
+	// Such a call gets WRONG_REGION if another region has used its idempotency key for the budget of the same name. An
+	// approval that would repeat it gets IDEMPOTENCY_CONFLICT. Without an answer the call succeeds, and a FUNDED_TWICE
+	// case opens if the key later turns up in another region. The keys of all other calls count in one region.
 	Locate(context.Context, *v1.LocateRequest) (*v1.LocateResponse, error)
 }
 

@@ -827,7 +827,8 @@ export type Channel = Message<"coffer.v1.Channel"> & {
 
   /**
    * The endpoint for status queries. Queries are signed like webhooks, using key_id and secret. The secret is never
-   * returned. If it is omitted and url and key_id are unchanged, the stored secret is kept.
+   * returned. If it is omitted and url and key_id are unchanged, the stored secret is kept. Responses show the path
+   * and query values as "***", and a url that is sent back in that form stays unchanged.
    *
    * @generated from field: string url = 9;
    */

@@ -79,7 +79,8 @@ export type Saga = Message<"coffer.v1.Saga"> & {
   story: SagaEvent[];
 
   /**
-   * The saga's definition as JSON, with defaults filled in. ListSagas omits it.
+   * The saga's definition as JSON, with defaults filled in. The paths and query values of its URLs are "***".
+   * ListSagas omits it.
    *
    * @generated from field: string definition = 11;
    */
