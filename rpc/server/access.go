@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"sync"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // recheckInterval is how often a node polls the API keys, and how often it reauthorizes an idle stream.
@@ -81,17 +81,17 @@ func (s *Server) Run(ctx context.Context) error {
 }
 
 // admit authenticates the Authorization header and checks that it has permission p in its own tenant.
-func (a *authenticator) admit(ctx context.Context, values []string, procedure string, p permission) *ledger.Rejection {
+func (a *authenticator) admit(ctx context.Context, values []string, procedure string, p procedures.Row) *ledger.Rejection {
 	c, r := a.authenticate(ctx, values)
 	if r != nil {
 		return r
 	}
-	return p.check(c, c.Tenant, procedure)
+	return c.check(p, c.Tenant, procedure)
 }
 
 // check returns a rejection if c lacks permission p in a tenant, and nil otherwise.
-func (p permission) check(c credential, tenant, procedure string) *ledger.Rejection {
-	switch roles, permitted := c.rolesIn(tenant), p.roles|access.Operator; {
+func (c credential) check(p procedures.Row, tenant, procedure string) *ledger.Rejection {
+	switch roles, permitted := c.rolesIn(tenant), p.Permitted(); {
 	case roles == 0:
 		return &ledger.Rejection{
 			Code: ledger.PermissionDenied, Field: client.TenantHeader, Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)),
@@ -102,7 +102,7 @@ func (p permission) check(c credential, tenant, procedure string) *ledger.Reject
 			Code: ledger.PermissionDenied, Field: "role", Value: roles.String(), Limit: permitted.String(),
 			Message: fmt.Sprintf("of token %s may not call %s", c.ID, procedure),
 		}
-	case p.allTenants && c.rolesIn(access.EveryTenant)&permitted == 0:
+	case p.AllTenants && c.rolesIn(access.EveryTenant)&permitted == 0:
 		return &ledger.Rejection{
 			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)), Limit: `a token for all tenants, "*"`,
 			Message: fmt.Sprintf("of token %s is not sufficient: %s covers all tenants", c.ID, procedure),
@@ -111,27 +111,22 @@ func (p permission) check(c credential, tenant, procedure string) *ledger.Reject
 	return nil
 }
 
-// onlyProposes reports whether Proposer is the only one of roles that permits the call, so that it needs approval.
-func (p permission) onlyProposes(roles access.Roles) bool {
-	return roles&(p.roles&^access.Proposer|access.Operator) == 0
-}
-
-// mayCall returns a rejection if c may not call the procedure. Procedures that are missing from permissions are denied.
+// mayCall returns a rejection if c may not call the procedure. A procedure without a row is denied.
 func mayCall(c credential, tenant, procedure string) *ledger.Rejection {
-	p, ok := permissions[procedure]
+	p, ok := procedures.Find(procedure)
 	if !ok {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may not be called by any role"}
 	}
-	if c.isService && slices.Contains(personalProcedures, procedure) {
+	if c.isService && p.Keys == procedures.NoKey {
 		return &ledger.Rejection{Code: ledger.PermissionDenied, Message: c.ID + " may not call " + procedure + ", which requires a person"}
 	}
-	if r := p.check(c, tenant, procedure); r != nil || c.key == nil {
+	if r := c.check(p, tenant, procedure); r != nil || c.key == nil {
 		return r
 	}
-	switch keys, restricted := PermittedKeys(procedure); {
-	case !keys:
+	switch {
+	case p.Keys == procedures.NoKey:
 		return keyDenied(c.key, "may not call "+procedure+", which requires a person")
-	case !restricted && c.key.Restricted():
+	case p.Keys == procedures.UnrestrictedKey && c.key.Restricted():
 		return keyDenied(c.key, "is restricted to some budgets, and may not call "+procedure)
 	}
 	return nil
@@ -181,12 +176,12 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			}
 			return r
 		}
-		p := permissions[spec.Procedure]
-		if p.roles&^(access.Proposer|chargeRoles) == operatorOnly {
+		p := procedures.Of(spec.Procedure)
+		if p.Roles&^(access.Proposer|jobRoles) == operatorOnly {
 			g.log.Info().Str("procedure", spec.Procedure).Str("token", c.ID).Str("tenant", tenant).Msg("operator calls")
 		}
 		by := &caller{tenant: tenant, roles: c.rolesIn(tenant), key: c.key}
-		by.Person, by.Proposes = c.Holder(), p.onlyProposes(by.roles)
+		by.Person, by.Proposes = c.Holder(), p.OnlyProposes(by.roles)
 		ctx = withCaller(ctx, by)
 		if spec.StreamType == connect.StreamTypeUnary && c.key == nil {
 			err = next(ctx, spec, stream)

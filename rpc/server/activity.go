@@ -15,30 +15,13 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/report"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // outcomeTimeout bounds the write of an activity's outcome, which continues even if the caller disconnects.
 const outcomeTimeout = 5 * time.Second
-
-// isAdministrative reports whether calls of a procedure are recorded in the activity log. These are the calls that
-// change a tenant's settings, or repair or export its data. Ledger commands are excluded because their entries already
-// record the actor.
-func isAdministrative(procedure string) bool {
-	p := permissions[procedure]
-	switch procedure {
-	case cofferv1connect.CouponServiceCreateCodeProcedure, cofferv1connect.SagaServiceCompensateSagaProcedure,
-		cofferv1connect.ReportServiceExportProcedure, cofferv1connect.CaseServiceExportCaseProcedure:
-		return true
-	case cofferv1connect.CreditServiceSellGiftCardProcedure, cofferv1connect.CreditServiceReplaceGiftCardProcedure:
-		return true // they return a whole code
-	case cofferv1connect.LedgerServiceReconcileProcedure:
-		return false
-	}
-	return !p.allTenants && p.roles&^(access.Proposer|access.Approver|chargeRoles) == operatorOnly && !slices.Contains(commandProcedures, procedure)
-}
 
 // holdsCodes reports whether a message can contain a code. path holds the messages that contain it.
 func holdsCodes(m protoreflect.MessageDescriptor, path ...protoreflect.FullName) bool {
@@ -55,14 +38,13 @@ func holdsCodes(m protoreflect.MessageDescriptor, path ...protoreflect.FullName)
 
 // interceptor returns the interceptor that records administrative calls, and responses with whole codes.
 func (l *activityLog) interceptor() connect.ServerInterceptor {
-	administrative, showsCodes := map[string]bool{}, map[string]bool{}
-	for procedure := range permissions {
-		administrative[procedure] = isAdministrative(procedure)
-		showsCodes[procedure] = holdsCodes(methodOf(procedure).Output())
+	showsCodes := map[string]bool{}
+	for procedure := range procedures.All() {
+		showsCodes[procedure] = holdsCodes(procedures.Method(procedure).Output())
 	}
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			if administrative[spec.Procedure] {
+			if procedures.Of(spec.Procedure).Logged {
 				return l.serveRecorded(ctx, spec, stream, next)
 			}
 			if procedure := spec.Procedure; showsCodes[procedure] {
@@ -115,7 +97,7 @@ func (by *caller) activity(action, outcome string) report.Activity {
 func (l *activityLog) recordCodes(ctx context.Context, procedure string, response any) error {
 	by := callerFrom(ctx)
 	a := by.activity(procedure, report.Succeeded)
-	if permissions[procedure].roles&auditorRole == 0 { // a command, such as a claim
+	if procedures.Of(procedure).Roles&auditorRole == 0 { // a command, such as a claim
 		l.count(a, nil)
 		return nil
 	}

@@ -8,31 +8,26 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
 
 // In a flood, refusals take the processor from sales. This file makes them cheap: most need neither their request to be
 // decoded, nor their error to be encoded.
 
-// newWork lists the calls that are new work whatever their message says. Reserve is not among them, because its budget's
-// policy may turn a refusal into a success without the benefit. Nor is Charge, whose work may be delivered.
-var newWork = map[string]shedding.Kind{
-	cofferv1connect.ReservationServiceHoldCartProcedure:  shedding.NewWork,
-	cofferv1connect.ReservationServiceHoldOrderProcedure: shedding.NewWork,
-	cofferv1connect.CreditServiceHoldProcedure:           shedding.NewWork,
-	cofferv1connect.ReservationServicePriceCartProcedure: shedding.Check,
-	cofferv1connect.CouponServiceCheckCodeProcedure:      shedding.Check,
-}
-
 // interceptor refuses new work before its message is read, if its tenant's gate would refuse it for a flood.
 func (g *cartGates) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-		kind, isNew := newWork[spec.Procedure]
-		if !isNew || claimsResent(ctx) {
+		row := procedures.Of(spec.Procedure)
+		if !row.NewWork || claimsResent(ctx) {
 			return next(ctx, spec, stream)
+		}
+
+		kind := shedding.NewWork
+		if row.Kind == procedures.Check {
+			kind = shedding.Check
 		}
 
 		refuses, isOverrun := g.of(tenantOf(ctx)).RefusesFlood(kind)

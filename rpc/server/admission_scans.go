@@ -7,17 +7,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/coffer-ledger/coffer/internal/pause"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/shard/admission"
 )
-
-// scanBytes holds what each full scan reserves: an audit for a round of buckets, and the others for their pages and
-// the row groups of files.
-var scanBytes = map[string]int64{
-	cofferv1connect.OperatorServiceAuditProcedure:     128 << 20,
-	cofferv1connect.ReportServiceExportProcedure:      32 << 20,
-	cofferv1connect.LedgerServiceVerifyChainProcedure: 32 << 20,
-}
 
 // scanMemory is the memory that full scans share.
 type scanMemory struct {

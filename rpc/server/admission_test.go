@@ -21,6 +21,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // busy is a server whose calls block until the test releases them.
@@ -277,7 +278,7 @@ coffer_rpc_open_calls{kind="work_stream"} 0
 	}
 }
 
-// Every procedure of the command services is either a read or listed in commandProcedures.
+// Every procedure of the command services is either a read or of the kind Command.
 func TestCommandsGoThroughTheirDoor(t *testing.T) {
 	rpc := connect.NewServer()
 	cofferv1connect.RegisterBudgetServiceHandler(rpc, &budgetService{})
@@ -287,15 +288,20 @@ func TestCommandsGoThroughTheirDoor(t *testing.T) {
 	for spec := range rpc.Specs() {
 		method := spec.Procedure[strings.LastIndexByte(spec.Procedure, '/')+1:]
 		reads := strings.HasPrefix(method, "Get") || strings.HasPrefix(method, "List") || strings.HasPrefix(method, "Find") || slices.Contains([]string{"Statement", "Preview", "PriceCart"}, method)
-		if slices.Contains(commandProcedures, spec.Procedure) == reads {
+		if isCommand := procedures.Of(spec.Procedure).Kind == procedures.Command; isCommand == reads {
 			t.Errorf("%s has the wrong call limit", spec.Procedure)
 		}
 		if !reads {
 			n++
 		}
 	}
-	if n != len(commandProcedures) {
-		t.Errorf("%d procedures bring commands, the call limits know %d", n, len(commandProcedures))
+	for _, row := range procedures.All() {
+		if row.Kind == procedures.Command {
+			n--
+		}
+	}
+	if n != 0 {
+		t.Errorf("%d more procedures bring commands than the call limits know", n)
 	}
 }
 

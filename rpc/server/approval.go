@@ -16,6 +16,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 type approvalService struct {
@@ -134,7 +135,7 @@ const concurrentApprovalReads = 32
 // visible reports whether the caller may see a request. Marketing sees none about an order, a payment or a wallet.
 func (s *approvalService) visible(ctx context.Context, r *approval.Request) (bool, error) {
 	switch c := &r.Command; {
-	case hasRoleOrIsOperator(ctx, readerRoles|orderStaff):
+	case hasRoleOrIsOperator(ctx, procedures.Readers|procedures.OrderStaff):
 		return true, nil
 	case c.Key.Order != "", c.Op == ledger.OpSettlePayment, c.Op == ledger.OpChannel, c.Kind == ledger.KindWallet:
 		return false, nil
@@ -155,7 +156,7 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 		return nil, err
 	}
 	if !visible {
-		return nil, roleDenied(ctx, "may see only requests about campaigns", readerRoles|orderStaff|access.Operator)
+		return nil, roleDenied(ctx, "may see only requests about campaigns", procedures.Readers|procedures.OrderStaff|access.Operator)
 	}
 
 	by, now := callerFrom(ctx), s.store.Now()

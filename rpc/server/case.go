@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/payments"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 type caseService struct {
@@ -77,7 +78,7 @@ func (s *caseService) GetCase(ctx context.Context, m *cofferv1.GetCaseRequest) (
 	}
 
 	// Support reads the case of an order, but does not repair it, and sees no notes on other cases.
-	if !hasRoleOrIsOperator(ctx, reviewerRoles|financeRole) {
+	if !hasRoleOrIsOperator(ctx, procedures.Reviewers|financeRole) {
 		res.Repair, res.RepairText = nil, ""
 		return res, nil
 	}

@@ -12,6 +12,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
 
@@ -96,7 +97,7 @@ func (s *couponService) answerCheck(ctx context.Context, q store.CodeQuery, chec
 			s.callLog.RefusedCheck(q, r)
 		}
 		detail := convert.DetailOf(r)
-		if hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {
+		if hasRoleOrIsOperator(ctx, procedures.Reviewers|procedures.Staff) {
 			detail.CodeReason = string(r.CodeReason)
 		}
 		return &cofferv1.CheckCodeResponse{Rejection: detail}

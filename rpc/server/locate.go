@@ -12,7 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/facts"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // Locator finds the region that has an order, wallet or code. Implementations must be safe for concurrent use.
@@ -154,27 +154,10 @@ func foundNothing(f *fact.Row) bool {
 	return len(f.Effects) == 0 && (f.State.Open() || releases)
 }
 
-// lookups lists the procedures that can miss an order, a charge, a wallet or a code without having run a command.
-var lookups = map[string]bool{
-	cofferv1connect.ReservationServiceGetOrderProcedure:       true,
-	cofferv1connect.ReservationServiceGetReservationProcedure: true,
-	cofferv1connect.LedgerServiceExplainOrderProcedure:        true,
-	cofferv1connect.BudgetServiceGetBudgetProcedure:           true,
-	cofferv1connect.CreditServiceGetJobProcedure:              true,
-	cofferv1connect.CreditServiceGetWalletProcedure:           true,
-	cofferv1connect.CreditServiceStatementProcedure:           true,
-	cofferv1connect.CreditServiceRedeemCodeProcedure:          true,
-	cofferv1connect.CreditServiceExtendGiftCardProcedure:      true,
-	cofferv1connect.CreditServiceReplaceGiftCardProcedure:     true,
-	cofferv1connect.CouponServiceGetCodeProcedure:             true,
-	cofferv1connect.CouponServiceUpdateCodeProcedure:          true,
-	cofferv1connect.CouponServiceRevokeCodeProcedure:          true,
-}
-
 // interceptor redirects the lookups that find nothing.
 func (l locator) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-		if !lookups[spec.Procedure] {
+		if !procedures.Of(spec.Procedure).Lookup {
 			return next(ctx, spec, stream)
 		}
 

@@ -12,84 +12,9 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
-
-// personalProcedures are denied to API keys. A key that approved would be a second vote for whoever holds it, and one
-// that made keys could outlive its revocation.
-var personalProcedures = []string{
-	cofferv1connect.ApprovalServiceApproveProcedure,
-	cofferv1connect.KeyServiceCreateKeyProcedure,
-	cofferv1connect.KeyServiceRotateKeyProcedure,
-	cofferv1connect.KeyServiceRevokeKeyProcedure,
-}
-
-// budgetProcedures are the only calls of a restricted key. Each concerns no budgets but those that its request names.
-// Calls on orders, charges and payments are missing, because their IDs are shared by the whole tenant.
-var budgetProcedures = map[string]bool{
-	cofferv1connect.BudgetServiceCreateBudgetProcedure:      true,
-	cofferv1connect.BudgetServiceGetBudgetProcedure:         true,
-	cofferv1connect.BudgetServiceListBudgetsProcedure:       true,
-	cofferv1connect.BudgetServiceFundBudgetProcedure:        true,
-	cofferv1connect.BudgetServiceDefundBudgetProcedure:      true,
-	cofferv1connect.BudgetServiceFreezeBudgetProcedure:      true,
-	cofferv1connect.BudgetServiceUnfreezeBudgetProcedure:    true,
-	cofferv1connect.BudgetServiceCloseBudgetProcedure:       true,
-	cofferv1connect.BudgetServiceUpdateBudgetProcedure:      true,
-	cofferv1connect.BudgetServiceListBudgetChangesProcedure: true,
-	cofferv1connect.BudgetServiceReshardBudgetProcedure:     true,
-	cofferv1connect.BudgetServiceGetBucketsProcedure:        true,
-	cofferv1connect.BudgetServiceGetSpendingProcedure:       true,
-
-	cofferv1connect.ReservationServiceListReservationsProcedure: true,
-	cofferv1connect.ReservationServicePreviewProcedure:          true,
-
-	cofferv1connect.CouponServiceCreateCodeProcedure:         true,
-	cofferv1connect.CouponServiceGetCodeProcedure:            true,
-	cofferv1connect.CouponServiceListCodesProcedure:          true,
-	cofferv1connect.CouponServiceClaimCodeProcedure:          true,
-	cofferv1connect.CouponServiceClaimCodesProcedure:         true,
-	cofferv1connect.CouponServiceGetCodeStockProcedure:       true,
-	cofferv1connect.CouponServiceUpdateCodeProcedure:         true,
-	cofferv1connect.CouponServiceUpdateCodeBatchProcedure:    true,
-	cofferv1connect.CouponServiceGetCodeRedemptionsProcedure: true,
-	cofferv1connect.CouponServiceRevokeCodeProcedure:         true,
-	cofferv1connect.CouponServiceGenerateCodesProcedure:      true,
-	cofferv1connect.CouponServiceImportCodesProcedure:        true,
-	cofferv1connect.CouponServiceIssueCodesProcedure:         true,
-	cofferv1connect.CouponServiceGetCodeBatchProcedure:       true,
-	cofferv1connect.CouponServiceListCodeBatchesProcedure:    true,
-	cofferv1connect.CouponServiceCancelCodeBatchProcedure:    true,
-
-	cofferv1connect.CreditServiceCreateWalletProcedure: true,
-	cofferv1connect.CreditServiceGetWalletProcedure:    true,
-	cofferv1connect.CreditServiceListWalletsProcedure:  true,
-	cofferv1connect.CreditServiceGrantProcedure:        true,
-	cofferv1connect.CreditServiceVoidGrantProcedure:    true,
-	cofferv1connect.CreditServiceUndoVoidProcedure:     true,
-	cofferv1connect.CreditServiceUpdateGrantProcedure:  true,
-	cofferv1connect.CreditServiceSetPlanProcedure:      true,
-	cofferv1connect.CreditServiceEndPlanProcedure:      true,
-	cofferv1connect.CreditServiceUpdateWalletProcedure: true,
-	cofferv1connect.CreditServiceStatementProcedure:    true,
-
-	cofferv1connect.LedgerServiceListEntriesProcedure:  true,
-	cofferv1connect.LedgerServiceReplayProcedure:       true,
-	cofferv1connect.LedgerServiceVerifyChainProcedure:  true,
-	cofferv1connect.LedgerServiceListRefusalsProcedure: true,
-
-	cofferv1connect.ReportServiceGetReportProcedure: true,
-	cofferv1connect.ReportServiceExportProcedure:    true,
-
-	cofferv1connect.ApprovalServiceGetApprovalProcedure: true,
-}
-
-// PermittedKeys reports whether an API key with the right role may call a procedure, and whether it also may if it is
-// restricted to some budgets.
-func PermittedKeys(procedure string) (keys, restricted bool) {
-	return !slices.Contains(personalProcedures, procedure), budgetProcedures[procedure]
-}
 
 func keyDenied(k *apikeys.Key, message string) *ledger.Rejection {
 	return &ledger.Rejection{
@@ -155,8 +80,8 @@ func isUncheckedRequest(m protoreflect.MessageDescriptor) bool {
 	if _, isRequest := rolesByRequest()[m.FullName()]; !isRequest {
 		return false
 	}
-	for procedure := range budgetProcedures {
-		if methodOf(procedure).Input().FullName() == m.FullName() {
+	for procedure, row := range procedures.All() {
+		if row.Keys == procedures.AnyKey && procedures.Method(procedure).Input().FullName() == m.FullName() {
 			return false
 		}
 	}

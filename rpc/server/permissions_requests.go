@@ -10,7 +10,6 @@ import (
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/casefile"
@@ -19,6 +18,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // requestGuard checks the permissions that depend on a request's content: those of restricted keys, marketing,
@@ -38,14 +38,14 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		previews := by.roles&(checkoutRole|financeRole) != 0 && spec.Procedure == cofferv1connect.ReservationServicePreviewProcedure
 		updatesLimit := by.roles&limiterRole != 0 && spec.Procedure == cofferv1connect.LimitServiceUpdateLimitProcedure
 		if (previews || updatesLimit || by.roles&(marketingRole|supportRole) != 0) && by.roles&access.Operator == 0 {
-			p := permissions[spec.Procedure]
+			p := procedures.Of(spec.Procedure)
 			stream = &observedStream{ServerStream: stream, received: func(request any) error {
 				return g.narrowRoles(ctx, p, request)
 			}}
 		}
 
 		// A role such as checkout or region reads no customers in general, but gets the whole result of its own calls.
-		campaignsOnly := seesOnlyCampaigns(by.roles) && by.roles&permissions[spec.Procedure].roles == marketingRole
+		campaignsOnly := seesOnlyCampaigns(by.roles) && by.roles&procedures.Of(spec.Procedure).Roles == marketingRole
 		r := redactor{store: g.store, key: by.key, campaignsOnly: campaignsOnly}
 		if r.campaignsOnly || r.key.Restricted() {
 			return r.serve(ctx, spec, stream, next)
@@ -56,9 +56,9 @@ func (g *requestGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 
 // narrowRoles takes away, for this call, the roles that do not cover its request. A set of roles therefore permits
 // exactly the requests that one of them does.
-func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request any) (err error) {
+func (g *requestGuard) narrowRoles(ctx context.Context, p procedures.Row, request any) (err error) {
 	by := callerFrom(ctx)
-	roles := by.roles &^ (chargeRoles &^ p.roles)
+	roles := by.roles &^ (jobRoles &^ p.Roles)
 	var objections []string
 	for _, role := range []access.Roles{marketingRole, supportRole, checkoutRole, limiterRole, financeRole} {
 		var objection string
@@ -74,7 +74,7 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 		case role == supportRole:
 			objection, err = g.supportObjection(ctx, request)
 		case role == marketingRole:
-			objection, err = g.marketingObjection(ctx, request, roles&p.roles == role)
+			objection, err = g.marketingObjection(ctx, request, roles&p.Roles == role)
 		}
 		if err != nil {
 			return err
@@ -83,14 +83,14 @@ func (g *requestGuard) narrowRoles(ctx context.Context, p permission, request an
 			roles, objections = roles&^role, append(objections, objection)
 		}
 	}
-	if roles&p.roles == 0 {
-		return roleDenied(ctx, strings.Join(objections, ", and "), p.roles&^by.roles|access.Operator)
+	if roles&p.Roles == 0 {
+		return roleDenied(ctx, strings.Join(objections, ", and "), p.Roles&^by.roles|access.Operator)
 	}
 	// Finance sends only repairs, which it can only propose.
 	if _, isPreview := request.(*cofferv1.PreviewRequest); isPreview {
-		p.roles &^= financeRole
+		p.Roles &^= financeRole
 	}
-	by.roles, by.Proposes = roles, p.onlyProposes(roles)
+	by.roles, by.Proposes = roles, p.OnlyProposes(roles)
 	return nil
 }
 
@@ -298,18 +298,11 @@ func setFields(msg any) iter.Seq2[protoreflect.FieldDescriptor, protoreflect.Val
 	}
 }
 
-// methodOf returns the schema of a procedure in permissions.
-func methodOf(procedure string) protoreflect.MethodDescriptor {
-	d, _ := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.ReplaceAll(procedure[1:], "/", ".")))
-	method, _ := d.(protoreflect.MethodDescriptor)
-	return method
-}
-
 // rolesByRequest maps each type of request to the roles that may send it as a call of its own.
 var rolesByRequest = sync.OnceValue(func() map[protoreflect.FullName]access.Roles {
 	roles := map[protoreflect.FullName]access.Roles{}
-	for procedure, p := range permissions {
-		roles[methodOf(procedure).Input().FullName()] |= p.roles
+	for procedure, p := range procedures.All() {
+		roles[procedures.Method(procedure).Input().FullName()] |= p.Roles
 	}
 	return roles
 })
@@ -319,7 +312,7 @@ func rolesForChoice(choice proto.Message) access.Roles {
 	m := choice.ProtoReflect()
 	switch f := m.WhichOneof(m.Descriptor().Oneofs().Get(0)); {
 	case f == nil:
-		return chargeRoles // validation rejects it
+		return jobRoles // validation rejects it
 	case f.Message() == nil:
 		return 0
 	case f.Name() == "command":
@@ -332,18 +325,18 @@ func rolesForChoice(choice proto.Message) access.Roles {
 // checkBatched rejects a command of Execute that the caller's job roles may not send alone. If the caller is also a
 // proposer, it makes the command a proposal instead. So it does for the repairs that finance sends.
 func (by *caller) checkBatched(m *cofferv1.Command, c *ledger.Command) *ledger.Rejection {
-	if by.roles&chargeRoles == 0 || by.roles&(serviceRole|access.Operator) != 0 {
+	if by.roles&jobRoles == 0 || by.roles&(serviceRole|access.Operator) != 0 {
 		return nil
 	}
 
 	// A repair that commits an order overrides late_commit, as a reclaim does.
 	permitted := rolesForChoice(m)
 	if c.ApprovedAs() == ledger.OpReclaim {
-		permitted = permissions[cofferv1connect.ReservationServiceReclaimProcedure].roles
+		permitted = procedures.Of(cofferv1connect.ReservationServiceReclaimProcedure).Roles
 	}
 
 	switch {
-	case by.roles&chargeRoles&permitted != 0:
+	case by.roles&jobRoles&permitted != 0:
 	case by.roles&proposerRole != 0, by.roles&financeRole != 0 && casefile.IsRepair(c):
 		c.By.Proposes = true
 	default:

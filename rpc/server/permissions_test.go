@@ -2,6 +2,7 @@ package server
 
 import (
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // allowedRoles independently lists who, besides operators, may call each procedure.
@@ -233,16 +235,16 @@ func callersProcedures() (out []string) {
 	return out
 }
 
-// The permissions table lists exactly the schema's procedures.
+// Package procedures lists exactly the schema's procedures.
 func TestEveryProcedureHasARow(t *testing.T) {
 	all := callersProcedures()
 	for _, p := range all {
-		if _, ok := permissions[p]; !ok {
-			t.Errorf("%s has no row in permissions: decide who may call it", p)
+		if _, ok := procedures.Find(p); !ok {
+			t.Errorf("%s has no row in internal/procedures/table.go: decide who may call it, and how", p)
 		}
 	}
-	if len(all) < 75 || len(permissions) != len(all) {
-		t.Errorf("%d rows for %d procedures", len(permissions), len(all))
+	if rows := len(maps.Collect(procedures.All())); len(all) < 75 || rows != len(all) {
+		t.Errorf("%d rows for %d procedures", rows, len(all))
 	}
 	for _, p := range all {
 		if name := strings.Split(p, "/")[1]; !slices.Contains(services, name) {
@@ -256,7 +258,7 @@ func TestEveryProcedureHasARow(t *testing.T) {
 	n := 0
 	for spec := range server.rpc.Specs() {
 		n++
-		if _, ok := permissions[spec.Procedure]; !ok {
+		if _, ok := procedures.Find(spec.Procedure); !ok {
 			t.Errorf("%s is served and has no row", spec.Procedure)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // Preview returns what a command would do. It asks the store directly, and passes no executor.
@@ -25,7 +26,7 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 	res := convert.PreviewResponseOf(c.Op, &preview)
 
 	// The checkout role reads no budgets, so it learns only what the command itself would tell it.
-	readsBudgets := hasRoleOrIsOperator(ctx, readerRoles|staffRoles)
+	readsBudgets := hasRoleOrIsOperator(ctx, procedures.Readers|procedures.Staff)
 	if !readsBudgets {
 		return &cofferv1.PreviewResponse{Result: res.GetResult(), ApprovalsRequired: res.GetApprovalsRequired()}, nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 type ledgerService struct {
@@ -99,7 +100,7 @@ func (s *ledgerService) ExplainOrder(ctx context.Context, m *cofferv1.ExplainOrd
 	if err != nil {
 		return nil, err
 	}
-	if !hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {
+	if !hasRoleOrIsOperator(ctx, procedures.Reviewers|procedures.Staff) {
 		e.HideCodeReasons()
 	}
 	return convert.ExplanationOf(s.store.Now(), e), nil

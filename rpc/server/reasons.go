@@ -15,8 +15,8 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // The console sends a reference to a [schema.Reason] as a command's idempotency key or correlation ID. Callers see its
@@ -43,11 +43,14 @@ func holdsReasons(m protoreflect.MessageDescriptor, path ...protoreflect.FullNam
 // reasonInterceptor translates the reasons in requests, responses and rejections.
 func reasonInterceptor(store *privacy.Store) connect.ServerInterceptor {
 	translated := map[string]bool{}
-	for procedure := range permissions {
-		method := methodOf(procedure)
+	for procedure, row := range procedures.All() {
+		if row.Kind == procedures.EventStream {
+			continue // the outbox translates events
+		}
+
+		method := procedures.Method(procedure)
 		translated[procedure] = holdsReasons(method.Output()) || method.Input().Fields().ByName("idempotency_key") != nil
 	}
-	translated[cofferv1connect.EventServiceSubscribeProcedure] = false // the outbox translates events
 
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // withheld stands for a value that the caller may not read.
@@ -21,7 +22,7 @@ const withheld = "***"
 
 // seesOnlyCampaigns reports whether roles has marketing, and no role that may read customers and wallets.
 func seesOnlyCampaigns(roles access.Roles) bool {
-	return roles&marketingRole != 0 && roles&(access.Operator|readerRoles|orderStaff) == 0
+	return roles&marketingRole != 0 && roles&(access.Operator|procedures.Readers|procedures.OrderStaff) == 0
 }
 
 // redactor removes what marketing or a restricted key may not read from the result of a call that it may make.

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/calls"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusalsRequest) (*cofferv1.ListRefusalsResponse, error) {
@@ -43,7 +44,7 @@ func (s *ledgerService) ListRefusals(ctx context.Context, m *cofferv1.ListRefusa
 // visibleRefusals omits coupon code rejections for callers with only the service role, because their causes, budgets
 // and counts would reveal which codes exist.
 func visibleRefusals(ctx context.Context, all []calls.Refusal) []calls.Refusal {
-	if hasRoleOrIsOperator(ctx, reviewerRoles|staffRoles) {
+	if hasRoleOrIsOperator(ctx, procedures.Reviewers|procedures.Staff) {
 		return all
 	}
 	return slices.DeleteFunc(all, func(r calls.Refusal) bool { return r.Reason == ledger.CodeRefused })

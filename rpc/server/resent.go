@@ -3,15 +3,14 @@ package server
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"connectrpc.com/connect/v2"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // restoreGuard keeps the funds of a restored store for the calls that it has lost. A card of 50.00 that paid an order
@@ -22,14 +21,6 @@ type restoreGuard struct {
 	checksRoles bool
 }
 
-// indirectSpending lists the calls that spend without sending a command. A claim could hand out a code that a customer
-// already has, and a saga would spend as soon as the store is live.
-var indirectSpending = []string{
-	cofferv1connect.CouponServiceClaimCodeProcedure,
-	cofferv1connect.CouponServiceClaimCodesProcedure,
-	cofferv1connect.SagaServiceStartSagaProcedure,
-}
-
 func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		resent, err := g.isResent(ctx)
@@ -38,7 +29,7 @@ func (g restoreGuard) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		}
 		callerFrom(ctx).waitsForLive = !resent
 
-		if !resent && slices.Contains(indirectSpending, spec.Procedure) {
+		if !resent && procedures.Of(spec.Procedure).NeedsLive {
 			if err := g.db.Read(ctx, g.db.RequireLive); err != nil {
 				return err
 			}

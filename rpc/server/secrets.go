@@ -15,23 +15,14 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
-
-// itemizedProcedures report rejections inside their responses; see itemErrors.
-var itemizedProcedures = map[string]bool{
-	cofferv1connect.ReservationServiceExecuteProcedure:     true,
-	cofferv1connect.ReservationServiceExecuteBulkProcedure: true,
-	cofferv1connect.ReservationServicePreviewProcedure:     true,
-	cofferv1connect.CouponServiceCheckCodesProcedure:       true,
-	cofferv1connect.CouponServiceClaimCodesProcedure:       true,
-	cofferv1connect.FactServiceSubmitFactsProcedure:        true,
-}
 
 // maskInterceptor masks the secret codes that a rejection quotes because they were sent in the wrong field.
 func maskInterceptor(codes *coupons.Store) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			if itemizedProcedures[spec.Procedure] {
+			if procedures.Of(spec.Procedure).Itemized {
 				stream = &observedStream{ServerStream: stream, sending: func(response any) error {
 					itemErrors(response).mask(ctx, codes)
 					return nil

@@ -162,7 +162,7 @@ rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger/event ledger/payment rpc/inbox
 rpc/search: ledger ledger/coupon proto/gen
-rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/files/tabular rpc/internal/redial rpc/receiver rpc/server/access rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/pricing rpc/server/internal/shedding shard shard/admission shard/payments
+rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/files/tabular rpc/internal/redial rpc/receiver rpc/server/access rpc/server/codec rpc/server/convert rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
 rpc/server/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/discount
@@ -170,6 +170,7 @@ rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schem
 rpc/server/internal/fastjson:
 rpc/server/internal/availability: ledger ledger/coupon ledger/store ledger/store/coupons proto/gen rpc/discount
 rpc/server/internal/pricing: ledger ledger/coupon ledger/money proto/gen rpc/discount
+rpc/server/internal/procedures: proto/gen rpc/server/access
 rpc/server/internal/shedding: ledger
 shard: internal/stack ledger ledger/kv ledger/store/... shard/admission
 shard/admission: ledger
