@@ -106,5 +106,5 @@ race_packages() {
   go_test -race "$@" -skip '^Test(FaultWhileOpening|FaultWhereALogBegins|Failing(Key|Sink).*|.*FailingEventHoldsUp.*|ManyFailingKeys.*|.*FollowModel|EveryPermutation)$' \
     ./ledger/kv/embedded ./ledger/kv/pgkv ./internal/invariant ./shard/... ./rpc/server ./rpc/client ./rpc/receiver ./rpc/participant \
     ./node/relay/... ./node/internal/{keepalive,handshake} ./node/election ./node/members ./node/scan ./rpc/server/internal/apikeys ./node/internal/oidc \
-    ./rpc/server/internal/shedding ./rpc/internal/redial ./node/internal/health | grep -v '^long: '
+    ./rpc/server/auth ./rpc/server/internal/shedding ./rpc/internal/redial ./node/internal/health | grep -v '^long: '
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/node/internal/health"
-	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 const (
@@ -30,7 +30,7 @@ func (n *Node) mountDiagnostics(mux *http.ServeMux, p *components, reg *promethe
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, nil) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) { n.serveReadiness(r.Context(), w, p) })
 
-	guarded := func(pattern string, h http.Handler) { mux.Handle(pattern, server.GuardMetrics(p.tokenSource(), h)) }
+	guarded := func(pattern string, h http.Handler) { mux.Handle(pattern, auth.GuardMetrics(p.tokenSource(), h)) }
 	guarded("GET /metrics", metricsHandler(reg, n.log))
 
 	if n.cfg.Debug.Pprof {

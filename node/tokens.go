@@ -16,6 +16,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // tokensPollInterval is how often the tokens file is read. A change takes effect on the second poll that sees it.
@@ -120,7 +121,7 @@ func (t *tokenWatcher) poll() {
 }
 
 // tokenSource returns the server's token source, or nil if authentication is off.
-func (p *components) tokenSource() server.Tokens {
+func (p *components) tokenSource() auth.Tokens {
 	if p.tokens == nil {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
-	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // pageSize is the number of rows per page.
@@ -25,7 +25,7 @@ type visit struct {
 	ctx    context.Context // a visit is a request
 	w      http.ResponseWriter
 	r      *http.Request
-	person *server.Person
+	person *auth.Person
 	// secret is the value of the session cookie.
 	secret string
 	now    time.Time
@@ -41,7 +41,7 @@ type visit struct {
 	Tenant string
 }
 
-func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *server.Person, secret string) *visit {
+func (c *Console) visit(w http.ResponseWriter, r *http.Request, person *auth.Person, secret string) *visit {
 	tenant := cmp.Or(r.FormValue("tenant"), person.Home(), c.tenant)
 	return &visit{
 		Console: c, ctx: person.For(r.Context(), tenant), w: w, r: r, person: person, secret: secret, now: c.server.Now().UTC(), zone: zoneOf(r), key: newKey(), Tenant: tenant,

@@ -1,11 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"sync"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -13,146 +12,56 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger"
-	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
-	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/activity"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
-// recheckInterval is how often a node polls the API keys, and how often it reauthorizes an idle stream.
-const recheckInterval = time.Second
-
-// gate decides who may make a call, and records whom it turns away.
+// gate decides who may make a call, and for which tenant.
 type gate struct {
-	authenticator
+	*auth.Gate
 	defaultTenant string
 	onAuth        func(ctx context.Context, valid bool) // may be nil
-	activity      *activityLog                          // nil if authentication is off
+	activity      *activity.Log                         // nil if authentication is off
 	log           zerolog.Logger
 }
 
-// newGate returns the server's gate. If authentication is off, its tokens are nil.
 func newGate(cfg Config, deps *Deps) *gate {
 	g := &gate{defaultTenant: cfg.DefaultTenant, onAuth: deps.Called, log: deps.Log}
-	g.tokens, g.provider = deps.Tokens, deps.Provider
-	g.keys, g.sessions = apikeys.New(deps.Store.DB()), deps.Store.Cluster
-	g.aliases.store = deps.Store.Approvals
-
-	g.expiries = newExpiryWatch(g.tokens, g.keys, deps.Log)
-	if deps.Registerer != nil {
-		deps.Registerer.MustRegister(g.expiries)
-	}
-
 	if deps.Tokens != nil {
-		g.activity = newActivityLog(deps, cfg.DefaultTenant)
+		g.activity = activity.New(deps.Store, cmp.Or(cfg.DefaultTenant, DefaultConfig().DefaultTenant))
 	}
+
+	g.Gate = auth.NewGate(auth.Deps{
+		Store: deps.Store, Tokens: deps.Tokens, Provider: deps.Provider, Activity: g.activity,
+		Called: deps.Called, Registerer: deps.Registerer, Log: deps.Log,
+	})
 	return g
 }
 
 // Run keeps the API keys current, and stores their uses and the activity log's counts, until ctx is done. A server with
 // Tokens must run it.
-func (s *Server) Run(ctx context.Context) error {
-	if !s.AsksForTokens() {
-		return nil
-	}
+func (s *Server) Run(ctx context.Context) error { return s.gate.Run(ctx) }
 
-	g := s.gate
-	var wg sync.WaitGroup
-	repeat := func(task string, step func(context.Context) error) {
-		for failing := false; pause.For(ctx, recheckInterval); {
-			err := step(ctx)
-			if err != nil && !failing && ctx.Err() == nil {
-				g.log.Warn().Err(err).Str("task", task).Msg("access control cannot reach the store")
-			}
-			failing = err != nil
-		}
-	}
-
-	wg.Go(func() { repeat("read keys", g.keys.Refresh) })
-	wg.Go(func() { repeat("save uses of keys", g.keys.SaveUses) })
-	repeat("save activity", g.activity.flush)
-
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
-	defer cancel()
-	_ = g.activity.flush(last) // the node is stopping
-	wg.Wait()
-	return nil
-}
-
-// admit authenticates the Authorization header and checks that it has permission p in its own tenant.
-func (a *authenticator) admit(ctx context.Context, values []string, procedure string, p procedures.Row) *ledger.Rejection {
-	c, r := a.authenticate(ctx, values)
-	if r != nil {
-		return r
-	}
-	return c.check(p, c.Tenant, procedure)
-}
-
-// check returns a rejection if c lacks permission p in a tenant, and nil otherwise.
-func (c credential) check(p procedures.Row, tenant, procedure string) *ledger.Rejection {
-	switch roles, permitted := c.rolesIn(tenant), p.Permitted(); {
-	case roles == 0:
-		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: client.TenantHeader, Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)),
-			Limit: fmt.Sprintf("%q, or no such header", c.Tenant), Message: "is not the tenant of token " + c.ID,
-		}
-	case roles&permitted == 0:
-		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: "role", Value: roles.String(), Limit: permitted.String(),
-			Message: fmt.Sprintf("of token %s may not call %s", c.ID, procedure),
-		}
-	case p.AllTenants && c.rolesIn(access.EveryTenant)&permitted == 0:
-		return &ledger.Rejection{
-			Code: ledger.PermissionDenied, Field: "tenant", Value: fmt.Sprintf("%q", coupon.MaskLikely(tenant)), Limit: `a token for all tenants, "*"`,
-			Message: fmt.Sprintf("of token %s is not sufficient: %s covers all tenants", c.ID, procedure),
-		}
-	}
-	return nil
-}
-
-// mayCall returns a rejection if c may not call the procedure. A procedure without a row is denied.
-func mayCall(c credential, tenant, procedure string) *ledger.Rejection {
-	p, ok := procedures.Find(procedure)
-	if !ok {
-		return &ledger.Rejection{Code: ledger.PermissionDenied, Field: "procedure", Value: procedure, Message: "may not be called by any role"}
-	}
-	if c.isService && p.Keys == procedures.NoKey {
-		return &ledger.Rejection{Code: ledger.PermissionDenied, Message: c.ID + " may not call " + procedure + ", which requires a person"}
-	}
-	if r := c.check(p, tenant, procedure); r != nil || c.key == nil {
-		return r
-	}
-	switch {
-	case p.Keys == procedures.NoKey:
-		return keyDenied(c.key, "may not call "+procedure+", which requires a person")
-	case p.Keys == procedures.UnrestrictedKey && c.key.Restricted():
-		return keyDenied(c.key, "is restricted to some budgets, and may not call "+procedure)
-	}
-	return nil
-}
-
-// authorize authenticates a call, determines its tenant and checks its permission. A console call carries no token; its
-// credential comes from the session. A caller who is denied is returned with the rejection.
-func (g *gate) authorize(
-	ctx context.Context, h *connect.Header, procedure string,
-) (c credential, tenant string, r *ledger.Rejection) {
-	if a := actorFrom(ctx); a.Person != nil {
-		c, r = g.current(ctx, *a.credential)
-	} else {
-		c, r = g.authenticate(ctx, h.Values(authorization))
-	}
+// authorize authenticates a call, determines its tenant and checks its permission. A caller who is denied is returned with
+// the rejection.
+func (g *gate) authorize(ctx context.Context, h *connect.Header, procedure string) (auth.Credential, string, *ledger.Rejection) {
+	c, r := g.Identify(ctx, h.Values(auth.Header))
 	if r != nil {
 		return c, "", r
 	}
-	tenant = c.Tenant
+
+	own := c.Tenant
 	if c.Everywhere() {
-		tenant = g.defaultTenant
+		own = g.defaultTenant
 	}
-	if tenant, r = tenantFrom(h.Values(client.TenantHeader), tenant); r != nil {
+	tenant, r := tenantFrom(h.Values(client.TenantHeader), own)
+	if r != nil {
 		return c, "", r
 	}
-	return c, tenant, mayCall(c, tenant, procedure)
+	return c, tenant, c.MayCall(tenant, procedure)
 }
 
 // interceptor authorizes a call and determines its tenant before the payload is read. A server with tokens uses it
@@ -170,9 +79,9 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		if r != nil {
 			switch r.Code {
 			case ledger.Unauthenticated:
-				g.countRejected(actionAuthenticate, bearerToken(info.RequestHeader().Get(authorization)))
+				g.CountUnauthenticated(info.RequestHeader().Get(auth.Header))
 			case ledger.PermissionDenied:
-				g.countDenied(c, tenant, spec.Procedure)
+				g.CountDenied(c, tenant, spec.Procedure)
 			}
 			return r
 		}
@@ -180,16 +89,16 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		if p.Roles&^(access.Proposer|jobRoles) == operatorOnly {
 			g.log.Info().Str("procedure", spec.Procedure).Str("token", c.ID).Str("tenant", tenant).Msg("operator calls")
 		}
-		by := &caller{tenant: tenant, roles: c.rolesIn(tenant), key: c.key}
+		by := &caller{tenant: tenant, roles: c.RolesIn(tenant), key: c.Key}
 		by.Person, by.Proposes = c.Holder(), p.OnlyProposes(by.roles)
 		ctx = withCaller(ctx, by)
-		if spec.StreamType == connect.StreamTypeUnary && c.key == nil {
+		if spec.StreamType == connect.StreamTypeUnary && c.Key == nil {
 			err = next(ctx, spec, stream)
 		} else {
 			err = g.serveChecked(ctx, c, spec, stream, next)
 		}
 		if by.partlyDenied || err != nil && !by.recorded && errors.Is(err, &ledger.Rejection{Code: ledger.PermissionDenied}) {
-			g.countDenied(c, tenant, spec.Procedure)
+			g.CountDenied(c, tenant, spec.Procedure)
 		}
 		return err
 	}
@@ -197,21 +106,21 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 
 // serveChecked serves a call for as long as its caller stays authorized, and within the rate of an API key.
 func (g *gate) serveChecked(
-	ctx context.Context, c credential, spec connect.Spec, stream connect.ServerStream, next connect.ServerFunc,
+	ctx context.Context, c auth.Credential, spec connect.Spec, stream connect.ServerStream, next connect.ServerFunc,
 ) error {
 	reauthorize := func(any) error {
-		now, r := g.current(ctx, c)
+		now, r := g.Current(ctx, c)
 		if r == nil {
-			r = mayCall(now, tenantOf(ctx), spec.Procedure)
+			r = now.MayCall(tenantOf(ctx), spec.Procedure)
 		}
 		return errorOf(r)
 	}
 	// The request may arrive long after the headers.
 	checked := &observedStream{ServerStream: stream, received: func(request any) error {
-		if err := reauthorize(nil); err != nil || c.key == nil {
+		if err := reauthorize(nil); err != nil || c.Key == nil {
 			return err
 		}
-		return errorOf(c.key.Use(time.Now(), max(1, batchSize(request))))
+		return errorOf(c.Key.Use(time.Now(), max(1, batchSize(request))))
 	}}
 	if spec.StreamType == connect.StreamTypeUnary {
 		return next(ctx, spec, checked)
@@ -222,7 +131,7 @@ func (g *gate) serveChecked(
 	ended := make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && pause.For(open, recheckInterval) {
+		for err == nil && pause.For(open, auth.RecheckInterval) {
 			err = reauthorize(nil)
 		}
 		end()
@@ -270,38 +179,17 @@ func (s *observedStream) Send(msg any) error {
 }
 
 // anyTokenInterceptor admits any valid token, whatever its roles.
-func anyTokenInterceptor(a *authenticator) connect.ServerInterceptor {
+func anyTokenInterceptor(g *auth.Gate) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 			var values []string
 			if info, ok := connect.CallInfoForServerContext(ctx); ok {
-				values = info.RequestHeader().Values(authorization)
+				values = info.RequestHeader().Values(auth.Header)
 			}
-			if r := a.admit(ctx, values, spec.Procedure, reflectionPermission); r != nil {
+			if r := g.AdmitAnyRole(ctx, values, spec.Procedure); r != nil {
 				return r
 			}
 			return next(ctx, spec, stream)
 		}
 	}
-}
-
-// GuardMetrics wraps h to require a token that may read metrics. If tokens is nil, it returns h.
-func GuardMetrics(tokens Tokens, h http.Handler) http.Handler {
-	if tokens == nil {
-		return h
-	}
-	a := &authenticator{tokens: tokens}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		rej := a.admit(r.Context(), r.Header.Values(authorization), r.URL.Path, metricsPermission)
-		if rej == nil {
-			h.ServeHTTP(w, r)
-			return
-		}
-		status := http.StatusForbidden
-		if rej.Code == ledger.Unauthenticated {
-			w.Header().Set("WWW-Authenticate", "Bearer")
-			status = http.StatusUnauthorized
-		}
-		http.Error(w, rej.Error(), status)
-	})
 }

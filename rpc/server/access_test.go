@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // tokenStore is a token set that tests can change while a server uses it.
@@ -270,7 +271,7 @@ func TestStreamsEndWithTheirTenant(t *testing.T) {
 			return nil
 		}))
 		info := &connect.CallInfo{}
-		info.RequestHeader().Set(authorization, bearer+token)
+		info.RequestHeader().Set(auth.Header, "Bearer "+token)
 		info.RequestHeader().Set(client.TenantHeader, "shop")
 		err := s.Call(t.Context(), cofferv1connect.EventServiceSubscribeProcedure, info, &oneRequestStream{})
 		var rej *ledger.Rejection
@@ -292,7 +293,7 @@ func TestIdleStreamEndsWithItsToken(t *testing.T) {
 	testengine.OnlyEmbedded(t, "it runs in fake time")
 	synctest.Test(t, func(t *testing.T) {
 		r, info := &tokenStore{t: t}, &connect.CallInfo{}
-		info.RequestHeader().Set(authorization, bearer+r.add("reader", "shop", access.Auditor, time.Now().UTC().Add(time.Minute)))
+		info.RequestHeader().Set(auth.Header, "Bearer "+r.add("reader", "shop", access.Auditor, time.Now().UTC().Add(time.Minute)))
 		s := connect.NewServer(newGate(Config{}, new(r.deps())).interceptor)
 		cofferv1connect.RegisterEventServiceHandler(s, idle{})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute+2*time.Second)
@@ -335,7 +336,7 @@ func TestBesideTheAPI(t *testing.T) {
 	if status, answer := post(t, w.url+"/grpc.health.v1.Health/Check", `{}`, nil); status != http.StatusOK {
 		t.Errorf("health: %d, %v", status, answer)
 	}
-	metrics := GuardMetrics(r.tokens, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	metrics := auth.GuardMetrics(r.tokens, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	shop := r.add("shop", "shop", access.AllRoles(), time.Time{})
 	for token, want := range map[string]int{
 		"": http.StatusUnauthorized, "x": http.StatusUnauthorized, shop: http.StatusForbidden,
@@ -346,7 +347,7 @@ func TestBesideTheAPI(t *testing.T) {
 			t.Errorf("metrics with %.12q: %d, want %d", token, got, want)
 		}
 	}
-	if got := ask(GuardMetrics(nil, metrics), "/metrics", "text/plain", shop); got != http.StatusForbidden {
+	if got := ask(auth.GuardMetrics(nil, metrics), "/metrics", "text/plain", shop); got != http.StatusForbidden {
 		t.Errorf("without tokens: %d", got)
 	}
 	s, err := NewServer(DefaultConfig(), r.deps())

@@ -8,15 +8,16 @@ import (
 	"time"
 
 	"connectrpc.com/connect/v2"
+	"github.com/rs/zerolog"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/activity"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
@@ -36,8 +37,14 @@ func holdsCodes(m protoreflect.MessageDescriptor, path ...protoreflect.FullName)
 	return m.Name() == "Coupon"
 }
 
+// activityRecorder adds calls to the activity log.
+type activityRecorder struct {
+	*activity.Log
+	log zerolog.Logger
+}
+
 // interceptor returns the interceptor that records administrative calls, and responses with whole codes.
-func (l *activityLog) interceptor() connect.ServerInterceptor {
+func (l activityRecorder) interceptor() connect.ServerInterceptor {
 	showsCodes := map[string]bool{}
 	for procedure := range procedures.All() {
 		showsCodes[procedure] = holdsCodes(procedures.Method(procedure).Output())
@@ -59,19 +66,19 @@ func (l *activityLog) interceptor() connect.ServerInterceptor {
 
 // serveRecorded records who makes a call. The record is written before the call runs, so no change goes unrecorded, and
 // is completed with the outcome afterwards.
-func (l *activityLog) serveRecorded(
+func (l activityRecorder) serveRecorded(
 	ctx context.Context, spec connect.Spec, stream connect.ServerStream, next connect.ServerFunc,
 ) error {
 	var row *report.Activity
-	by, fields := callerFrom(ctx), subject{}
+	by, fields := callerFrom(ctx), activity.Subject{}
 	stream = &observedStream{ServerStream: stream, received: func(request any) error {
 		if m, ok := request.(proto.Message); ok {
-			fields.addMessage("", m.ProtoReflect(), new(maxSubjectBytes))
+			fields.AddRequest(m)
 		}
-		row = l.newRow(by.activity(spec.Procedure, report.Unfinished), fields)
-		return l.store.Record(ctx, row)
+		row = l.NewRow(by.activity(spec.Procedure, report.Unfinished), fields)
+		return l.Save(ctx, row)
 	}}
-	err := next(context.WithValue(ctx, subjectKey{}, fields), spec, stream)
+	err := next(activity.WithSubject(ctx, fields), spec, stream)
 	if row == nil {
 		return err
 	}
@@ -82,7 +89,7 @@ func (l *activityLog) serveRecorded(
 	}
 	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), outcomeTimeout)
 	defer cancel()
-	if err := l.store.Record(last, row); err != nil {
+	if err := l.Save(last, row); err != nil {
 		l.log.Warn().Err(err).Str("procedure", spec.Procedure).Msg("cannot record the outcome of an administrative call")
 	}
 	return err
@@ -94,11 +101,11 @@ func (by *caller) activity(action, outcome string) report.Activity {
 
 // recordCodes records the secret codes that a response shows, before it is sent. Calls that hand customers their own
 // codes are only counted, so that they take no further round trip.
-func (l *activityLog) recordCodes(ctx context.Context, procedure string, response any) error {
+func (l activityRecorder) recordCodes(ctx context.Context, procedure string, response any) error {
 	by := callerFrom(ctx)
 	a := by.activity(procedure, report.Succeeded)
 	if procedures.Of(procedure).Roles&auditorRole == 0 { // a command, such as a claim
-		l.count(a, nil)
+		l.Count(a, nil)
 		return nil
 	}
 	var ids []string
@@ -115,43 +122,18 @@ func (l *activityLog) recordCodes(ctx context.Context, procedure string, respons
 	case len(ids) == 0:
 		return nil
 	case by.roles&(access.Operator|codeReaders) == 0:
-		l.count(a, nil)
+		l.Count(a, nil)
 		return nil
 	}
 	n := len(ids)
-	if n > maxListedItems { // a page of a list is identified by its ends
+	if n > activity.MaxListedItems { // a page of a list is identified by its ends
 		ids = []string{ids[0], "…", ids[n-1]}
 	}
-	return l.recordFirst(ctx, a, subject{"whole_codes": strconv.Itoa(n), "code_id": strings.Join(ids, " ")})
+	return l.RecordFirst(ctx, a, activity.Subject{"whole_codes": strconv.Itoa(n), "code_id": strings.Join(ids, " ")})
 }
 
-// exportsWholeCodes reports whether the caller may export the text of codes, and records if so.
-func exportsWholeCodes(ctx context.Context) bool {
-	whole := hasRoleOrIsOperator(ctx, codeReaders)
-	if whole {
-		addToActivity(ctx, "whole_codes", "all")
-	}
-	return whole
-}
-
-type activityRow struct {
-	Time    int64  `parquet:"time,timestamp(millisecond)"`
-	Actor   string `parquet:"actor,dict"`
-	Action  string `parquet:"action,dict"`
-	Subject string `parquet:"subject,json,optional"`
-	Outcome string `parquet:"outcome,dict"`
-}
-
-func (s *reportService) activityRows(ctx context.Context, q reports.Query, write func(*activityRow) error) error {
-	if q.Filtered() {
-		return &ledger.Rejection{Code: ledger.InvalidArgument, Message: "activity cannot be selected by budget, funder or kind", Instead: "select only a period"}
-	}
-	if s.activity != nil {
-		if err := s.activity.flush(ctx); err != nil {
-			return err
-		}
-	}
-	return s.reports.Activities(ctx, q.Tenant, q.Period, func(a *report.Activity) error {
-		return write(&activityRow{Time: a.Time.UnixMilli(), Actor: a.Actor, Action: a.Action, Subject: a.Subject, Outcome: a.Outcome})
-	})
+// addCodeToActivity records the ID of the code that a call concerns. The request may have only the code's text, which
+// is secret.
+func addCodeToActivity(ctx context.Context, id string) {
+	activity.Add(ctx, "code_id", ledger.Truncate(id, ledger.MaxIDBytes))
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
@@ -23,19 +24,21 @@ type approvalService struct {
 	store *store.Store
 	// exec runs approved commands on behalf of their proposers.
 	exec Executor
-	// auth is used to count possible approvers.
-	auth *authenticator
+	// tokens and provider, which may be nil, are used to count possible approvers.
+	tokens   auth.Tokens
+	provider access.Provider
 	// nonLedgerOps applies approved changes that are not ledger commands.
 	nonLedgerOps map[ledger.Op]func(ctx context.Context, r *approval.Request) error
 	sharing      sharing
 	regions      locator
 }
 
-func newApprovalService(deps *Deps, exec Executor, auth *authenticator) *approvalService {
+func newApprovalService(deps *Deps, exec Executor) *approvalService {
 	return &approvalService{
-		store: deps.Store,
-		exec:  exec,
-		auth:  auth,
+		store:    deps.Store,
+		exec:     exec,
+		tokens:   deps.Tokens,
+		provider: deps.Provider,
 		nonLedgerOps: map[ledger.Op]func(context.Context, *approval.Request) error{
 			ledger.OpLimit:         redoLimitOrCode(deps.Store.Limits, deps.Store.Coupons),
 			ledger.OpChannel:       deps.Store.Due.RedoChannel,
@@ -77,14 +80,14 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 		return r
 	}
 	rule := p.Strictest()
-	if rule == nil || s.auth.tokens == nil {
+	if rule == nil || s.tokens == nil {
 		return nil
 	}
 	mayApprove := func(tenant string, roles access.Roles) bool {
 		return (tenant == by.tenant || tenant == access.EveryTenant) && rule.May(roles.Names())
 	}
-	if s.auth.provider != nil {
-		for _, g := range s.auth.provider.Groups() {
+	if s.provider != nil {
+		for _, g := range s.provider.Groups() {
 			if mayApprove(g.Tenant, g.Roles) {
 				return nil // only the provider knows how many members a group has
 			}
@@ -92,7 +95,7 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 	}
 	person := approval.FoldPerson(by.Person)
 	others := map[string]bool{}
-	for _, e := range s.auth.tokens().Entries() {
+	for _, e := range s.tokens().Entries() {
 		holder := approval.FoldPerson(e.Holder())
 		if holder != person && mayApprove(e.Tenant, e.Roles) && !e.Expired(time.Now()) {
 			others[holder] = true

@@ -20,6 +20,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
@@ -54,7 +55,7 @@ func BenchmarkReserve(b *testing.B) {
 	s := connect.NewServer()
 	cofferv1connect.RegisterReservationServiceHandler(s, noop{})
 	connecthttp.Mount(bare, s)
-	full := func(tokens Tokens) http.Handler {
+	full := func(tokens auth.Tokens) http.Handler {
 		deps := emptyDeps(b, noop{})
 		deps.Registerer, deps.Tokens = prometheus.NewRegistry(), tokens
 		s, err := NewServer(DefaultConfig(), deps)
@@ -126,7 +127,7 @@ func BenchmarkAdmit(b *testing.B) {
 	r := &tokenStore{t: b}
 	values := []string{"Bearer " + r.add("checkout", "shop", access.Service, time.Now().Add(time.Hour))}
 	g, info := newGate(DefaultConfig(), new(r.deps())), &connect.CallInfo{}
-	info.RequestHeader().SetValues(authorization, values)
+	info.RequestHeader().SetValues(auth.Header, values)
 	b.ReportAllocs()
 	for b.Loop() {
 		const procedure = cofferv1connect.ReservationServiceReserveProcedure

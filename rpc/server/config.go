@@ -8,6 +8,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/bounds"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // compressMinBytes is the smallest response that is compressed. It is set above the response size of a typical full
@@ -52,7 +53,7 @@ type Config struct {
 // DefaultConfig returns the defaults: the tenant "default" and messages of up to 4 MiB.
 func DefaultConfig() Config {
 	return Config{
-		DefaultTenant: "default", MaxMessageBytes: 4 << 20, Reflection: true, SessionLifetime: sessionLifetime,
+		DefaultTenant: "default", MaxMessageBytes: 4 << 20, Reflection: true, SessionLifetime: auth.DefaultSessionLifetime,
 		MaxCommandCalls: 131072, MaxCalls: 4096, MaxEventStreams: 2048, MaxWorkStreams: 8192, MaxScans: 16,
 	}
 }
@@ -69,7 +70,7 @@ func (c Config) Validate() error {
 		bounds.Check("max_event_streams", c.MaxEventStreams, 1, 1<<20),
 		bounds.Check("max_work_streams", c.MaxWorkStreams, 1, 1<<20),
 		bounds.Check("max_scans", c.MaxScans, 1, 1<<20),
-		bounds.Check("session_lifetime", cmp.Or(c.SessionLifetime, sessionLifetime), time.Minute, 30*24*time.Hour),
+		bounds.Check("session_lifetime", cmp.Or(c.SessionLifetime, auth.DefaultSessionLifetime), time.Minute, 30*24*time.Hour),
 		memory("max_message_memory", c.MaxMessageMemory),
 		memory("max_event_memory", c.MaxEventMemory),
 	}

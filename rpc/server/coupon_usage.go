@@ -8,6 +8,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/availability"
 )
 
 func (s *couponService) FindGiftCards(
@@ -17,7 +18,7 @@ func (s *couponService) FindGiftCards(
 	if err != nil {
 		return nil, err
 	}
-	availabilities, wallets, err := states{s.store}.ofCodes(ctx, all)
+	availabilities, wallets, err := availability.ReadCodes(ctx, s.store, all)
 	if err != nil {
 		return nil, err
 	}

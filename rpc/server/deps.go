@@ -14,6 +14,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/audit"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
@@ -105,7 +106,7 @@ type Deps struct {
 	// Access control
 
 	// Tokens enables authentication and authorization. If nil, anyone may call for any tenant.
-	Tokens Tokens
+	Tokens auth.Tokens
 	// Provider verifies logins and JWTs. It is nil without an identity provider.
 	Provider access.Provider
 	// Called, if not nil, is a hook that runs after each call's token is checked. Its argument valid reports whether

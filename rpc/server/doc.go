@@ -75,12 +75,11 @@
 //     reflection accepts any valid token, and metrics require a token for all tenants.
 //   - Callers are authenticated before the payload is read. An access error therefore does not show whether an
 //     earlier attempt of the same command took effect.
-//   - A credential is a token of the file, an API key or a JWT (credential.go). Checking it reads nothing.
+//   - A credential is a token of the file, an API key or a JWT (package auth). Checking it reads nothing.
 //   - What depends on a request's content is checked once, by requestGuard, and not in the services. A new call is
 //     denied to restricted keys unless its row has AnyKey.
 //   - Streams are reauthorized before each message, and every second.
-//   - The web console calls in process through the same interceptors (session.go). A session stores a token's ID and
-//     hash, never the token, and is checked against the current tokens on every request.
+//   - The web console calls in process through the same interceptors (inprocess.go).
 //
 // # Admission
 //

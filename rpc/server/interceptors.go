@@ -48,7 +48,7 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, carts *cartGates, m *metri
 	if requiresTokens {
 		guard := &requestGuard{store: deps.Store}
 		add(guard.interceptor)
-		add(g.activity.interceptor())
+		add(activityRecorder{g.activity, deps.Log}.interceptor())
 	}
 
 	// The last two keep the text of reasons out of the ledger, and name the region that has what a lookup has missed.
@@ -59,7 +59,7 @@ func newInterceptors(cfg Config, deps *Deps, g *gate, carts *cartGates, m *metri
 
 // mayRequestTrace reports whether a call's sampling flag is honored. Unauthorized callers could flood the collector.
 func (g *gate) mayRequestTrace(ctx context.Context, h *connect.Header, procedure string) bool {
-	if g.tokens == nil {
+	if !g.AsksForTokens() {
 		return true
 	}
 

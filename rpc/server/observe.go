@@ -13,6 +13,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // metrics holds the RPC layer's metrics. All labels (procedure, code, reason) have bounded cardinality.
@@ -99,7 +100,7 @@ func logCall(ctx context.Context, log zerolog.Logger, procedure, code string, to
 	ev = ev.Str("procedure", procedure).Str("code", code).Float64("took_ms", float64(took.Microseconds())/1000)
 	if info, ok := connect.CallInfoForServerContext(ctx); ok {
 		ev = ev.Str("protocol", info.Protocol).Str("peer", info.PeerAddr)
-		if id := access.IDOf(bearerToken(info.RequestHeader().Get(authorization))); id != "" {
+		if id := access.IDOf(auth.BearerToken(info.RequestHeader().Get(auth.Header))); id != "" {
 			ev = ev.Str("token", id) // never log the secret; the ID is unverified if the call was rejected
 		}
 	}

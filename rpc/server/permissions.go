@@ -42,9 +42,3 @@ func PermittedKeys(procedure string) (keys, restricted bool) {
 	permitted := procedures.Of(procedure).Keys
 	return permitted != procedures.NoKey, permitted == procedures.AnyKey
 }
-
-// metricsPermission guards the metrics and profiling endpoints.
-var metricsPermission = procedures.Row{Roles: access.Auditor | access.Monitor, AllTenants: true}
-
-// reflectionPermission guards gRPC reflection, which accepts any role.
-var reflectionPermission = procedures.Row{Roles: access.AllRoles()}

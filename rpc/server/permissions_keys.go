@@ -12,16 +12,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
-
-func keyDenied(k *apikeys.Key, message string) *ledger.Rejection {
-	return &ledger.Rejection{
-		Code: ledger.PermissionDenied, Field: "key", Value: k.Name, Message: message,
-		Instead: "use another credential; coffer key list shows what each key covers",
-	}
-}
 
 // checkRestriction rejects a request unless it names some budgets, all of which the key covers.
 func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, request any) error {
@@ -36,36 +30,36 @@ func (g *requestGuard) checkRestriction(ctx context.Context, k *apikeys.Key, req
 		budgets = reportedBudgets(k, &m.Scope)
 	case *cofferv1.ExportRequest:
 		if m.GetDataset() == cofferv1.ExportDataset_EXPORT_DATASET_SALES {
-			return keyDenied(k, "may not read whole orders")
+			return auth.KeyDenied(k, "may not read whole orders")
 		}
 		budgets = reportedBudgets(k, &m.Scope)
 	case *cofferv1.StatementRequest:
 		if m.GetTotalBy() != "" { // see checkResponse
-			return keyDenied(k, "may not read the attributes of charges and orders")
+			return auth.KeyDenied(k, "may not read the attributes of charges and orders")
 		}
 	case *cofferv1.ListRefusalsRequest:
 		if m.GetCustomer() != "" {
-			return keyDenied(k, "may not list a customer's refusals")
+			return auth.KeyDenied(k, "may not list a customer's refusals")
 		}
 	}
 	if len(budgets) == 0 || slices.ContainsFunc(budgets, func(id ledger.BudgetID) bool { return !k.Covers(id) }) {
-		return keyDenied(k, fmt.Sprintf("is restricted to the budgets %q and the funders %q", k.Budgets, k.Funders))
+		return auth.KeyDenied(k, fmt.Sprintf("is restricted to the budgets %q and the funders %q", k.Budgets, k.Funders))
 	}
 	for f := range setFields(request) {
 		if f.FullName() == "coffer.v1.GrantRequest.order_id" {
-			return keyDenied(k, "may not settle what an order owes")
+			return auth.KeyDenied(k, "may not settle what an order owes")
 		}
 		if f.FullName() == "coffer.v1.GrantRequest.campaign" {
-			return keyDenied(k, "may not have a campaign pay for a grant")
+			return auth.KeyDenied(k, "may not have a campaign pay for a grant")
 		}
 		if f.FullName() == "coffer.v1.CreateWalletRequest.of_customer" {
-			return keyDenied(k, "may not create a wallet under a random name")
+			return auth.KeyDenied(k, "may not create a wallet under a random name")
 		}
 		if f.FullName() == "coffer.v1.Discount.automatic" {
-			return keyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
+			return auth.KeyDenied(k, "may not make a discount automatic, because that changes the price of every cart")
 		}
 		if f.Name() == "limits" || isUncheckedRequest(f.Message()) {
-			return keyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
+			return auth.KeyDenied(k, fmt.Sprintf("may not set the field %s, which can affect other budgets", f.Name()))
 		}
 	}
 	return nil
@@ -129,7 +123,7 @@ func checkResponse(k *apikeys.Key, response any) error {
 		}
 		namesBudget := f.Kind() == protoreflect.StringKind && (f.Name() == "budget" || f.Name() == "wallet")
 		if namesBudget && !k.Covers(ledger.ParseBudget(k.Tenant, v.String())) {
-			return keyDenied(k, "does not cover all budgets of the response")
+			return auth.KeyDenied(k, "does not cover all budgets of the response")
 		}
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
@@ -40,12 +41,9 @@ func (s *reservationService) Preview(ctx context.Context, m *cofferv1.PreviewReq
 }
 
 // PreviewFirstFunds returns the number of approvals that the first funds of a new campaign or wallet would wait for.
-// ctx must come from [Person.For].
+// ctx must come from [auth.Person.For].
 func (s *Server) PreviewFirstFunds(ctx context.Context, tenant, currency string, amount int64) (int, error) {
-	var by ledger.Caller
-	if c := actorFrom(ctx).credential; c != nil {
-		by.Person = c.Holder()
-	}
+	by := ledger.Caller{Person: auth.HolderIn(ctx)}
 	return s.store.PreviewFirstFunds(ctx, tenant, by, currency, amount)
 }
 

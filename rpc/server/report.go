@@ -6,18 +6,20 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/report"
-	"github.com/coffer-ledger/coffer/ledger/store/privacy"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/activity"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/exports"
 )
 
 type reportService struct {
 	reports  *reports.Reports
-	activity *activityLog // nil if authentication is off
-	privacy  *privacy.Store
+	store    *store.Store
+	activity *activity.Log // nil if authentication is off
 	sharing  sharing
-	states   states
 }
 
 // query validates a report's scope and returns it as a query. If the cutoff is too recent to be final, it first waits
@@ -81,6 +83,23 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 		return nil, err
 	}
 	return res, nil
+}
+
+func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, stream cofferv1connect.ReportServiceExportServerStream) error {
+	if r := exports.Check(m); r != nil {
+		return r
+	}
+	q, err := s.query(ctx, m.GetScope())
+	if err != nil {
+		return err
+	}
+
+	caller := exports.Caller{
+		Key:        callerFrom(ctx).key,
+		ReadsCodes: hasRoleOrIsOperator(ctx, codeReaders),
+		ReadsCards: hasRoleOrIsOperator(ctx, operatorOnly),
+	}
+	return exports.New(s.store, s.activity, caller).Send(ctx, m, q, stream)
 }
 
 func reportRows(rows []report.Row) []*cofferv1.ReportRow {

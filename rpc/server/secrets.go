@@ -15,6 +15,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
@@ -131,9 +132,9 @@ func codeMasker(ctx context.Context, codes *coupons.Store, tenant string, mayLoo
 }
 
 // CodeMasker returns a function that masks the secret codes in texts that a person has typed.
-func (s *Server) CodeMasker(ctx context.Context, p *Person, tenant string, texts ...string) func(string) string {
+func (s *Server) CodeMasker(ctx context.Context, p *auth.Person, tenant string, texts ...string) func(string) string {
 	// Finance finds cards only by what their masks show.
-	findsByText := p.credential == nil || p.credential.rolesIn(p.Home())&(access.Operator|proposerRole|supportRole) != 0
+	findsByText := p.HasRole(access.Operator | proposerRole | supportRole)
 	mayLookUp := findsByText && p.May(cofferv1connect.CouponServiceFindGiftCardsProcedure) && cmp.Or(p.Tenant, tenant) == tenant
 	return codeMasker(ctx, s.store.Coupons, tenant, mayLookUp, texts...)
 }

@@ -14,6 +14,7 @@ import (
 	"connectrpc.com/grpcreflect/v2"
 
 	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 	"github.com/coffer-ledger/coffer/rpc/server/codec"
 )
 
@@ -23,6 +24,9 @@ const maxHealthRequestBytes = 4 << 10
 // Server is an http.Handler that serves one node's API. It is safe for concurrent use, and its goroutines end with
 // their calls. For gRPC, the http.Server must support HTTP/2, with or without TLS.
 type Server struct {
+	// Sessions logs in the users of the console, whose calls go through InProcess.
+	*auth.Sessions
+
 	cfg Config
 	mux *http.ServeMux
 
@@ -70,6 +74,8 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 		clock:      deps.TestClock,
 	}
 
+	s.Sessions = auth.NewSessions(s.gate.Gate, s.Now, cfg.SessionLifetime)
+
 	// A call passes the interceptors, and reaches its handler in one of the services.
 	s.rpc = connect.NewServer(newInterceptors(cfg, &deps, s.gate, s.carts, m, rules)...)
 
@@ -91,7 +97,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) { s.mux.Serve
 // Mount adds the API, health and reflection handlers to mux.
 func (s *Server) Mount(mux connecthttp.ServeMux) {
 	// Logins are forms, so they stay outside the check of the API's media types.
-	s.mountTerminalLogins(mux)
+	s.MountTerminalLogins(mux)
 	mux = codec.MediaMux{ServeMux: mux}
 
 	s.mountAPI(mux)
@@ -119,7 +125,7 @@ func (s *Server) mountAPI(mux connecthttp.ServeMux) {
 func (s *Server) mountReflection(mux connecthttp.ServeMux) {
 	interceptors := []connect.ServerInterceptor{edgeInterceptor}
 	if s.AsksForTokens() {
-		interceptors = append(interceptors, anyTokenInterceptor(&s.gate.authenticator))
+		interceptors = append(interceptors, anyTokenInterceptor(s.gate.Gate))
 	}
 
 	reflection := connect.NewServer(interceptors...)

@@ -40,7 +40,7 @@ func (s *Server) registerCommandServices(deps *Deps, chain executorChain, m *met
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.gated, m))
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, newBudgetService(deps, chain.attributed))
 	cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{exec: chain.attributed, store: deps.Store})
-	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, newApprovalService(deps, chain.approved, &s.gate.authenticator))
+	cofferv1connect.RegisterApprovalServiceHandler(s.rpc, newApprovalService(deps, chain.approved))
 }
 
 // registerWorkServices registers the services of tasks, facts, payments and sagas. The commands that result from their
@@ -90,7 +90,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 	st := deps.Store
 
 	cofferv1connect.RegisterLedgerServiceHandler(s.rpc, &ledgerService{store: st, regions: locator{deps.Locator}, callLog: deps.CallLog})
-	cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{keys: s.gate.keys})
+	cofferv1connect.RegisterKeyServiceHandler(s.rpc, &keyService{keys: s.gate.Keys()})
 	cofferv1connect.RegisterCustomerServiceHandler(s.rpc, &customerService{store: st})
 
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{
@@ -104,8 +104,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 	cofferv1connect.RegisterReportServiceHandler(s.rpc, &reportService{
 		reports:  st.Reports(),
 		activity: s.gate.activity,
-		privacy:  st.Privacy,
-		states:   states{st},
+		store:    st,
 		sharing:  sharing{deps.Sharing},
 	})
 }

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"strings"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
@@ -23,11 +22,6 @@ func pointersTo[T any](values []T) []*T {
 		pointers[i] = &values[i]
 	}
 	return pointers
-}
-
-// availabilityName returns a value as exports write it, such as SOLD_OUT.
-func availabilityName(a cofferv1.Availability) string {
-	return strings.TrimPrefix(a.String(), "AVAILABILITY_")
 }
 
 // unreadAfterChange wraps the error of a read that follows a change, so that it does not claim that nothing was done.
@@ -99,36 +93,9 @@ func (s states) walletsOf(standings []store.Standing) []*cofferv1.Wallet {
 	return messages
 }
 
-// ofCodes returns the availability of each code, and the standings of the campaigns and wallets that pay for them.
-func (s states) ofCodes(ctx context.Context, codes []coupons.View) (_ []cofferv1.Availability, payers []store.Standing, _ error) {
-	var ids []ledger.BudgetID
-	positions := map[ledger.BudgetID]int{}
-	for i := range codes {
-		if _, known := positions[codes[i].Budget]; !known {
-			positions[codes[i].Budget] = len(ids)
-			ids = append(ids, codes[i].Budget)
-		}
-	}
-
-	budgets, err := s.store.BudgetsNamed(ctx, ids)
-	if err != nil {
-		return nil, nil, err
-	}
-	payers, err = s.store.Standings(ctx, budgets)
-	if err != nil {
-		return nil, nil, err
-	}
-
-	all, now := make([]cofferv1.Availability, len(codes)), s.store.Now()
-	for i := range codes {
-		all[i] = availability.OfCode(&codes[i], &payers[positions[codes[i].Budget]], now)
-	}
-	return all, payers, nil
-}
-
 // codes converts codes. Unless reveal is set, it masks the secret ones.
 func (s states) codes(ctx context.Context, codes []coupons.View, reveal bool) ([]*cofferv1.Coupon, error) {
-	all, _, err := s.ofCodes(ctx, codes)
+	all, _, err := availability.ReadCodes(ctx, s.store, codes)
 	if err != nil {
 		return nil, err
 	}

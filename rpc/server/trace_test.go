@@ -12,6 +12,7 @@ import (
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // A traceparent enables sampling only for authorized calls, or for all calls if authentication is off. The trace ID
@@ -23,7 +24,7 @@ func TestStrangersAreNotTraced(t *testing.T) {
 	reader := issuer.add("reader", "shop", access.Auditor, time.Time{})
 	gone := issuer.add("gone", "shop", access.Service, time.Now().Add(-time.Minute))
 	for name, c := range map[string]struct {
-		tokens        Tokens
+		tokens        auth.Tokens
 		token, tenant string
 		flags         string
 		status, spans int

@@ -1,4 +1,6 @@
-package server
+// Package exports writes the files of ReportService.Export. Each dataset is a row type, whose tags name its columns, and a
+// function that produces those rows from the store's reports.
+package exports
 
 import (
 	"bufio"
@@ -11,16 +13,18 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/privacy"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/files/tabular"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/activity"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
 )
 
-// exportChunkBytes is the maximum number of file bytes in one response. It is below compressMinBytes, so that responses
-// are not compressed: gzip would limit the export's throughput and Parquet files are already compressed.
+// exportChunkBytes is the maximum number of file bytes in one response. It is below the size from which the server
+// compresses: gzip would limit the export's throughput and Parquet files are already compressed.
 const exportChunkBytes = 128 << 10
 
 var exportFormats = map[cofferv1.ExportFormat]tabular.Format{
@@ -29,21 +33,57 @@ var exportFormats = map[cofferv1.ExportFormat]tabular.Format{
 	cofferv1.ExportFormat_EXPORT_FORMAT_XERO:        tabular.Spreadsheet,
 }
 
-func (s *reportService) Export(ctx context.Context, m *cofferv1.ExportRequest, stream cofferv1connect.ReportServiceExportServerStream) error {
+// Caller says what an export may show.
+type Caller struct {
+	// Key is set for an API key. One that is restricted sees no customers, and no orders of other budgets.
+	Key *apikeys.Key
+	// ReadsCodes is set if the caller sees the whole text of codes, and ReadsCards if also that of gift cards.
+	ReadsCodes, ReadsCards bool
+}
+
+// Stream receives the parts of a file.
+type Stream interface {
+	Send(*cofferv1.ExportResponse) error
+}
+
+// Exporter writes the exports of one caller.
+type Exporter struct {
+	store   *store.Store
+	reports *reports.Reports
+	caller  Caller
+	// activity is flushed before it is exported. It is nil if authentication is off.
+	activity *activity.Log
+}
+
+// New returns an Exporter. log may be nil.
+func New(st *store.Store, log *activity.Log, caller Caller) *Exporter {
+	return &Exporter{store: st, reports: st.Reports(), activity: log, caller: caller}
+}
+
+// Check rejects the options of a request that its dataset would ignore.
+func Check(m *cofferv1.ExportRequest) *ledger.Rejection {
 	if r := checkRevenueOptions(m); r != nil {
 		return r
 	}
 	if m.GetAllOrders() && m.GetDataset() != cofferv1.ExportDataset_EXPORT_DATASET_SALES {
 		return ledger.Invalid("all_orders", "true", "with sales", "does not apply to this dataset")
 	}
+	return nil
+}
 
-	q, err := s.query(ctx, m.GetScope())
-	if err != nil {
-		return err
+// revealsCodes reports whether the caller may export the text of codes, and records if so.
+func (s *Exporter) revealsCodes(ctx context.Context) bool {
+	if s.caller.ReadsCodes {
+		activity.Add(ctx, "whole_codes", "all")
 	}
+	return s.caller.ReadsCodes
+}
 
+// Send sends the file of a request that has passed [Check]. q is the request's scope.
+func (s *Exporter) Send(ctx context.Context, m *cofferv1.ExportRequest, q reports.Query, stream Stream) error {
 	ctx = kv.WithPriority(ctx, kv.PriorityBatch)
-	f := &exportFile{stream: stream, privacy: s.privacy, query: q, format: exportFormats[m.GetFormat()]}
+	f := &exportFile{stream: stream, privacy: s.store.Privacy, query: q, format: exportFormats[m.GetFormat()]}
+
 	switch m.GetDataset() {
 	case cofferv1.ExportDataset_EXPORT_DATASET_ORDERS:
 		return export(ctx, f, "orders", s.orderRows)
@@ -89,7 +129,7 @@ func export[T any](ctx context.Context, f *exportFile, dataset string, forEachRo
 	f.name = exportName(dataset, &f.query) + f.format.Extension()
 	buffer := bufio.NewWriterSize(f, exportChunkBytes)
 	w, finalResponse := tabular.NewWriter[T](buffer, f.format, f.query.Zone), f.response(nil)
-	rows := revealingWriter[T]{store: f.privacy, next: w.Write}
+	rows := revealingWriter[T]{store: f.privacy, tenant: f.query.Tenant, next: w.Write}
 	err := forEachRow(ctx, f.query, func(row *T) error {
 		finalResponse.Rows++
 		return rows.write(ctx, row)
@@ -130,7 +170,7 @@ func exportName(dataset string, q *reports.Query) string {
 
 // exportFile is an io.Writer that sends a file to the caller.
 type exportFile struct {
-	stream  cofferv1connect.ReportServiceExportServerStream
+	stream  Stream
 	privacy *privacy.Store
 	query   reports.Query
 	format  tabular.Format

@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func (r *walletRevenueRow) wallet() (string, *walletName) { return r.Wallet, &r.
 
 // exportNamed is like export, and fills in each row's walletName. Rows wait, so that their wallets are read together.
 func exportNamed[T any, P namedRow[T]](
-	ctx context.Context, s *reportService, f *exportFile, dataset string, forEachRow func(context.Context, reports.Query, func(*T) error) error,
+	ctx context.Context, s *Exporter, f *exportFile, dataset string, forEachRow func(context.Context, reports.Query, func(*T) error) error,
 ) error {
 	return export(ctx, f, dataset, func(ctx context.Context, q reports.Query, write func(*T) error) error {
 		var waiting []T
@@ -51,7 +51,7 @@ func exportNamed[T any, P namedRow[T]](
 	})
 }
 
-func writeNamed[T any, P namedRow[T]](ctx context.Context, s *reportService, q reports.Query, rows []T, write func(*T) error) error {
+func writeNamed[T any, P namedRow[T]](ctx context.Context, s *Exporter, q reports.Query, rows []T, write func(*T) error) error {
 	var wallets []ledger.BudgetID
 	positions := map[string]int{}
 	for i := range rows {
@@ -67,8 +67,8 @@ func writeNamed[T any, P namedRow[T]](ctx context.Context, s *reportService, q r
 		return err
 	}
 
-	// A restricted key sees no customers; see checkResponse.
-	showsCustomers := !callerFrom(ctx).key.Restricted()
+	// A restricted key sees no customers.
+	showsCustomers := !s.caller.Key.Restricted()
 
 	for i := range rows {
 		id, name := P(&rows[i]).wallet()

@@ -1,4 +1,4 @@
-package server
+package activity
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -19,7 +20,7 @@ import (
 // Bounds of a subject: the bytes of one value, the items of a list that is spelled out, and the bytes of all values.
 const (
 	maxValueBytes   = 512
-	maxListedItems  = 32
+	MaxListedItems  = 32
 	maxSubjectBytes = 12 << 10
 )
 
@@ -42,27 +43,30 @@ var (
 	urlFields = []protoreflect.Name{"servers", "url"}
 )
 
-// subject holds what an administrative call is about and the values that it sets, by paths such as policy.rules.0.people.
-// It is stored in the call's context under subjectKey.
-type subject map[string]string
+// Subject holds what an administrative call is about and the values that it sets, by paths such as policy.rules.0.people.
+type Subject map[string]string
 
 type subjectKey struct{}
 
-// addToActivity adds a value to the record of the call, if it has one.
-func addToActivity(ctx context.Context, name, value string) {
-	if fields, ok := ctx.Value(subjectKey{}).(subject); ok {
+// WithSubject returns a context in which [Add] adds to s.
+func WithSubject(ctx context.Context, s Subject) context.Context {
+	return context.WithValue(ctx, subjectKey{}, s)
+}
+
+// Add adds a value to the record of the call, if it has one.
+func Add(ctx context.Context, name, value string) {
+	if fields, ok := ctx.Value(subjectKey{}).(Subject); ok {
 		fields[name] = value
 	}
 }
 
-// addCodeToActivity records the ID of the code that a call concerns. The request may have only the code's text, which
-// is secret.
-func addCodeToActivity(ctx context.Context, id string) {
-	addToActivity(ctx, "code_id", ledger.Truncate(id, ledger.MaxIDBytes))
+// AddRequest adds those fields of a request that hold neither secrets nor personal data.
+func (s Subject) AddRequest(m proto.Message) {
+	s.addMessage("", m.ProtoReflect(), new(maxSubjectBytes))
 }
 
 // addMessage adds the fields of m under a prefix. room is the number of bytes left for nested values.
-func (s subject) addMessage(prefix string, m protoreflect.Message, room *int) {
+func (s Subject) addMessage(prefix string, m protoreflect.Message, room *int) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
@@ -70,7 +74,7 @@ func (s subject) addMessage(prefix string, m protoreflect.Message, room *int) {
 		case !m.Has(f), f.IsMap(), slices.Contains(erasableFields, f.FullName()):
 		case !f.IsList():
 			s.addValue(path, f, v, room)
-		case v.List().Len() > maxListedItems, f.Name() == "rows", f.Name() == "records":
+		case v.List().Len() > MaxListedItems, f.Name() == "rows", f.Name() == "records":
 			s[path+".count"] = strconv.Itoa(v.List().Len())
 		default:
 			for j := range v.List().Len() {
@@ -80,7 +84,7 @@ func (s subject) addMessage(prefix string, m protoreflect.Message, room *int) {
 	}
 }
 
-func (s subject) addValue(path string, f protoreflect.FieldDescriptor, v protoreflect.Value, room *int) {
+func (s Subject) addValue(path string, f protoreflect.FieldDescriptor, v protoreflect.Value, room *int) {
 	identifies := slices.Contains(subjectFields, protoreflect.Name(path))
 	var text string
 	switch value := v.Interface().(type) {
@@ -123,7 +127,7 @@ func (s subject) addValue(path string, f protoreflect.FieldDescriptor, v protore
 }
 
 // String returns the subject as a JSON object, or "" if it is empty.
-func (s subject) String() string {
+func (s Subject) String() string {
 	if len(s) == 0 {
 		return ""
 	}

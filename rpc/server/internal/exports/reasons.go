@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"context"
@@ -36,6 +36,7 @@ func refersToReason(column *string) bool {
 // revealingWriter passes rows on in order, with the text of their reasons. From the first reference on, rows wait.
 type revealingWriter[T any] struct {
 	store   *privacy.Store
+	tenant  string
 	next    func(*T) error
 	waiting []T
 }
@@ -67,7 +68,7 @@ func (w *revealingWriter[T]) flush(ctx context.Context) error {
 			}
 		}
 	}
-	if err := w.store.RevealReasons(ctx, tenantOf(ctx), texts...); err != nil {
+	if err := w.store.RevealReasons(ctx, w.tenant, texts...); err != nil {
 		return err
 	}
 

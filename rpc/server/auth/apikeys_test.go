@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"bytes"
@@ -97,7 +97,7 @@ type keySite struct {
 	token string
 	began time.Time
 
-	gate     *gate
+	gate     *Gate
 	registry *prometheus.Registry
 	log      bytes.Buffer
 }
@@ -133,7 +133,7 @@ func (s *keySite) restart() {
 
 	s.registry = prometheus.NewPedanticRegistry()
 	tokens := func() *access.Set { return s.file }
-	s.gate = newGate(Config{}, &Deps{Tokens: tokens, Store: s.store.Store, Registerer: s.registry, Log: zerolog.New(&s.log)})
+	s.gate = NewGate(Deps{Tokens: tokens, Store: s.store.Store, Registerer: s.registry, Log: zerolog.New(&s.log)})
 	s.check(s.gate.keys.Refresh(s.Context()))
 }
 
@@ -143,8 +143,8 @@ func (s *keySite) onDay(day int) { time.Sleep(time.Until(s.began.Add(time.Durati
 func (s *keySite) call(token, want string) {
 	s.Helper()
 	c, r := s.gate.authenticate(s.Context(), []string{bearer + token})
-	if r == nil && c.key != nil {
-		r = c.key.Use(time.Now(), 1)
+	if r == nil && c.Key != nil {
+		r = c.Key.Use(time.Now(), 1)
 	}
 
 	if (r == nil) != (want == "") || r != nil && !strings.Contains(r.Message, want) {

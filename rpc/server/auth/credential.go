@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -14,21 +14,20 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/internal/apikeys"
 )
 
-// The name of the header that carries a token, and the prefix of its value, as in "Authorization: Bearer TOKEN".
-const (
-	authorization = "Authorization"
-	bearer        = "Bearer "
-)
+// Header is the name of the header that carries a token, as in "Authorization: Bearer TOKEN".
+const Header = "Authorization"
+
+const bearer = "Bearer "
 
 // Tokens returns the current token set. It is called on every request, so it must be cheap and safe for concurrent
 // use.
 type Tokens func() *access.Set
 
-// credential is an authenticated caller: a token of the file, an API key, or a subject of the identity provider.
-type credential struct {
+// Credential is an authenticated caller: a token of the file, an API key, or a subject of the identity provider.
+type Credential struct {
 	*access.Entry
-	// key is set for an API key.
-	key *apikeys.Key
+	// Key is set for an API key.
+	Key *apikeys.Key
 	// tenants is set for a subject of the provider, who may have other roles in each tenant. Entry then has the roles
 	// for all tenants or, if there are none, for the first tenant.
 	tenants map[string]access.Roles
@@ -38,8 +37,8 @@ type credential struct {
 	session *callSession
 }
 
-// rolesIn returns the caller's roles in a tenant, which may be access.EveryTenant.
-func (c credential) rolesIn(tenant string) access.Roles {
+// RolesIn returns the caller's roles in a tenant, which may be access.EveryTenant.
+func (c Credential) RolesIn(tenant string) access.Roles {
 	if c.Everywhere() || c.Tenant == tenant {
 		return c.Roles | c.tenants[tenant]
 	}
@@ -57,16 +56,16 @@ type authenticator struct {
 }
 
 // authenticate verifies the values of the Authorization header. Rejections never echo the header.
-func (a *authenticator) authenticate(ctx context.Context, values []string) (credential, *ledger.Rejection) {
+func (a *authenticator) authenticate(ctx context.Context, values []string) (Credential, *ledger.Rejection) {
 	switch {
 	case len(values) == 0 && a.provider != nil:
-		return credential{}, unauthenticated(`""`, "must be sent as a header; at the command line, run coffer login")
+		return Credential{}, unauthenticated(`""`, "must be sent as a header; at the command line, run coffer login")
 	case len(values) == 0:
-		return credential{}, unauthenticated(`""`, "must be sent as a header")
+		return Credential{}, unauthenticated(`""`, "must be sent as a header")
 	case len(values) > 1:
-		return credential{}, unauthenticated(fmt.Sprint(len(values), " times"), "is repeated")
+		return Credential{}, unauthenticated(fmt.Sprint(len(values), " times"), "is repeated")
 	}
-	token := bearerToken(values[0])
+	token := BearerToken(values[0])
 	if a.provider != nil && access.IsJWT(token) {
 		id, err := a.provider.Verify(ctx, token)
 		return a.fromProvider(ctx, id, err)
@@ -92,7 +91,7 @@ func (a *authenticator) authenticate(ctx context.Context, values []string) (cred
 }
 
 // lookUp returns the token of the file or the API key with an ID and the hash of a secret, unless it has expired.
-func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (credential, *ledger.Rejection) {
+func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (Credential, *ledger.Rejection) {
 	c, r := a.find(ctx, id, sum)
 	if r != nil {
 		return c, r
@@ -101,12 +100,12 @@ func (a *authenticator) lookUp(ctx context.Context, id string, sum access.Sum) (
 }
 
 // find is lookUp without the check of the expiry.
-func (a *authenticator) find(ctx context.Context, id string, sum access.Sum) (credential, *ledger.Rejection) {
-	c := credential{Entry: a.tokens().Holder(id, sum)}
+func (a *authenticator) find(ctx context.Context, id string, sum access.Sum) (Credential, *ledger.Rejection) {
+	c := Credential{Entry: a.tokens().Holder(id, sum)}
 	if c.Entry == nil {
 		var err error
-		if c.key, c.Entry, err = a.keys.Find(ctx, id, sum); err != nil {
-			return credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "API keys cannot be read", Cause: err}
+		if c.Key, c.Entry, err = a.keys.Find(ctx, id, sum); err != nil {
+			return Credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "API keys cannot be read", Cause: err}
 		}
 	}
 	if c.Entry == nil {
@@ -115,8 +114,8 @@ func (a *authenticator) find(ctx context.Context, id string, sum access.Sum) (cr
 	return c, nil
 }
 
-// current returns c as it is now, or a rejection if it has ended since it was verified.
-func (a *authenticator) current(ctx context.Context, c credential) (credential, *ledger.Rejection) {
+// Current returns c as it is now, or a rejection if it has ended since it was verified.
+func (a *authenticator) Current(ctx context.Context, c Credential) (Credential, *ledger.Rejection) {
 	if c.session != nil && c.session.isStale() {
 		return a.fromSession(ctx, c.session)
 	}
@@ -126,22 +125,22 @@ func (a *authenticator) current(ctx context.Context, c credential) (credential, 
 	return a.lookUp(ctx, c.ID, c.Sum)
 }
 
-func (c credential) unlessExpired() (credential, *ledger.Rejection) {
+func (c Credential) unlessExpired() (Credential, *ledger.Rejection) {
 	if c.Expired(time.Now()) {
-		return credential{}, unauthenticated("of token "+c.ID, "expired at "+c.NotAfter.Format(time.RFC3339))
+		return Credential{}, unauthenticated("of token "+c.ID, "expired at "+c.NotAfter.Format(time.RFC3339))
 	}
 	return c, nil
 }
 
 // fromProvider converts the provider's answer, and records the aliases of a subject who has a role.
-func (a *authenticator) fromProvider(ctx context.Context, id access.Identity, err error) (credential, *ledger.Rejection) {
+func (a *authenticator) fromProvider(ctx context.Context, id access.Identity, err error) (Credential, *ledger.Rejection) {
 	if errors.Is(err, access.ErrProviderUnavailable) {
-		return credential{}, &ledger.Rejection{
+		return Credential{}, &ledger.Rejection{
 			Code: ledger.Unavailable, Message: access.ErrProviderUnavailable.Error(), RetryAfter: time.Second, Cause: err,
 		}
 	}
 	if err != nil {
-		return credential{}, &ledger.Rejection{Code: ledger.Unauthenticated, Message: err.Error(), Instead: "log in again"}
+		return Credential{}, &ledger.Rejection{Code: ledger.Unauthenticated, Message: err.Error(), Instead: "log in again"}
 	}
 
 	c, r := a.withRoles(id)
@@ -150,14 +149,14 @@ func (a *authenticator) fromProvider(ctx context.Context, id access.Identity, er
 	}
 
 	if err := a.aliases.record(ctx, id); err != nil {
-		return credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "the caller's names cannot be stored", Cause: err}
+		return Credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "the caller's names cannot be stored", Cause: err}
 	}
 	return c, nil
 }
 
 // withRoles gives a subject of the provider the roles of their groups.
-func (a *authenticator) withRoles(id access.Identity) (credential, *ledger.Rejection) {
-	c := credential{Entry: &access.Entry{ID: id.Person, NotAfter: id.Expires}, tenants: map[string]access.Roles{}, isService: id.Service}
+func (a *authenticator) withRoles(id access.Identity) (Credential, *ledger.Rejection) {
+	c := Credential{Entry: &access.Entry{ID: id.Person, NotAfter: id.Expires}, tenants: map[string]access.Roles{}, isService: id.Service}
 	for _, g := range a.provider.Groups() {
 		if !slices.Contains(id.Groups, g.Name) {
 			continue
@@ -191,12 +190,12 @@ func (a *authenticator) claimedBy(token string) (id, tenant string) {
 
 func unauthenticated(value, message string) *ledger.Rejection {
 	return &ledger.Rejection{
-		Code: ledger.Unauthenticated, Field: authorization, Value: value, Limit: "Bearer coffer_ID_SECRET", Message: message,
+		Code: ledger.Unauthenticated, Field: Header, Value: value, Limit: "Bearer coffer_ID_SECRET", Message: message,
 	}
 }
 
-// bearerToken returns the token in an Authorization header value, or "".
-func bearerToken(value string) string {
+// BearerToken returns the token in an Authorization header value, or "".
+func BearerToken(value string) string {
 	if len(value) < len(bearer) || !strings.EqualFold(value[:len(bearer)], bearer) {
 		return ""
 	}

@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"context"
@@ -12,8 +12,10 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"
 	"github.com/coffer-ledger/coffer/ledger/store/reports"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/availability"
 )
 
 // The row types define the columns of exported files, which "coffer export --help" describes. Add new columns at the
@@ -44,6 +46,11 @@ type entryRow struct {
 
 func decimals(currency string) int32 { return int32(ledger.Digits(currency)) }
 
+// availabilityName returns a value as exports write it, such as SOLD_OUT.
+func availabilityName(a cofferv1.Availability) string {
+	return strings.TrimPrefix(a.String(), "AVAILABILITY_")
+}
+
 // eachEntry calls visit for each entry of l, with its time in Unix milliseconds.
 func eachEntry(l *reports.Ledger, visit func(at int64, e *ledger.Entry) error) error {
 	return l.Scan(func(b *ledger.Block) error {
@@ -56,7 +63,7 @@ func eachEntry(l *reports.Ledger, visit func(at int64, e *ledger.Entry) error) e
 	})
 }
 
-func (s *reportService) entryRows(ctx context.Context, q reports.Query, write func(*entryRow) error) error {
+func (s *Exporter) entryRows(ctx context.Context, q reports.Query, write func(*entryRow) error) error {
 	return s.reports.Ledgers(ctx, q, func(l *reports.Ledger) error {
 		b := l.Budget
 		row := entryRow{Budget: b.ID.String(), Funder: b.ID.Funder, Bucket: int32(l.Bucket.Index), Currency: b.Currency, Decimals: decimals(b.Currency)}
@@ -86,7 +93,7 @@ type statementRow struct {
 	walletName
 }
 
-func (s *reportService) statementRows(ctx context.Context, q reports.Query, write func(*statementRow) error) error {
+func (s *Exporter) statementRows(ctx context.Context, q reports.Query, write func(*statementRow) error) error {
 	if len(q.Kinds) > 0 && q.Kinds[0] != ledger.KindWallet {
 		return ledger.Invalid("kind", q.Kinds[0].String(), ledger.KindWallet.String(), "has no statements")
 	}
@@ -159,7 +166,7 @@ func (r *orderRow) addUsage(o *reports.Order) {
 	r.Model, r.CostMicros = u.Model, u.CostMicros
 }
 
-func (s *reportService) orderRows(ctx context.Context, q reports.Query, write func(*orderRow) error) error {
+func (s *Exporter) orderRows(ctx context.Context, q reports.Query, write func(*orderRow) error) error {
 	var row orderRow
 	return s.reports.Orders(ctx, q, func(o *reports.Order) error {
 		a, state := o.Attempt, &o.Last.Outcome
@@ -167,7 +174,7 @@ func (s *reportService) orderRows(ctx context.Context, q reports.Query, write fu
 			CreateTime: a.Created.UnixMilli(), UpdateTime: ledger.Later(a.Created, state.At).UnixMilli(),
 			OrderID: o.Key.Order, BenefitKey: o.Key.Benefit, Attempt: int64(a.Number), State: state.State.String(), Rejection: string(o.Last.Rejection),
 			AmountMinor: a.AsOpened().Leg.Amount, ReservedMinor: state.Held, CommittedMinor: state.Committed, ReversedMinor: state.Reversed,
-			CorrelationID: a.Correlation, Attributes: exportedAttributes(ctx, a), CodeID: a.RedeemedCode(),
+			CorrelationID: a.Correlation, Attributes: s.exportedAttributes(a), CodeID: a.RedeemedCode(),
 		}
 		row.addUsage(o)
 
@@ -178,9 +185,9 @@ func (s *reportService) orderRows(ctx context.Context, q reports.Query, write fu
 	})
 }
 
-// exportedAttributes returns the attributes of an attempt, unless the caller is a restricted key; see checkResponse.
-func exportedAttributes(ctx context.Context, a *ledger.Attempt) string {
-	if callerFrom(ctx).key.Restricted() {
+// exportedAttributes returns the attributes of an attempt, unless the caller is a restricted key.
+func (s *Exporter) exportedAttributes(a *ledger.Attempt) string {
+	if s.caller.Key.Restricted() {
 		return ""
 	}
 	return attributesJSON(a.Attributes)
@@ -226,10 +233,10 @@ type codeRow struct {
 	Availability string `parquet:"availability,dict"`
 }
 
-func (s *reportService) codeRows(ctx context.Context, q reports.Query, write func(*codeRow) error) error {
-	reveal, revealCards := exportsWholeCodes(ctx), hasRoleOrIsOperator(ctx, operatorOnly)
+func (s *Exporter) codeRows(ctx context.Context, q reports.Query, write func(*codeRow) error) error {
+	reveal, revealCards := s.revealsCodes(ctx), s.caller.ReadsCards
 	return s.reports.Codes(ctx, q, func(codes []coupons.View) error {
-		availabilities, _, err := s.states.ofCodes(ctx, codes)
+		availabilities, _, err := availability.ReadCodes(ctx, s.store, codes)
 		for i := 0; err == nil && i < len(codes); i++ {
 			c := &codes[i]
 			row := codeRowOf(c)
@@ -278,7 +285,7 @@ type rollForwardRow struct {
 	ImportedMinor int64  `parquet:"imported_minor"`
 }
 
-func (s *reportService) rollForwardRows(ctx context.Context, q reports.Query, write func(*rollForwardRow) error) error {
+func (s *Exporter) rollForwardRows(ctx context.Context, q reports.Query, write func(*rollForwardRow) error) error {
 	return s.reports.RollForward(ctx, q, func(r *report.Row) error {
 		return write(&rollForwardRow{
 			Month: r.Month, Budget: r.Budget, Funder: r.Funder, Kind: string(r.Kind), Currency: r.Currency, Decimals: decimals(r.Currency),

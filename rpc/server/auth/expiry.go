@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"sync"
@@ -50,14 +50,14 @@ func newExpiryWatch(tokens Tokens, keys *apikeys.Ring, log zerolog.Logger) *expi
 }
 
 // recordRefusal records a call with the right secret of an expired token. A nil watch records nothing.
-func (w *expiryWatch) recordRefusal(c credential) {
+func (w *expiryWatch) recordRefusal(c Credential) {
 	if w == nil {
 		return
 	}
 
 	identity, wasInUse := identifyToken(c.Entry), c.Person == ""
-	if c.key != nil {
-		identity, wasInUse = identifyKey(c.key), c.key.InUse(c.NotAfter)
+	if c.Key != nil {
+		identity, wasInUse = identifyKey(c.Key), c.Key.InUse(c.NotAfter)
 	}
 
 	now := time.Now()

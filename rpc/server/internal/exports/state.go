@@ -1,8 +1,9 @@
-package server
+package exports
 
 import (
 	"context"
 	"fmt"
+	"github.com/coffer-ledger/coffer/ledger/report"
 	"strconv"
 	"strings"
 	"time"
@@ -43,14 +44,14 @@ func (r walletRow) withPrice(p ledger.Price) walletRow {
 	return r
 }
 
-func (s *reportService) walletRows(ctx context.Context, q reports.Query, write func(*walletRow) error) error {
+func (s *Exporter) walletRows(ctx context.Context, q reports.Query, write func(*walletRow) error) error {
 	if len(q.Kinds) > 0 && q.Kinds[0] != ledger.KindWallet {
 		return ledger.Invalid("kind", q.Kinds[0].String(), ledger.KindWallet.String(), "has no wallets")
 	}
 
 	var pending []*views.Budget
 	flush := func() error {
-		standings, err := s.states.store.Standings(ctx, pending)
+		standings, err := s.store.Standings(ctx, pending)
 		for i := 0; err == nil && i < len(standings); i++ {
 			err = writeWallet(&standings[i], s.reports.Now(), write)
 		}
@@ -121,11 +122,11 @@ type usageRow struct {
 	AmountMinor int64  `parquet:"amount_minor,optional"`
 }
 
-func (s *reportService) usageRows(ctx context.Context, q reports.Query, write func(*usageRow) error) error {
+func (s *Exporter) usageRows(ctx context.Context, q reports.Query, write func(*usageRow) error) error {
 	if q.Filtered() || !q.From.IsZero() {
 		return &ledger.Rejection{Code: ledger.InvalidArgument, Message: "usage cannot be selected by period, budget, funder or kind"}
 	}
-	reveal := exportsWholeCodes(ctx)
+	reveal := s.revealsCodes(ctx)
 	return s.reports.Usage(ctx, q.Tenant, func(u *reports.Usage) error {
 		row := usageRow{Attributes: attributesJSON(u.Subject), Time: schema.UnixMilli(u.Start), Uses: u.Count}
 		switch {
@@ -140,5 +141,25 @@ func (s *reportService) usageRows(ctx context.Context, q reports.Query, write fu
 			row.Uses, row.AmountMinor, row.Decimals = 0, u.Count, decimals(row.Currency)
 		}
 		return write(&row)
+	})
+}
+
+type activityRow struct {
+	Time    int64  `parquet:"time,timestamp(millisecond)"`
+	Actor   string `parquet:"actor,dict"`
+	Action  string `parquet:"action,dict"`
+	Subject string `parquet:"subject,json,optional"`
+	Outcome string `parquet:"outcome,dict"`
+}
+
+func (s *Exporter) activityRows(ctx context.Context, q reports.Query, write func(*activityRow) error) error {
+	if q.Filtered() {
+		return &ledger.Rejection{Code: ledger.InvalidArgument, Message: "activity cannot be selected by budget, funder or kind", Instead: "select only a period"}
+	}
+	if err := s.activity.Flush(ctx); err != nil {
+		return err
+	}
+	return s.reports.Activities(ctx, q.Tenant, q.Period, func(a *report.Activity) error {
+		return write(&activityRow{Time: a.Time.UnixMilli(), Actor: a.Actor, Action: a.Action, Subject: a.Subject, Outcome: a.Outcome})
 	})
 }

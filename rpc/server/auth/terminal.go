@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const (
 // so that a person has one name in both, and the client's secret stays on the server. Its token is a session like the
 // console's. The server keeps neither pending logins nor refresh tokens.
 type terminalLogins struct {
-	server   *Server
+	sessions *Sessions
 	provider access.Provider
 }
 
@@ -43,12 +43,13 @@ type terminalAnswer struct {
 	Error string `json:"error,omitempty"`
 }
 
-func (s *Server) mountTerminalLogins(mux connecthttp.ServeMux) {
+// MountTerminalLogins adds the handlers of "coffer login" and "coffer logout", if there is an identity provider.
+func (s *Sessions) MountTerminalLogins(mux connecthttp.ServeMux) {
 	if s.Provider() == nil {
 		return
 	}
 
-	t := terminalLogins{server: s, provider: s.Provider()}
+	t := terminalLogins{sessions: s, provider: s.Provider()}
 	mux.Handle("POST /cli/begin", t.handler(t.begin))
 	mux.Handle("POST /cli/finish", t.handler(t.finish))
 	mux.Handle("POST /cli/refresh", t.handler(t.refresh))
@@ -89,7 +90,7 @@ func (t terminalLogins) failure(err error) (int, terminalAnswer) {
 		text = access.ErrProviderUnavailable.Error()
 	}
 
-	t.server.gate.log.Warn().Err(err).Msg("login failed")
+	t.sessions.gate.log.Warn().Err(err).Msg("login failed")
 	return http.StatusServiceUnavailable, terminalAnswer{Error: text}
 }
 
@@ -107,7 +108,7 @@ func (t terminalLogins) begin(ctx context.Context, form url.Values) (terminalAns
 // finish opens a session, given the login's secret and the parameters of the provider's redirect.
 func (t terminalLogins) finish(ctx context.Context, form url.Values) (terminalAnswer, error) {
 	id, err := t.provider.Exchange(ctx, form.Get("secret"), form)
-	secret, err := t.server.loginAs(ctx, id, err)
+	secret, err := t.sessions.loginAs(ctx, id, err)
 	if err != nil {
 		return terminalAnswer{}, err
 	}
@@ -118,7 +119,7 @@ func (t terminalLogins) finish(ctx context.Context, form url.Values) (terminalAn
 // running commands continue and one logout ends them all. Otherwise it opens another.
 func (t terminalLogins) refresh(ctx context.Context, form url.Values) (terminalAnswer, error) {
 	secret, _ := sessionSecret(form.Get("token"))
-	old, r := t.server.gate.fromSession(ctx, &callSession{secret: secret})
+	old, r := t.sessions.gate.fromSession(ctx, &callSession{secret: secret})
 	if r != nil && r.Code == ledger.Unavailable {
 		return terminalAnswer{}, r
 	}
@@ -128,7 +129,7 @@ func (t terminalLogins) refresh(ctx context.Context, form url.Values) (terminalA
 	if err == nil && isOpen {
 		err = t.extend(ctx, secret, id)
 	} else {
-		secret, err = t.server.loginAs(ctx, id, err)
+		secret, err = t.sessions.loginAs(ctx, id, err)
 	}
 	if err != nil {
 		return terminalAnswer{}, err
@@ -138,22 +139,22 @@ func (t terminalLogins) refresh(ctx context.Context, form url.Values) (terminalA
 
 // extend gives a session a new lifetime and the person's current groups, even if they have none left.
 func (t terminalLogins) extend(ctx context.Context, secret string, id access.Identity) error {
-	if err := t.server.gate.aliases.record(ctx, id); err != nil {
+	if err := t.sessions.gate.aliases.record(ctx, id); err != nil {
 		return err
 	}
-	return t.server.storeSession(ctx, secret, sessionOf(id))
+	return t.sessions.storeSession(ctx, secret, sessionOf(id))
 }
 
 func (t terminalLogins) granted(id access.Identity, secret string) terminalAnswer {
 	return terminalAnswer{
-		Person: id.Person, Token: sessionPrefix + secret, RefreshToken: id.RefreshToken, Expires: t.server.sessionEnd(),
+		Person: id.Person, Token: sessionPrefix + secret, RefreshToken: id.RefreshToken, Expires: t.sessions.sessionEnd(),
 	}
 }
 
 // logout ends a session, and revokes its refresh token.
 func (t terminalLogins) logout(ctx context.Context, form url.Values) (terminalAnswer, error) {
 	secret, _ := sessionSecret(form.Get("token"))
-	if err := t.server.Logout(ctx, secret); err != nil {
+	if err := t.sessions.Logout(ctx, secret); err != nil {
 		return terminalAnswer{}, err
 	}
 	return terminalAnswer{}, t.provider.Revoke(ctx, form.Get("refresh_token"))

@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -53,13 +53,13 @@ type callSession struct {
 }
 
 // fromSession authenticates a call by the session of "coffer login".
-func (a *authenticator) fromSession(ctx context.Context, s *callSession) (credential, *ledger.Rejection) {
+func (a *authenticator) fromSession(ctx context.Context, s *callSession) (Credential, *ledger.Rejection) {
 	session, known, err := a.sessions.Session(ctx, sha256.Sum256([]byte(s.secret)))
 	if err != nil {
-		return credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "the session cannot be read", Cause: err}
+		return Credential{}, &ledger.Rejection{Code: ledger.Unavailable, Message: "the session cannot be read", Cause: err}
 	}
 	if !known || session.Person == "" {
-		return credential{}, &ledger.Rejection{Code: ledger.Unauthenticated, Message: "the login has ended", Instead: "run coffer login"}
+		return Credential{}, &ledger.Rejection{Code: ledger.Unauthenticated, Message: "the login has ended", Instead: "run coffer login"}
 	}
 	s.readAt.Store(new(time.Now()))
 
@@ -69,4 +69,4 @@ func (a *authenticator) fromSession(ctx context.Context, s *callSession) (creden
 }
 
 // isStale reports whether a stream should read its session again. It does not do so for each message.
-func (s *callSession) isStale() bool { return time.Since(*s.readAt.Load()) >= recheckInterval }
+func (s *callSession) isStale() bool { return time.Since(*s.readAt.Load()) >= RecheckInterval }

@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"cmp"
@@ -90,7 +90,7 @@ func checkRevenueOptions(m *cofferv1.ExportRequest) *ledger.Rejection {
 	}
 }
 
-func (s *reportService) selectRevenue(ctx context.Context, q reports.Query, m *cofferv1.ExportRequest) ([]report.Revenue, error) {
+func (s *Exporter) selectRevenue(ctx context.Context, q reports.Query, m *cofferv1.ExportRequest) ([]report.Revenue, error) {
 	earnings, err := s.reports.Earnings(ctx, q, m.GetDaily())
 	unwanted := func(r report.Revenue) bool { return omitsCurrency(m, r.Currency) }
 	return slices.DeleteFunc(earnings.Revenue, unwanted), err
@@ -107,7 +107,7 @@ func periodName(p report.Period, daily bool) string {
 	return p.Month()
 }
 
-func (s *reportService) exportRevenue(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
+func (s *Exporter) exportRevenue(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
 	revenue, err := s.selectRevenue(ctx, f.query, m)
 	if err != nil {
 		return err
@@ -149,7 +149,7 @@ func postingsOf(revenue []report.Revenue, accounts report.Accounts, daily bool) 
 	return all
 }
 
-func (s *reportService) exportPostings(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
+func (s *Exporter) exportPostings(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
 	accounts := report.Accounts(maps.Clone(m.GetAccounts()))
 	taxRate := cmp.Or(accounts[taxRateKey], defaultTaxRate)
 	delete(accounts, taxRateKey)

@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"context"
@@ -22,7 +22,7 @@ type shareRow struct {
 	NetMinor      int64  `parquet:"net_minor"`
 }
 
-func (s *reportService) shareRows(ctx context.Context, q reports.Query, write func(*shareRow) error) error {
+func (s *Exporter) shareRows(ctx context.Context, q reports.Query, write func(*shareRow) error) error {
 	return s.reports.Shares(ctx, q, func(p *reports.Part) error {
 		b := p.Order.Budget
 		row := shareRow{
@@ -31,7 +31,7 @@ func (s *reportService) shareRows(ctx context.Context, q reports.Query, write fu
 			Currency: b.Currency, Decimals: decimals(b.Currency),
 			SpentMinor: p.Spent, RefundedMinor: p.Refunded, NetMinor: p.Spent - p.Refunded,
 		}
-		if key := callerFrom(ctx).key; key.Restricted() && !key.Covers(b.ID) { // only the share is the funder's own
+		if key := s.caller.Key; key.Restricted() && !key.Covers(b.ID) { // only the share is the funder's own
 			row.Budget, row.OrderID, row.BenefitKey, row.Cause = "", "", "", ""
 		}
 		return write(&row)
@@ -54,7 +54,7 @@ type spendingRow struct {
 	walletName
 }
 
-func (s *reportService) spendingRows(ctx context.Context, q reports.Query, write func(*spendingRow) error) error {
+func (s *Exporter) spendingRows(ctx context.Context, q reports.Query, write func(*spendingRow) error) error {
 	return s.reports.Spending(ctx, q, func(p *reports.Part) error {
 		b := p.Order.Budget
 		return write(&spendingRow{
@@ -78,7 +78,7 @@ type journalRow struct {
 	CreditMinor int64  `parquet:"credit_minor"`
 }
 
-func (s *reportService) exportJournal(ctx context.Context, f *exportFile, accounts report.Accounts) error {
+func (s *Exporter) exportJournal(ctx context.Context, f *exportFile, accounts report.Accounts) error {
 	if r := accounts.Check(); r != nil {
 		return r
 	}
@@ -114,7 +114,7 @@ type balanceRow struct {
 	walletName
 }
 
-func (s *reportService) balanceRows(ctx context.Context, q reports.Query, write func(*balanceRow) error) error {
+func (s *Exporter) balanceRows(ctx context.Context, q reports.Query, write func(*balanceRow) error) error {
 	return s.reports.Balances(ctx, q, func(b *reports.Balance) error {
 		w := b.Wallet
 		return write(&balanceRow{
@@ -148,7 +148,7 @@ var verdictNames = map[ledger.Verdict]string{
 	ledger.VerdictOverpaid: "OVERPAID", ledger.VerdictRefunded: "REFUNDED", ledger.VerdictReview: "REVIEW",
 }
 
-func (s *reportService) exportSales(ctx context.Context, f *exportFile, allOrders bool) error {
+func (s *Exporter) exportSales(ctx context.Context, f *exportFile, allOrders bool) error {
 	return export(ctx, f, "sales", func(ctx context.Context, q reports.Query, write func(*saleRow) error) error {
 		visit := func(o *reports.Sale) error { return write(saleRowOf(o)) }
 

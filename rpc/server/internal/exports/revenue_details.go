@@ -1,4 +1,4 @@
-package server
+package exports
 
 import (
 	"context"
@@ -31,7 +31,7 @@ type walletRevenueRow struct {
 	walletName
 }
 
-func (s *reportService) exportCreditSales(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
+func (s *Exporter) exportCreditSales(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
 	return exportNamed(ctx, s, f, "revenue-details", func(ctx context.Context, q reports.Query, write func(*creditSaleRow) error) error {
 		return s.reports.CreditSales(ctx, q, func(c *reports.CreditSale) error {
 			if omitsCurrency(m, c.Currency) {
@@ -47,7 +47,7 @@ func (s *reportService) exportCreditSales(ctx context.Context, f *exportFile, m 
 	})
 }
 
-func (s *reportService) exportRevenueByWallet(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
+func (s *Exporter) exportRevenueByWallet(ctx context.Context, f *exportFile, m *cofferv1.ExportRequest) error {
 	return exportNamed(ctx, s, f, "revenue-by-wallet", func(ctx context.Context, q reports.Query, write func(*walletRevenueRow) error) error {
 		return s.reports.RevenueByWallet(ctx, q, func(wallet ledger.BudgetID, r *report.Revenue) error {
 			if omitsCurrency(m, r.Currency) {
