@@ -9,6 +9,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 )
 
 // noop is an executor that accepts every command and stores nothing. It measures the RPC stack alone, with
@@ -39,7 +40,7 @@ func openNoop(ctx context.Context, cfg Config, deps Deps) (Target, error) {
 }
 
 func serveNoop(ctx context.Context, deps Deps, st *store.Store) (url string, stop func() error, err error) {
-	api, err := server.NewServer(server.DefaultConfig(), server.BareDeps(st, noop{}))
+	api, err := server.NewServer(server.DefaultConfig(), bare.Deps(st, noop{}))
 	if err != nil {
 		return "", nil, err
 	}

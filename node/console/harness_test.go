@@ -36,6 +36,7 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -103,12 +104,12 @@ func (w *world) node(t *testing.T) *http.ServeMux {
 	t.Cleanup(func() { _ = exec.Drain(context.Background()) })
 	w.record, w.facts = chain.Record, facts
 
-	deps := server.BareDeps(w.Store.Store, chain.Clients)
+	deps := bare.Deps(w.Store.Store, chain.Clients)
 	deps.Shard, deps.CallLog, deps.Facts = exec, chain.Record, facts
 	deps.Sagas = sagas.New(w.Due, exec, participants.New(outbound.NewCaller(outbound.Deps{})), zerolog.Nop())
 	deps.Payments = payments.New(w.Due, facts, exec, channels.New(outbound.Deps{}), zerolog.Nop())
 	deps.EventSignals, deps.SinkDrivers = relay.NewSignals(w.Outbox, time.Second, true), relay.NewDrivers(outbound.Deps{Private: true})
-	deps.Node = server.BareNode{Maintainer: w.Auditor(), Reported: server.Status{Version: "v0", NodeID: "n1"}}
+	deps.Node = namedNode{deps.Node}
 	deps.Sharing, deps.Provider, deps.Log = silentRegion{deps.Sharing}, w.provider, zerolog.Nop()
 	if w.locator != nil {
 		deps.Locator = w.locator
@@ -357,4 +358,15 @@ func (p *page) links(t *testing.T) (out []string) {
 		}
 	}
 	return out
+}
+
+// namedNode is the node n1, which has no cluster.
+type namedNode struct{ server.Node }
+
+func (namedNode) Status(context.Context) server.Status {
+	return server.Status{Version: "v0", NodeID: "n1"}
+}
+
+func (namedNode) Cluster(context.Context) (server.ClusterStatus, error) {
+	return server.ClusterStatus{NodeID: "n1"}, nil
 }

@@ -26,7 +26,7 @@ import (
 
 // busy is a server whose calls block until the test releases them.
 type busy struct {
-	BareNode
+	Node
 	url     string
 	reg     *prometheus.Registry
 	entered chan struct{} // signalled for each admitted call
@@ -69,6 +69,7 @@ func newBusy(t *testing.T) *busy {
 	})
 
 	deps := BareDeps(served, exec)
+	b.Node = deps.Node
 	deps.Node, deps.Registerer = b, b.reg
 	server, err := NewServer(cfg, deps)
 	if err != nil {

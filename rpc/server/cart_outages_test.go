@@ -15,7 +15,7 @@ import (
 
 // refusingLocator gives each refused code another refusal, unless that is nil.
 type refusingLocator struct {
-	noRegions
+	Locator
 	refusal *ledger.Rejection
 }
 
@@ -81,7 +81,7 @@ func TestCartIsHeldOnlyOnceItsPriceIsKnown(t *testing.T) {
 
 			var executor holdCounter
 			deps := BareDeps(served, &executor)
-			deps.Locator = refusingLocator{refusal: c.refusal}
+			deps.Locator = refusingLocator{Locator: deps.Locator, refusal: c.refusal}
 
 			m := shoesOnSale()
 			m.Customer, m.UseWallet = "ann", true

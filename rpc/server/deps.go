@@ -78,7 +78,7 @@ type Status struct {
 	OldestOverdue, LastExpiryPass time.Duration
 }
 
-// Deps holds a Server's dependencies. Each is required unless its comment says what nil means. [BareDeps] returns those
+// Deps holds a Server's dependencies. Each is required unless its comment says what nil means. Package bare has those
 // of a server without a node.
 type Deps struct {
 	// Store serves all reads, and the changes that are not ledger commands.

@@ -47,7 +47,7 @@
 // something that a node supplies or wraps, such as its executor, its cluster or its connections to other regions. To use
 // another method, add it to the interface. An error of a dependency is a *ledger.Rejection or an internal error.
 //
-// Tests use a real store from package storetest, and make a read fail or wait by wrapping its engine. [BareDeps] stands
+// Tests use a real store from package storetest, and make a read fail or wait by wrapping its engine. Package bare stands
 // in for the rest of a node.
 //
 // # Errors

@@ -88,14 +88,20 @@ func accepted(c ledger.Command) ledger.Result {
 // same compares replies, including their rejections, which have no causes here.
 func same(a, b any) bool { return reflect.DeepEqual(a, b) }
 
+// BareDeps is bare.Deps. The tests of this package cannot import that, so bare_test.go sets it.
+var BareDeps func(*store.Store, Executor) Deps
+
 // fakeNode is a node whose audit, rebuilding and cluster a test controls.
 type fakeNode struct {
-	BareNode
-	ready bool
+	Node
+	status Status
+	ready  bool
 	// err is the error of RebuildExpiry and Cluster.
 	err   error
 	audit func(ctx context.Context, progress func(string, uint64)) (*audit.Report, error)
 }
+
+func (f *fakeNode) Status(context.Context) Status { return f.status }
 
 func (f *fakeNode) Ready() bool { return f.ready }
 
@@ -164,11 +170,12 @@ func newEnvWithDeps(t *testing.T, change func(*Deps), wrap ...func(http.Handler)
 func newEnvWithConfig(t *testing.T, cfg Config, change func(*Deps), wrap ...func(http.Handler) http.Handler) *testEnv {
 	t.Helper()
 	w := &testEnv{exec: &fakeExec{}, node: &fakeNode{ready: true}, store: storeWithSpring(t), reg: prometheus.NewRegistry(), logs: &syncBuffer{}}
-	w.node.Reported = Status{Version: "v1", NodeID: "n1", Store: "embedded", OldestOverdue: 1500 * time.Millisecond}
+	w.node.status = Status{Version: "v1", NodeID: "n1", Store: "embedded", OldestOverdue: 1500 * time.Millisecond}
 
 	var served *store.Store
 	served, w.engine = hookReads(w.store)
 	deps := BareDeps(served, w.exec)
+	w.node.Node = deps.Node
 	deps.Node, deps.Registerer, deps.Log = w.node, w.reg, zerolog.New(w.logs)
 	change(&deps)
 

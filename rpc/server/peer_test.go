@@ -88,8 +88,18 @@ func TestPeerClient(t *testing.T) {
 	}
 }
 
+// namedNode is a node without a cluster.
+type namedNode struct {
+	Node
+	id string
+}
+
+func (n namedNode) Cluster(context.Context) (ClusterStatus, error) {
+	return ClusterStatus{NodeID: n.id}, nil
+}
+
 type fakeCluster struct {
-	BareNode
+	Node
 	asked []string
 }
 
@@ -143,12 +153,12 @@ func TestPeerReportsContention(t *testing.T) {
 }
 
 func TestClusterStatus(t *testing.T) {
-	f := &fakeCluster{}
 	deps := emptyDeps(t, &fakeExec{})
+	f := &fakeCluster{Node: deps.Node}
 	deps.Node = f
 	for _, withCluster := range []bool{true, false} {
 		if !withCluster {
-			deps.Node = BareNode{Reported: Status{NodeID: "lone"}}
+			deps.Node = namedNode{f.Node, "lone"}
 		}
 		s, err := NewServer(DefaultConfig(), deps)
 		if err != nil {

@@ -20,6 +20,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard/executors"
 )
 
@@ -55,7 +56,7 @@ func inFarShop(t *testing.T, test func(s *farShop)) {
 		s.must(nil, err)
 		defer func() { s.must(nil, chain.Shard.Drain(context.Background())) }()
 
-		server, err := server.NewServer(server.DefaultConfig(), server.BareDeps(st.Store, chain.Clients))
+		server, err := server.NewServer(server.DefaultConfig(), bare.Deps(st.Store, chain.Clients))
 		s.must(nil, err)
 
 		api := server.InProcess()

@@ -25,6 +25,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/facts"
@@ -91,7 +92,7 @@ func newWorld(t *testing.T, st *storetest.Store, change ...func(*server.Deps)) *
 	w.signals = relay.NewSignals(w.store.Outbox, time.Second, true)
 	w.drivers = relay.NewDrivers(outbound.Deps{Private: true})
 
-	deps := server.BareDeps(st.Store, chain.Internal)
+	deps := bare.Deps(st.Store, chain.Internal)
 	deps.Facts, deps.Payments, deps.Sagas = w.facts, pays, w.sagas
 	deps.EventSignals, deps.SinkDrivers = w.signals, w.drivers
 	deps.Locator = locate.New(st.Store, regions.New("", nil, false))

@@ -15,7 +15,7 @@ const module = "github.com/coffer-ledger/coffer/"
 // directory wins, and a name ending in "/..." includes all subdirectories. Any directory may import the packages in
 // everywhere. Only tests import ledger/kv/memkv, internal/long, ledger/kv/testengine and ledger/store/storetest.
 const layering = `
-bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc/client rpc/server rpc/server/convert shard shard/executors shard/orders
+bench: bench/fdbserver bench/internal/cpucap bench/internal/cputime bench/internal/loopback bench/internal/redisserver bench/internal/selfsigned bench/pgserver ledger ledger/coupon ledger/kv ledger/store/... proto/gen rpc/client rpc/server rpc/server/bare rpc/server/convert shard shard/executors shard/orders
 bench/drill: bench/internal/cpucap bench/internal/selfsigned proto/gen rpc/client
 bench/fdbserver: bench/internal/cputime bench/internal/loopback
 bench/internal/cpucap:
@@ -165,6 +165,7 @@ rpc/search: ledger ledger/coupon proto/gen
 rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/server/auth: ledger ledger/coupon ledger/report ledger/store ledger/store/approvals ledger/store/cluster ledger/store/schema rpc/client rpc/server/access rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/procedures
+rpc/server/bare: ledger ledger/region ledger/store ledger/store/archiver proto/gen rpc/server shard
 rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
 rpc/server/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/discount
 rpc/server/internal/activity: ledger ledger/report ledger/store ledger/store/reports rpc/server/access

@@ -16,6 +16,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard/executors"
 )
 
@@ -104,7 +105,7 @@ func serveStore(t *testing.T, st *storetest.Store) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	api, err := server.NewServer(server.DefaultConfig(), server.BareDeps(st.Store, chain.Internal))
+	api, err := server.NewServer(server.DefaultConfig(), bare.Deps(st.Store, chain.Internal))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/coffer-ledger/coffer/node/blobstore"
 	"github.com/coffer-ledger/coffer/node/scan"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/facts"
 	"github.com/coffer-ledger/coffer/shard/payments"
@@ -89,7 +90,7 @@ func (s *services) openAPI(registered *payments.Payments) (err error) {
 	config := server.DefaultConfig()
 	config.DefaultTenant, config.Reflection = tenant, false
 
-	deps := server.BareDeps(s.store, s.chain.Internal)
+	deps := bare.Deps(s.store, s.chain.Internal)
 	deps.Facts, deps.Payments = s.chain.Facts, registered
 	deps.TestClock, deps.Outermost, deps.Log = s, s.intercept, zerolog.Nop()
 

@@ -24,6 +24,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
 	"github.com/coffer-ledger/coffer/rpc/server"
+	"github.com/coffer-ledger/coffer/rpc/server/bare"
 	"github.com/coffer-ledger/coffer/shard"
 	"github.com/coffer-ledger/coffer/shard/executors"
 	"github.com/coffer-ledger/coffer/shard/facts"
@@ -112,7 +113,7 @@ func (p *product) open() *connect.Client {
 
 	apiConfig := server.DefaultConfig()
 	apiConfig.DefaultTenant, apiConfig.Reflection = tenant, false
-	deps := server.BareDeps(st, p.chain.Internal)
+	deps := bare.Deps(st, p.chain.Internal)
 	deps.Facts, deps.Payments = p.chain.Facts, registered
 	deps.WaitsForLive, deps.Log = true, log
 	server, err := server.NewServer(apiConfig, deps)

@@ -1,4 +1,5 @@
-package server
+// Package bare stands in for the parts of a node that an API server needs, in tests and in the benchmark of the RPC stack.
+package bare
 
 import (
 	"context"
@@ -10,58 +11,50 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/archiver"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server"
 	"github.com/coffer-ledger/coffer/shard"
 )
 
-// BareDeps returns the dependencies of a server that has a store and an executor but no node, as in the benchmark of the
-// RPC stack and in tests. Such a server knows no other region, logs no refusals and wakes no event stream. Calls that
-// need Facts, Payments, Sagas or SinkDrivers fail with INTERNAL, unless the caller sets those fields.
-func BareDeps(st *store.Store, exec Executor) Deps {
-	return Deps{
+// Deps returns the dependencies of a server that has a store and an executor but no node. Such a server knows no other
+// region, logs no refusals and wakes no event stream. Calls that need Facts, Payments, Sagas or SinkDrivers fail with
+// INTERNAL, unless the caller sets those fields.
+func Deps(st *store.Store, exec server.Executor) server.Deps {
+	return server.Deps{
 		Store:    st,
 		Executor: exec,
 		Shard:    noLoad{},
 		CallLog:  noCallLog{},
 
-		Facts:        struct{ Facts }{},
-		Payments:     struct{ Payments }{},
-		Sagas:        struct{ Sagas }{},
+		Facts:        struct{ server.Facts }{},
+		Payments:     struct{ server.Payments }{},
+		Sagas:        struct{ server.Sagas }{},
 		EventSignals: noSignals{},
-		SinkDrivers:  struct{ SinkDrivers }{},
+		SinkDrivers:  struct{ server.SinkDrivers }{},
 
 		Sharing: noRegions{},
 		Locator: noRegions{},
 
-		Node:    BareNode{Maintainer: st.Auditor()},
+		Node:    loneNode{Maintainer: st.Auditor()},
 		Archive: noArchive{},
 	}
 }
 
-// BareNode is a Node that is always ready, and belongs to no cluster.
-type BareNode struct {
-	Maintainer
-	// Reported is the result of Status.
-	Reported Status
+// loneNode is a Node that is always ready, and belongs to no cluster.
+type loneNode struct{ server.Maintainer }
+
+func (loneNode) Status(context.Context) server.Status { return server.Status{} }
+
+func (loneNode) Ready() bool { return true }
+
+func (loneNode) Cluster(context.Context) (server.ClusterStatus, error) {
+	return server.ClusterStatus{}, nil
 }
 
-// Status implements Node.
-func (n BareNode) Status(context.Context) Status { return n.Reported }
-
-// Ready implements Node.
-func (BareNode) Ready() bool { return true }
-
-// Cluster implements Cluster.
-func (n BareNode) Cluster(context.Context) (ClusterStatus, error) {
-	return ClusterStatus{NodeID: n.Reported.NodeID}, nil
+func (loneNode) Drain(_ context.Context, node string, _ bool) (server.ClusterNode, error) {
+	return server.ClusterNode{}, server.NodeMissing(node)
 }
 
-// Drain implements Cluster.
-func (BareNode) Drain(_ context.Context, node string, _ bool) (ClusterNode, error) {
-	return ClusterNode{}, NodeMissing(node)
-}
-
-// GoLive implements Cluster.
-func (BareNode) GoLive(context.Context, bool) (wasStandby bool, err error) { return false, nil }
+func (loneNode) GoLive(context.Context, bool) (wasStandby bool, err error) { return false, nil }
 
 // noLoad is a Shard that has no load, and skips no benefit.
 type noLoad struct{}
