@@ -96,6 +96,8 @@ type Reservation struct {
 	EventSeq uint32
 	// Archive is the number of the archive file that holds the row, or 0. An archived row is a stub without attempts.
 	Archive uint64
+	// OrderStays is set in a stub whose order was first paid without a benefit. That order's row is never archived.
+	OrderStays bool
 	// InCart is set once a command on the whole order has used the row. Fence is a fencing token that is nonzero while
 	// such a command is pending; only steps with the same token may change the row. See package ledger/order.
 	InCart bool

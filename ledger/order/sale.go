@@ -58,14 +58,17 @@ func (s *Sale) Add(change *Sale) {
 const paymentSpan = time.Minute
 
 // SoldWithoutBenefit reports whether the order's first payment has spent no benefit. An edit or a repair may have spent one
-// since. Call it before restoring archived benefits: such an order is never archived.
+// since. Call it before restoring archived benefits, because only their stubs have OrderStays.
 func (o *Order) SoldWithoutBenefit() bool {
 	if o.PaidWithoutBenefit() {
 		return true
 	}
 
 	mayBeSpentAtOnce := func(res *ledger.Reservation) bool {
-		return isArchived(res) || slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
+		if isArchived(res) {
+			return !res.OrderStays
+		}
+		return slices.ContainsFunc(res.Attempts, func(a ledger.Attempt) bool {
 			return revision.IsPaid(&a) && firstSpent(&a).Sub(o.Paid) <= paymentSpan
 		})
 	}

@@ -15,17 +15,27 @@ const cartsPerTx = 64
 
 // keepWithOrder holds back a benefit that its cart has dropped, because the order would leave with its last benefit. A
 // customer who removes a coupon of 10 and pays 100 must be able to return the goods, whatever the campaign's retention.
-// It also holds back a coupon that an edit adds to that order, because only the order's row has the time of its sale.
+//
+// If an edit or a repair spends a coupon in that order later, its benefits leave. The order's row stays, because only that
+// has the time of its sale.
 func (a *Archiver) keepWithOrder(r kv.Reader, f *fileScope, cand *candidate) error {
 	if cand.eligibility != eligible || !cand.InCart {
 		return nil
 	}
 
+	gate := a.db.AtLeast(r, schema.Format11)
 	o, err := a.ReadableOrder(r, cand.Reservation.Key.Tenant, cand.Reservation.Key.Order)
+	if o == nil {
+		return err
+	}
+	canMarkStub, err := gate.Wait()
+
+	cand.orderStays = o.SoldWithoutBenefit()
 	switch {
-	case o == nil:
-	case o.SoldWithoutBenefit():
+	case o.PaidWithoutBenefit():
 		cand.eligibility = ineligible
+	case cand.orderStays && !canMarkStub:
+		cand.eligibility = deferred
 	case !cand.isPaid() && !o.Idle.Before(f.Until): // the shopper was still at work
 		cand.eligibility = deferred
 	}

@@ -136,7 +136,7 @@ func (a *Archiver) clearBatch(tx kv.Tx, f *fileScope, orders []*fileOrder) (int,
 		// An ineligible order needs no mark either, because it is reconsidered when its next entry is archived.
 		marks.add(a.keys.LateOrders(budget), mark)
 		if leaves {
-			stub := append(schema.EncodeArchived(f.Number), schema.EncodeSale(sales[i])...)
+			stub := slices.Concat(schema.EncodeArchived(f.Number), schema.EncodeSale(sales[i]), schema.EncodeOrderStays(cand.orderStays))
 			a.replaceWithStub(tx, stub, cand, o, hints)
 			gone = append(gone, cand.Reservation)
 		}
@@ -216,20 +216,33 @@ func (a *Archiver) deleteFacts(tx kv.Tx, r kv.Reader, candidates []candidate) er
 		if err != nil {
 			return err
 		}
-		if slices.ContainsFunc(rows, func(row kv.KeyValue) bool {
-			res, err := a.keys.DecodeReservationRow(row)
-			return err != nil || res.Archive == 0
-		}) {
+
+		allArchived, orderStays := a.inspectStubs(rows)
+		if !allArchived {
 			continue
 		}
-		if err := a.deleteOrder(tx, cand.Reservation.Key, orderReads[i]); err != nil {
-			return err
+		if !orderStays {
+			if err := a.deleteOrder(tx, cand.Reservation.Key, orderReads[i]); err != nil {
+				return err
+			}
 		}
 		for j := range cand.facts {
 			a.due.DeleteFact(tx, &cand.facts[j])
 		}
 	}
 	return nil
+}
+
+// inspectStubs reports whether all reservations of an order are stubs and, if so, whether they keep the order in the store.
+func (a *Archiver) inspectStubs(rows []kv.KeyValue) (allArchived, orderStays bool) {
+	for _, row := range rows {
+		res, err := a.keys.DecodeReservationRow(row)
+		if err != nil || res.Archive == 0 {
+			return false, false
+		}
+		orderStays = orderStays || res.OrderStays
+	}
+	return true, orderStays
 }
 
 // deleteOrder deletes an order's history, and its row with the keys that lead to it.

@@ -33,8 +33,9 @@
 //     orders are recorded in [schema.Keys.LateOrders] and rechecked with each file. A rejected order has no entries;
 //     Sweep finds it and adds it to the next file of the budget that rejected it. Orders with entries in two budgets,
 //     and orders cancelled before any reserve, are never archived.
-//   - An order that was first paid without a benefit stays whole, with the reservations that its cart has dropped or an edit
-//     has added. An unpaid cart that never had a benefit has nothing to archive, and DeleteCarts deletes it.
+//   - A paid order that has spent no benefit stays whole, with the reservations that its cart has dropped. If it spends one
+//     later, its benefits are archived, and its row and history stay. An unpaid cart that never had a benefit has nothing to
+//     archive, and DeleteCarts deletes it.
 //   - Facts from other systems are archived with the order's last benefit. Payments stay so that a reused payment ID
 //     is recognized. Receipts of budget commands stay because they hold the budget's history.
 //   - Unverified blocks are never archived, nor are blocks whose events a sink, a relay, the order index or the

@@ -40,6 +40,8 @@ type candidate struct {
 	eligibility eligibility
 	// facts are the order's facts, which are archived together with the order's last benefit.
 	facts []fact.Row
+	// orderStays is set if the order's row and history outlast its benefits; see keepWithOrder.
+	orderStays bool
 }
 
 // sharesRows reports whether the candidate's order has rows (facts or a cart) that all its benefits share. Those rows

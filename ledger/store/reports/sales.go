@@ -63,7 +63,7 @@ func (s *Reports) SalesWithoutBenefit(ctx context.Context, q Query, visit func(*
 
 		// The log is read after the orders, so it has any change that they show.
 		logged, err := db.ReadEach(ctx, s.db, page.Orders, budgetsPerTx, func(r kv.Reader, o views.PaidOrder) (*order.Sale, error) {
-			return s.awaitLogged(history.ReadLogAfter(&s.db.Keys, r, q.Tenant, o.ID, q.Cutoff))
+			return s.loggedAccount(r, q.Tenant, o.ID, q.Cutoff)
 		})
 		if err != nil {
 			return err

@@ -119,11 +119,21 @@ func firstSelected(q *Query, o *order.Order) (first time.Time) {
 	return first
 }
 
-// awaitLogged returns the account before the entry that [history.ReadLogAfter] has read, or nil.
-func (s *Reports) awaitLogged(pending kv.Rows) (*order.Sale, error) {
-	entries, err := schema.OrderLog.DecodeAll(&s.db.Keys, pending)
-	if len(entries) == 0 {
+// loggedAccount returns an order's account at a time, or nil if the order has not changed since.
+func (s *Reports) loggedAccount(r kv.Reader, tenant, id string, t time.Time) (*order.Sale, error) {
+	keys := &s.db.Keys
+	next, err := schema.OrderLog.DecodeAll(keys, history.ReadLogAfter(keys, r, tenant, id, t))
+	if len(next) == 0 {
 		return nil, err
 	}
-	return entries[0].Before, nil
+	if next[0].Before != nil {
+		return next[0].Before, nil
+	}
+
+	// One of its benefits was in the archive by then, so the log has only the changes.
+	o, err := s.readWholeOrder(r, tenant, id)
+	if err != nil || o.kept == nil {
+		return nil, err
+	}
+	return o.accountAt(t), nil
 }

@@ -165,10 +165,11 @@ func DecodeReservation(k ledger.OrderKey, v []byte) (*ledger.Reservation, error)
 func ReadReservationValue(v []byte, interned Names, r *ledger.Reservation) error {
 	d, version := newVersionedDec(readCartPrefix(v, r), reservationArchived)
 	d.interned, d.legacyEncoding = interned, version < reservationCompact
-	r.Archive, r.InlineOrder = 0, ""
+	r.Archive, r.OrderStays, r.InlineOrder = 0, false, ""
 	if version == reservationArchived {
 		r.Archive, r.EventSeq, r.Attempts = d.uvarint(), 0, r.Attempts[:0]
 		d.sale(stubSale)
+		r.OrderStays = d.mark(stubOrderStays)
 		return d.end()
 	}
 	r.EventSeq = uint32(d.bounded(1<<32 - 1))

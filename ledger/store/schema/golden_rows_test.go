@@ -72,6 +72,12 @@ var rowTypes = map[string]rowType{
 	"EncodeOrderLog":       row(EncodeOrderLog, func(v []byte) (*order.LogEntry, error) { return decodeOrderLog(order.LogEntry{}, v) }),
 	"EncodeCodeLog":        row(EncodeCodeLog, func(v []byte) (*coupon.Act, error) { return decodeCodeLog(coupon.Act{}, v) }),
 	"EncodeSale":           row(EncodeSale, func(v []byte) (*order.Sale, error) { return SaleInStub(append(EncodeArchived(1), v...)) }),
+	"EncodeOrderStays": row(
+		func(stays bool) []byte { return append(EncodeArchived(1), EncodeOrderStays(stays)...) },
+		func(v []byte) (bool, error) {
+			r, err := DecodeReservation(goldenOrder, v)
+			return r.OrderStays, err
+		}),
 	"EncodeBacklog": row(EncodeBacklog, func(v []byte) (*payment.Backlog, error) {
 		return ref(goldenKeys.DecodeBacklogRow(at(goldenKeys.PaymentBacklog("t", "p"), v)))
 	}),

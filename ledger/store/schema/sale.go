@@ -12,12 +12,21 @@ const (
 	stubSale tag = 1
 	// loggedChange tags the change of that account in such an entry.
 	loggedChange tag = 2
+	// stubOrderStays marks a stub whose order stays in the store (format 11).
+	stubOrderStays tag = 3
 )
 
 // EncodeSale encodes an order's account, which may be nil, to follow the result of [EncodeArchived].
 func EncodeSale(s *order.Sale) []byte {
 	var e enc
 	e.sale(stubSale, s)
+	return e
+}
+
+// EncodeOrderStays encodes [ledger.Reservation.OrderStays], to follow the result of [EncodeSale].
+func EncodeOrderStays(stays bool) []byte {
+	var e enc
+	e.mark(stubOrderStays, stays)
 	return e
 }
 
@@ -49,7 +58,9 @@ func SaleInStub(v []byte) (*order.Sale, error) {
 	}
 
 	d.uvarint() // the file
-	return d.sale(stubSale), CorruptIf("stub of a reservation", d.end())
+	sale := d.sale(stubSale)
+	d.mark(stubOrderStays)
+	return sale, CorruptIf("stub of a reservation", d.end())
 }
 
 // saleReceipt returns the index of the receipt with which an attempt has recorded a sale, or -1.
