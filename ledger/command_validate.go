@@ -3,6 +3,7 @@ package ledger
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -142,16 +143,32 @@ func (c *Command) checkNoID(op Op) *Rejection {
 	return Invalid("id", Excerpt(c.ID), "empty for "+op.String(), "is not valid for a "+strings.ToLower(op.String()))
 }
 
+// The operations whose outcome a caller can ask for.
+var (
+	resolvableOnOrders  = []Op{OpReserve, OpCommit, OpExtend, OpRelease, OpReclaim, OpReverse, OpReinstate}
+	resolvableOnCharges = []Op{OpCharge, OpRefund, OpReclaimCharge, OpHold, OpSettle, OpExtend, OpRelease}
+)
+
+// listOps returns a text such as "HOLD, SETTLE or RELEASE", for at least two operations.
+func listOps(ops []Op) string {
+	names := make([]string, len(ops))
+	for i, op := range ops {
+		names[i] = op.String()
+	}
+
+	last := len(names) - 1
+	return strings.Join(names[:last], ", ") + " or " + names[last]
+}
+
 func (c *Command) validateResolve() *Rejection {
-	const orderOps, chargeOps = "RESERVE, COMMIT, EXTEND, RELEASE, RECLAIM, REVERSE or REINSTATE", "CHARGE, REFUND, RECLAIM_CHARGE, HOLD, SETTLE, EXTEND or RELEASE"
-	allowed := orderOps
+	resolvable := resolvableOnOrders
 	if c.Key.IsCharge() {
-		allowed = chargeOps
+		resolvable = resolvableOnCharges
 	}
-	toCharges, toOrdersToo := c.Target.appliesToCharges()
-	if c.Target == OpExpire || c.Target == OpResolve || !c.Target.Valid() || c.Target.OnBudget() || c.Target.OnOrder() || c.Target == OpAdjust || (!toOrdersToo && toCharges != c.Key.IsCharge()) {
-		return Invalid("operation", c.Target.String(), allowed, "cannot be resolved")
+	if !slices.Contains(resolvable, c.Target) {
+		return Invalid("operation", c.Target.String(), listOps(resolvable), "cannot be resolved")
 	}
+
 	switch c.Target {
 	case OpReverse, OpReinstate:
 		return checkID("id", c.ID)

@@ -19,7 +19,8 @@ func (n *Node) handler(p *components, reg *prometheus.Registry) (http.Handler, e
 	if err != nil {
 		return nil, err
 	}
-	if p.api, err = server.NewServer(n.cfg.API, deps); err != nil {
+	p.api, err = server.NewServer(n.cfg.API, deps)
+	if err != nil {
 		return nil, err
 	}
 

@@ -52,17 +52,20 @@ func (c Config) validateRegions(problems *configErrors) {
 func (n *Node) newRegionScanners(p *components, exec server.Executor) (err error) {
 	var t *tls.Config
 	if n.cfg.Regions.CAFile != "" {
-		if t, err = n.cfg.TLS.load(n.log); err != nil {
+		t, err = n.cfg.TLS.load(n.log)
+		if err != nil {
 			return err
 		}
-		if t.RootCAs, err = loadCertPool("regions.ca_file", n.cfg.Regions.CAFile); err != nil {
+		t.RootCAs, err = loadCertPool("regions.ca_file", n.cfg.Regions.CAFile)
+		if err != nil {
 			return err
 		}
 	}
 	remote := regions.New(n.cfg.Regions.Tokens, t, n.cfg.Insecure)
 	remote.Dial = n.deps.Dial
 	log := n.log.With().Str("part", "regions").Logger()
-	if p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Due, p.ledger.Regions, remote, log); err != nil {
+	p.transferScanner, err = scan.NewTransfers(n.cfg.Work, p.ledger.Due, p.ledger.Regions, remote, log)
+	if err != nil {
 		return err
 	}
 

@@ -19,42 +19,49 @@ import (
 
 // newScanners creates the scanners for payments, callers, budgets and ledgers.
 func (n *Node) newScanners(p *components, exec server.Executor) (err error) {
-	p.payments = payments.New(p.ledger.Due, p.facts, exec, channels.New(n.outboundDeps(p)), n.log.With().Str("part", "payments").Logger())
+	p.payments = payments.New(p.ledger.Due, p.facts, exec, channels.New(n.outboundDeps(p)), n.partLog("payments"))
 	p.expiry.BeforeExpire(p.payments.ExtendHolds)
-	p.callers = scan.NewCallers(exec, p.ledger.Now, n.log.With().Str("part", "callers").Logger())
-	if p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Due, p.payments.PollDue, n.log.With().Str("part", "payments").Logger()); err != nil {
+	p.callers = scan.NewCallers(exec, p.ledger.Now, n.partLog("callers"))
+	p.paymentScanner, err = scan.NewPayments(n.cfg.Work, p.ledger.Due, p.payments.PollDue, n.partLog("payments"))
+	if err != nil {
 		return err
 	}
-	if p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.log.With().Str("part", "rebalance").Logger()); err != nil {
+	p.rebalancer, err = scan.NewRebalance(n.cfg.Rebalance, n.cfg.Adapt, p.liveNodes, p.ledger, exec, n.partLog("rebalance"))
+	if err != nil {
 		return err
 	}
-	if p.integrityScanner, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.log.With().Str("part", "integrity").Logger()); err != nil {
+	p.integrityScanner, err = scan.NewIntegrity(n.cfg.Integrity, p.ledger.Auditor(), p.ledger.Reconciler, exec, n.partLog("integrity"))
+	if err != nil {
 		return err
 	}
 	if n.cfg.Lists.Enabled {
 		p.integrityScanner.FollowWallets(p.ledger.Auditor())
 	}
-	if p.reconciler, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.log.With().Str("part", "reconcile").Logger()); err != nil {
+	p.reconciler, err = scan.NewReconcile(n.cfg.Reconcile, p.ledger.Reconciler, n.partLog("reconcile"))
+	if err != nil {
 		return err
 	}
 	p.reconciler.RetryExceptions(p.facts.Settle)
-	if p.lists, err = scan.NewLists(n.cfg.Lists, p.ledger.Lists, n.log.With().Str("part", "lists").Logger()); err != nil {
+	p.lists, err = scan.NewLists(n.cfg.Lists, p.ledger.Lists, n.partLog("lists"))
+	if err != nil {
 		return err
 	}
 	if err := n.newRegionScanners(p, exec); err != nil {
 		return err
 	}
-	if p.spendingScanner, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.log.With().Str("part", "spending").Logger()); err != nil {
+	p.spendingScanner, err = scan.NewSpending(n.cfg.Spending, p.ledger, exec, n.partLog("spending"))
+	if err != nil {
 		return err
 	}
 	if n.cfg.Regions.TotalAlerts {
 		p.spendingScanner.UseRegions(p.ledger.Regions)
 	}
 	followers := archiver.Followers{Lists: n.cfg.Lists.Enabled, Reconciler: n.cfg.Reconcile.Enabled}
-	if p.archive, err = scan.NewArchive(n.cfg.Archive, n.cfg.Relay.Retention, followers, p.ledger.Archiver(), exec, n.log.With().Str("part", "archive").Logger()); err != nil {
+	p.archive, err = scan.NewArchive(n.cfg.Archive, n.cfg.Relay.Retention, followers, p.ledger.Archiver(), exec, n.partLog("archive"))
+	if err != nil {
 		return err
 	}
-	p.privacy = scan.NewPrivacy(n.cfg.Privacy, p.ledger, n.log.With().Str("part", "privacy").Logger())
+	p.privacy = scan.NewPrivacy(n.cfg.Privacy, p.ledger, n.partLog("privacy"))
 	p.record.Watch(func(c *ledger.Command, reply *ledger.Reply) {
 		p.callers.Observe(c, reply)
 		p.archive.Observe(c, reply)

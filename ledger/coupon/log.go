@@ -46,24 +46,24 @@ func (c *Code) Act(now time.Time, kind ActKind, by string) *Act {
 
 // KindOfUpdate returns the kind of the update that has turned old into c.
 func (c *Code) KindOfUpdate(old *Code) ActKind {
-	switch {
-	case c.Paused == old.Paused:
-		return ActChanged
-	case c.Paused:
-		return ActPaused
-	default:
-		return ActResumed
-	}
+	return updateKinds{changed: ActChanged, paused: ActPaused, resumed: ActResumed}.of(old.Paused, c.Paused)
 }
 
 // KindOfUpdate returns the kind of the update that has turned old into b.
 func (b *Batch) KindOfUpdate(old *Batch) ActKind {
+	return updateKinds{changed: ActBatchChanged, paused: ActBatchPaused, resumed: ActBatchResumed}.of(old.Paused, b.Paused)
+}
+
+// updateKinds has the kinds of acts on a code, or those on a batch.
+type updateKinds struct{ changed, paused, resumed ActKind }
+
+func (k updateKinds) of(wasPaused, isPaused bool) ActKind {
 	switch {
-	case b.Paused == old.Paused:
-		return ActBatchChanged
-	case b.Paused:
-		return ActBatchPaused
+	case isPaused == wasPaused:
+		return k.changed
+	case isPaused:
+		return k.paused
 	default:
-		return ActBatchResumed
+		return k.resumed
 	}
 }

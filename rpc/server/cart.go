@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"sync"
 
@@ -213,8 +212,7 @@ func (s *cartService) findWallet(ctx context.Context, m *cofferv1.HoldCartReques
 	}
 
 	wallet, err = s.wallets.findBudget(ctx, source, m.GetCustomer(), m.GetCurrency())
-	namesCampaign := errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
-	if isFailure(err) && !namesCampaign {
+	if isFailure(err) && !views.NamesNoWallet(err) {
 		return nil, err
 	}
 	return wallet, nil

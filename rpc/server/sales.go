@@ -55,26 +55,32 @@ func (s *reportService) withCredits(ctx context.Context, res *cofferv1.GetSalesR
 	return res, nil
 }
 
-func salesQuery(tenant string, m *cofferv1.GetSalesRequest, now time.Time) (q reports.SalesQuery, r *ledger.Rejection) {
-	q = reports.SalesQuery{Tenant: tenant, Campaign: ledger.ParseBudget(tenant, m.GetBudget()), OmitLifetime: m.GetOmitLifetime()}
+func salesQuery(tenant string, m *cofferv1.GetSalesRequest, now time.Time) (reports.SalesQuery, *ledger.Rejection) {
+	q := reports.SalesQuery{Tenant: tenant, Campaign: ledger.ParseBudget(tenant, m.GetBudget()), OmitLifetime: m.GetOmitLifetime()}
 	for _, name := range m.GetBudgets() {
 		q.Among = append(q.Among, ledger.ParseBudget(tenant, name))
 	}
 
-	q.Days, r = salesDays(m, now)
+	days, r := salesDays(m, now)
+	if r != nil {
+		return q, r
+	}
+	q.Days = days
+
 	ofOne := m.GetBudget() != ""
-	if r == nil && ofOne {
-		r = checkBudget(q.Campaign)
+	if ofOne {
+		if r := checkBudget(q.Campaign); r != nil {
+			return q, r
+		}
 	}
 
-	switch {
-	case r != nil:
-	case ofOne && m.GetCredits():
-		r = ledger.Invalid("budget", ledger.Excerpt(m.GetBudget()), "a budget or credits", "cannot be combined with credits")
-	case len(q.Among) > 0 && (ofOne || m.GetCredits()):
-		r = ledger.Invalid("budgets", ledger.Excerpt(m.GetBudgets()[0]), "budgets, a budget or credits", "cannot be combined with budget or credits")
+	if ofOne && m.GetCredits() {
+		return q, ledger.Invalid("budget", ledger.Excerpt(m.GetBudget()), "a budget or credits", "cannot be combined with credits")
 	}
-	return q, r
+	if len(q.Among) > 0 && (ofOne || m.GetCredits()) {
+		return q, ledger.Invalid("budgets", ledger.Excerpt(m.GetBudgets()[0]), "budgets, a budget or credits", "cannot be combined with budget or credits")
+	}
+	return q, nil
 }
 
 // salesDays returns the requested days. Today is a whole day too, whose few rows of sums do not depend on the traffic.

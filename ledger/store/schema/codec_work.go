@@ -71,7 +71,8 @@ func DecodeTask(k queue.Key, v []byte) (queue.Task, error) {
 	j.Leases, j.Deaths, j.Replays = uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1)), uint32(d.bounded(1<<32-1))
 	j.Payload = d.raw()
 	if version == taskWithCharge {
-		if j.Charge = (queue.Charge{ID: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}); j.Charge.ID == "" {
+		j.Charge = queue.Charge{ID: d.str(), Attempt: uint32(d.bounded(ledger.MaxAttempts))}
+		if j.Charge.ID == "" {
 			d.fail(ErrValue) // EncodeTask uses version 1 for a task without a charge
 		}
 	}

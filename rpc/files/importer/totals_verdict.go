@@ -121,7 +121,11 @@ func (c *candidate) verdict() verdict {
 // a file may need that option for its other rows, such as wallets that are e-mail addresses.
 func (c *candidate) isPlainTotal() bool {
 	onlySaysTotal := c.named && !mayBeName(c.id, false)
-	return c.equalsRest && (c.odd || onlySaysTotal) || c.nearRest && onlySaysTotal
+
+	// A row of 40 beside 10, 5 and 25 needs only an odd ID. One of 38 must say "Total".
+	isExactTotal := c.equalsRest && (c.odd || onlySaysTotal)
+	isCloseTotal := c.nearRest && onlySaysTotal
+	return isExactTotal || isCloseTotal
 }
 
 func (c *candidate) look() look {

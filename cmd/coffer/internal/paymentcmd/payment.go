@@ -209,7 +209,8 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 		req := &cofferv1.RefundPaymentRequest{PaymentId: p.Payment, RefundId: p.Refund, Chargeback: p.Chargeback}
 		if p.Given() || len(p.Benefit) > 0 {
 			var err error
-			if s.KnownCurrency, err = p.currency(ctx, s); err != nil {
+			s.KnownCurrency, err = p.currency(ctx, s)
+			if err != nil {
 				return err
 			}
 			amount, err := p.MinorUnits(s.KnownCurrency)
@@ -217,7 +218,8 @@ func (p *paymentRefund) Run(c *cli.Context) error {
 				return err
 			}
 			req.AmountMinor = p.IfGiven(amount)
-			if req.Lines, err = parseLines(c, p.Benefit, s.KnownCurrency); err != nil {
+			req.Lines, err = parseLines(c, p.Benefit, s.KnownCurrency)
+			if err != nil {
 				return err
 			}
 		}

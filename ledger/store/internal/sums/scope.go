@@ -12,7 +12,7 @@ import (
 // Scope selects what a report covers.
 type Scope struct {
 	Tenant string
-	// Only, unless it is empty, is the set of the campaigns. A read is cheapest if their names are adjacent.
+	// Only, unless it is empty, is the set of the campaigns, and excludes Wallets. A read is cheapest if their names are adjacent.
 	Only map[ledger.BudgetID]bool
 	// Funder, if set, selects that funder's budgets, and its shares in all budgets.
 	Funder             string
@@ -32,7 +32,7 @@ func (s *Scope) hasClass(c class) bool {
 	case campaignSales, sharedSales:
 		return s.Sales
 	default:
-		return s.Wallets && len(s.Only) == 0
+		return s.Wallets
 	}
 }
 
