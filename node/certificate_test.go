@@ -66,9 +66,12 @@ func TestClusterNamesAWrongCertificate(t *testing.T) {
 	until(t, "a warning", func() bool {
 		res, _ := n1.GetCluster(t.Context())
 		warnings = res.GetWarnings()
-		return len(warnings) > 0
+		return len(warnings) > 1
 	})
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the certificate (tls.cert_file) of node n2 is rejected at") {
+
+	// The test's certificates last for an hour.
+	const expires, rejected = "this node's certificate (tls.cert_file) or its CA is valid only until", "the certificate (tls.cert_file) of node n2 is rejected at"
+	if len(warnings) != 2 || !strings.HasPrefix(warnings[0], expires) || !strings.HasPrefix(warnings[1], rejected) {
 		t.Errorf("the warnings are %q", warnings)
 	}
 }

@@ -2,6 +2,7 @@ package fdbkv
 
 import (
 	"math"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,22 @@ func TestParseHealth(t *testing.T) {
 	for _, status := range []string{"", `{"cluster": {"layers": {"_valid": false}}}`} {
 		if got := parseHealth([]byte(status)); got != nil {
 			t.Errorf("%q: got %+v, want nothing", status, got)
+		}
+	}
+}
+
+func TestWarningsOfHealth(t *testing.T) {
+	for health, want := range map[*Health]string{
+		nil:                    "",
+		{1, 600, 5, 0.85}:      "",
+		{0, 0, 0, 0}:           "cannot lose another machine",
+		{1, math.Inf(1), 0, 0}: "no backup",
+		{1, 0, 6, 0}:           "second region",
+		{1, 0, 0, 0.9}:         "90 % full",
+	} {
+		got := health.warnings()
+		if len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {
+			t.Errorf("%+v: got %q, want %q", health, got, want)
 		}
 	}
 }

@@ -74,8 +74,8 @@ func (n *witnessNode) sellCard() {
 }
 
 func (n *witnessNode) spendCard() {
-	n.run("order cart o-1 --currency BRL --item shoes=80.00 --wallet card-1")
-	n.run("order commit o-1 --revision 1 --paid --payment p-1 --payment-amount 0")
+	n.run("order hold o-1 --revision 1 --item shoes=110.00 --benefit gift,wallet=card-1,up-to=110.00")
+	n.run("order commit o-1 --revision 1 --paid --payment p-1 --payment-amount 30.00")
 }
 
 func (n *witnessNode) wantStandby(evidence string) {
