@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
-)
 
-// expiryWarning is how long before its end a certificate is reported. The alert rules use the same time.
-const expiryWarning = 14 * 24 * time.Hour
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
+)
 
 // warnings lists, for the cluster's status, what will soon stop the sales or lose data. It covers the store, and what
 // this node knows of itself and its peers.
@@ -74,7 +73,7 @@ func (p *components) certificateWarning() string {
 	}
 
 	expiry, err := expiryOf(p.tls)
-	if err != nil || time.Until(expiry) > expiryWarning {
+	if err != nil || time.Until(expiry) > auth.ExpiryWarning {
 		return ""
 	}
 	return fmt.Sprintf("this node's certificate (tls.cert_file) or its CA is valid only until %s; replace it, or callers will reject the node",

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -71,7 +72,7 @@ func (s *operatorService) GetCluster(ctx context.Context, _ *cofferv1.GetCluster
 	res := &cofferv1.GetClusterResponse{
 		NodeId: st.NodeID, Term: st.Term, Leader: st.Leader, OldestOverdueSeconds: st.OldestOverdue.Seconds(), Quiet: st.Quiet,
 		Format: uint32(st.Format), FormatSteps: st.FormatSteps, Voters: st.Voters, RefusesSpending: st.RefusesSpending,
-		Warnings: st.Warnings,
+		Warnings: slices.Concat(st.Warnings, s.gate.ExpiryWarnings()),
 	}
 	for i := range st.Nodes {
 		res.Nodes = append(res.Nodes, nodeOf(&st.Nodes[i]))

@@ -17,6 +17,7 @@ const progressEvery = 200 * time.Millisecond
 type operatorService struct {
 	store    *store.Store
 	node     Node
+	gate     *gate
 	snapshot Snapshot // nil if the store has its own backup tools
 	archive  Archive
 	clock    TestClock // nil in production

@@ -96,6 +96,7 @@ func (s *Server) registerAdminServices(deps *Deps) {
 	cofferv1connect.RegisterOperatorServiceHandler(s.rpc, &operatorService{
 		store:    st,
 		node:     deps.Node,
+		gate:     s.gate,
 		snapshot: deps.Snapshot,
 		archive:  deps.Archive,
 		clock:    deps.TestClock,

@@ -225,6 +225,30 @@ func TestKeyExpiresInUse(t *testing.T) {
 	})
 }
 
+func TestExpiringKeyIsAWarning(t *testing.T) {
+	onKeySite(t, func(s *keySite) {
+		for _, step := range []struct {
+			day              int
+			refusal, warning string
+		}{
+			{75, "", ""},
+			{77, "", `the key or token "web" of tenant "t1" expires at 2000-03-31T00:00:00Z; give its service a new one`},
+			{90, "expired at", `calls are refused because the key or token "web" of tenant "t1" has expired; give its service a new one`},
+		} {
+			s.onDay(step.day)
+			s.call(s.token, step.refusal)
+			if got := strings.Join(s.gate.ExpiryWarnings(), "\n"); got != step.warning {
+				s.Errorf("on day %d, the warnings are %q, want %q", step.day, got, step.warning)
+			}
+		}
+
+		s.onDay(91)
+		if got := s.gate.ExpiryWarnings(); got != nil {
+			s.Errorf("a day after the last call, the warnings are %q", got)
+		}
+	})
+}
+
 func TestIdleKeyExpiresWithoutAnAlert(t *testing.T) {
 	onKeySite(t, func(s *keySite) {
 		s.call(s.token, "")

@@ -1,6 +1,8 @@
 package auth
 
 import (
+	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +15,14 @@ import (
 
 // expiredLogInterval is the minimum time between two log entries about one expired key.
 const expiredLogInterval = time.Minute
+
+// The alert rules have the same times.
+const (
+	// ExpiryWarning is how long before its end a credential or a certificate is a warning.
+	ExpiryWarning = 14 * 24 * time.Hour
+	// refusalWarning is how long a refused call is one.
+	refusalWarning = 10 * time.Minute
+)
 
 var (
 	keyLabels = []string{"tenant", "key", "source"}
@@ -87,32 +97,65 @@ func (*expiryWatch) Describe(ch chan<- *prometheus.Desc) {
 	ch <- keyRefused
 }
 
-// Collect implements prometheus.Collector. A revoked key or a removed token has no samples, so its alerts end at once.
+// Collect implements prometheus.Collector.
 func (w *expiryWatch) Collect(ch chan<- prometheus.Metric) {
-	if w.tokens == nil {
-		return
-	}
-
 	send := func(desc *prometheus.Desc, of keyIdentity, at time.Time) {
 		if !at.IsZero() {
 			ch <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, float64(at.Unix()), of.tenant, of.name, of.source)
 		}
 	}
 
+	for _, k := range w.watched() {
+		send(keyRefused, k.keyIdentity, k.refused)
+		send(keyExpiry, k.keyIdentity, k.expires)
+	}
+}
+
+// watchedKey is the credential of a service.
+type watchedKey struct {
+	keyIdentity
+	expires time.Time // zero if the key has no end, or is not in use
+	refused time.Time // zero if no call was refused
+}
+
+// watched leaves out revoked keys and removed tokens, so their alerts end at once.
+func (w *expiryWatch) watched() (all []watchedKey) {
+	if w.tokens == nil {
+		return nil
+	}
+
 	now := time.Now()
 	for _, k := range w.keys.Unrevoked() {
-		send(keyRefused, identifyKey(k), w.lastRefusal(k.ID))
+		watched := watchedKey{keyIdentity: identifyKey(k), refused: w.lastRefusal(k.ID)}
 		if k.InUse(now) {
-			send(keyExpiry, identifyKey(k), k.Expires)
+			watched.expires = k.Expires
 		}
+		all = append(all, watched)
 	}
 
 	for _, e := range w.tokens().Entries() {
 		if e.Person == "" {
-			send(keyRefused, identifyToken(&e), w.lastRefusal(e.ID))
-			send(keyExpiry, identifyToken(&e), e.NotAfter)
+			all = append(all, watchedKey{identifyToken(&e), e.NotAfter, w.lastRefusal(e.ID)})
 		}
 	}
+	return all
+}
+
+// ExpiryWarnings names the credentials of services that expire soon, and those with which calls are being refused.
+func (g *Gate) ExpiryWarnings() (warnings []string) {
+	for _, k := range g.expiries.watched() {
+		subject := fmt.Sprintf("the key or token %q of tenant %q", k.name, k.tenant)
+
+		switch left := time.Until(k.expires); {
+		case time.Since(k.refused) < refusalWarning:
+			warnings = append(warnings, "calls are refused because "+subject+" has expired; give its service a new one")
+		case left > 0 && left < ExpiryWarning:
+			warnings = append(warnings, fmt.Sprintf("%s expires at %s; give its service a new one", subject, k.expires.UTC().Format(time.RFC3339)))
+		}
+	}
+
+	slices.Sort(warnings)
+	return warnings
 }
 
 func (w *expiryWatch) lastRefusal(id string) time.Time {
