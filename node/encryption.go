@@ -19,10 +19,9 @@ func (n *Node) proposeKey(ctx context.Context, st *store.Store) (err error) {
 		if err = st.ProposeKey(ctx); err == nil {
 			return nil
 		}
-		var failed *kv.TxError
-		if !errors.As(err, &failed) {
-			break
+		if _, storeFailed := errors.AsType[*kv.TxError](err); !storeFailed {
+			return fmt.Errorf("privacy.key_file is %q: %w", n.cfg.Privacy.KeyFile, err)
 		}
 	}
-	return fmt.Errorf("privacy.key_file is %q: %w", n.cfg.Privacy.KeyFile, err)
+	return fmt.Errorf("the store accepts no writes; see coffer store check: %w", err)
 }
