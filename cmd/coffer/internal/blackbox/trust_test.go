@@ -24,7 +24,9 @@ func behindTLS(t *testing.T, s *served) (base, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	front := httptest.NewTLSServer(httputil.NewSingleHostReverseProxy(to))
+
+	// It adds no forwarding header, which a node without tokens would refuse.
+	front := httptest.NewTLSServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(to) }})
 	t.Cleanup(front.Close)
 	return front.URL, pemFile(t, "CERTIFICATE", front.Certificate().Raw)
 }
