@@ -52,6 +52,12 @@ func (s *Regions) RecordStateChange(tx kv.Tx, now time.Time, c *ledger.Command, 
 	if b.Policy.Region == "" || c.Op != stateOps[b.State] || ledger.CheckCallersKey(c.ID) != nil {
 		return nil //nolint:nilerr // only automatic commands use a key that clients may not use
 	}
+
+	// An adopted change keeps the time at which it was made. With a new one, an old unfreeze would undo a later freeze.
+	if strings.HasPrefix(c.ID, replicatedKeyPrefix) {
+		return nil
+	}
+
 	key := s.keys.BudgetSettings(b.ID)
 	settings, err := schema.AwaitSettings(tx.Get(key), "")
 	if err != nil && !schema.IsCorrupt(err) { // a corrupt row must not prevent a freeze

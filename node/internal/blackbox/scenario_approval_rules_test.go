@@ -71,12 +71,15 @@ func TestScenarioLimitsAndChannelsNeedApproval(t *testing.T) {
 
 		const secret = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIzNDU2Nzg5MDE="
 		r = waits(ben.SetChannel(ctx, &cofferv1.Channel{Channel: "acme", Url: "https://shop.example.com/acme", KeyId: "k", Secret: secret}))
-		if text := r.String(); strings.Contains(text, secret) || !strings.Contains(text, "https://shop.example.com/acme") {
+		if text := r.String(); strings.Contains(text, secret) || !strings.Contains(text, "https://shop.example.com/***") {
 			t.Errorf("people are shown %s", text)
 		}
 		done("ana", r)
-		if c, err := ana.GetChannel(ctx, "acme"); err != nil || c.GetConfig().GetUrl() != "https://shop.example.com/acme" {
+		if c, err := ana.GetChannel(ctx, "acme"); err != nil || c.GetConfig().GetUrl() != "https://shop.example.com/***" {
 			t.Errorf("%v, %v", c, err)
+		}
+		if v, err := o.store.Due.Channel(ctx, "default", "acme"); err != nil || v.Channel.URL != "https://shop.example.com/acme" {
+			t.Errorf("stored %+v, %v", v, err)
 		}
 		done("carla", waits(nil, ana.DeleteChannel(ctx, "acme")))
 	})

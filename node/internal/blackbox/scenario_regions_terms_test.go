@@ -172,3 +172,33 @@ func TestTermsWaitForARegionsUpgrade(t *testing.T) {
 	wantPercent(5, eu, us)
 	eu.expectDifference("")
 }
+
+// A region that adopts a change late must not pass it on as its own, and as later than it is.
+func TestAdoptedUnfreezeDoesNotUndoALaterFreeze(t *testing.T) {
+	t.Parallel()
+	all := openRegions(t, 900, "eu", "us", "ap")
+	passes(all...)
+	eu, us, ap := all[0], all[1], all[2]
+	eu.freeze("f1")
+
+	ap.cut.Store(true)
+	eu.clock.Advance(time.Second)
+	eu.confirmedBy(eu.unfreeze("u1"), "us", "ap")
+
+	eu.cut.Store(true)
+	eu.clock.Advance(time.Second)
+	eu.freeze("f2")
+
+	// ap reaches only us, which has the unfreeze.
+	eu.clock.Advance(time.Second)
+	ap.cut.Store(false)
+	ap.succeeds(nil, ap.shares.Sync(t.Context(), ledger.ParseBudget("default", "SPRING"), us.name))
+
+	eu.cut.Store(false)
+	passes(all...)
+	for _, l := range all {
+		if state := l.campaign().GetState(); state != cofferv1.BudgetState_BUDGET_STATE_FROZEN {
+			t.Errorf("region %s is %s", l.name, state)
+		}
+	}
+}

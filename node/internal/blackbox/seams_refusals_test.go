@@ -56,11 +56,11 @@ func TestRefusalsCarryApprovalAddressAndLimits(t *testing.T) {
 		t, token := o.T, o.tokens["shop"]
 		o.paid("o1", 25000)
 		id := clientError(t, lastError(o.client.Reverse(t.Context(), refund("o1", "r1", 20000)))).ApprovalID()
-		got := o.postRefused(token, "Refund", `{"order_id":"o1","benefit_key":"coupon:A","refund_id":"r1","amount_minor":20000}`)
+		got := o.postRefused(token, "Reverse", `{"order_id":"o1","benefit_key":"coupon:A","refund_id":"r1","amount_minor":20000}`)
 		if id == "" || got.ApprovalID != id {
 			t.Errorf("the client names request %q, JSON has %+v", id, got)
 		}
-		got = o.postRefused(token, "Refund", `{"order_id":"o1","benefit_key":"coupon:A","refund_id":"r2","amount_minor":30000}`)
+		got = o.postRefused(token, "Reverse", `{"order_id":"o1","benefit_key":"coupon:A","refund_id":"r2","amount_minor":30000}`)
 		if got.Reason != string(ledger.RefundExceedsCommit) || got.Currency != "BRL" {
 			t.Errorf("a refund of too much: %+v", got)
 		}
