@@ -35,7 +35,9 @@ func winDisputes(s *solo) {
 	mustFail(s.agent, (*api).UndoVoid, twice, ledger.GrantIllegalState)
 	s.expectCredits(wallet, 20, map[string]int64{"gift": 20})
 
-	must(s.agent, (*api).UndoVoid, &cofferv1.UndoVoidRequest{Wallet: wallet, IdempotencyKey: s.key("half won"), Grant: pack, AmountMinor: new(int64(100))})
+	must(s.agent, (*api).UndoVoid, &cofferv1.UndoVoidRequest{
+		Wallet: wallet, IdempotencyKey: s.key("half won"), Grant: pack, AmountMinor: new(int64(100)), IntoDebt: true,
+	})
 	s.expectCredits(wallet, 80, map[string]int64{"gift": 50, "pack": 30})
 	s.expectCredits(team, 40, map[string]int64{"pack": 40})
 }

@@ -53,6 +53,10 @@ func keepPlainOrder(s *solo) {
 		sales := read(s.operator, (*api).GetSales, &cofferv1.GetSalesRequest{Budget: budget}).GetLifetime()
 		return len(sales) == 1 && sales[0].GetSalesMinor() == 600
 	})
+	s.until("that sale among the recent ones of some campaigns", func() bool {
+		res := read(s.operator, (*api).GetSales, &cofferv1.GetSalesRequest{Budgets: []string{budget}, OmitLifetime: true})
+		return len(res.GetLifetime()) == 0 && len(res.GetTotals()) == 1 && res.GetTotals()[0].GetSalesMinor() == 600
+	})
 }
 
 // expectReason checks the reason of an order's first refund.

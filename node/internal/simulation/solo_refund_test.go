@@ -127,6 +127,13 @@ func (s *solo) refundToClosedBudget(name, sink string) (budget string) {
 func failRefundAtChannel(s *solo) {
 	budget, payment := s.ownBudget("budget", 1000, &cofferv1.CreateBudgetRequest{}), s.id+"-p"
 	must(s.agent, (*api).Reserve, s.reserveRequest(budget, 600))
+
+	// A line of 0 must not pass for one without an amount, which spends the whole hold.
+	mustFail(s.agent, submitFact, &cofferv1.NewFact{
+		Source: "solo", EventId: s.id + "-zero", Kind: cofferv1.FactKind_FACT_KIND_PAYMENT_SUCCEEDED, OrderId: s.id, ReferenceId: "zero",
+		Lines: []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: new(int64(0))}},
+	}, ledger.InvalidArgument)
+
 	must(s.agent, (*api).StartPayment, &cofferv1.StartPaymentRequest{PaymentId: payment, OrderId: s.id, AmountMinor: 9000, Currency: currency, Channel: "bank"})
 	must(s.agent, (*api).ReportPayment, &cofferv1.ReportPaymentRequest{PaymentId: payment, Result: succeeded})
 	lines := []*cofferv1.FactLine{{BenefitKey: s.benefit, AmountMinor: new(int64(200))}}
