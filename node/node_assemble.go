@@ -132,7 +132,8 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 
 	var err error
-	if p.leader, err = n.elector(p.ledger, p.health.Withdrawn); err != nil {
+	p.leader, err = n.elector(p.ledger, p.health.Withdrawn)
+	if err != nil {
 		return nil, err
 	}
 	if err := n.buildRelay(p); err != nil {
@@ -189,7 +190,8 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 	}
 
 	if location := n.cfg.Archive.Files; location != "" {
-		if options.Archive, err = n.deps.OpenArchive(ctx, location); err != nil {
+		options.Archive, err = n.deps.OpenArchive(ctx, location)
+		if err != nil {
 			return fmt.Errorf("archive.files is %q: %w", location, err)
 		}
 	}
@@ -197,7 +199,8 @@ func (n *Node) openLedger(ctx context.Context, p *components) (err error) {
 	if err := n.snapshotBeforeUpgrade(ctx, p.engine, options); err != nil {
 		return err
 	}
-	if p.ledger, err = store.Open(ctx, p.engine, options); err != nil {
+	p.ledger, err = store.Open(ctx, p.engine, options)
+	if err != nil {
 		return err
 	}
 	if from := p.ledger.Migration.RaisedFrom; from != 0 {
@@ -236,10 +239,12 @@ func (n *Node) buildExecutors(p *components) error {
 
 // buildScanners builds the background work, whose commands enter the chain at p.internal.
 func (n *Node) buildScanners(p *components) (err error) {
-	if p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, p.internal, n.partLog("expiry")); err != nil {
+	p.expiry, err = scan.New(n.cfg.Expiry, p.ledger, p.internal, n.partLog("expiry"))
+	if err != nil {
 		return err
 	}
-	if p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Due, p.facts, n.partLog("work")); err != nil {
+	p.work, err = scan.NewWork(n.cfg.Work, p.ledger.Due, p.facts, n.partLog("work"))
+	if err != nil {
 		return err
 	}
 
@@ -299,7 +304,8 @@ func (n *Node) buildServers(p *components) error {
 
 	connections := newLimitListener("listen", maxConnections(n.cfg.HTTP.MaxConnections), reg)
 	connections.callsWait = p.api.HasWaitingWork
-	if p.http, err = n.server(handler, connections); err != nil {
+	p.http, err = n.server(handler, connections)
+	if err != nil {
 		return err
 	}
 	p.http.rationHandshakes()
