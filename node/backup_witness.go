@@ -64,7 +64,7 @@ func rollbackEvidence(loss *backup.Loss) string {
 	return evidence
 }
 
-// requireWholeBackup rejects the promotion of a store that lacks commits which its backup's location has, or may have.
+// requireWholeBackup rejects the promotion of a store that lacks commits which its backup's location has seen, or may have.
 func (n *Node) requireWholeBackup(ctx context.Context, p *components) error {
 	if p.backup == nil {
 		return nil
@@ -79,6 +79,11 @@ func (n *Node) requireWholeBackup(ctx context.Context, p *components) error {
 		return err
 	}
 
+	evidence, err := p.ledger.Cluster.EvidenceOfLoss(ctx)
+	if err != nil {
+		return err
+	}
+
 	const acceptLoss = "or go live without them: coffer cluster live --accept-loss"
 	refusal := &ledger.Rejection{Code: ledger.InvalidArgument, Field: "accept_loss"}
 
@@ -89,6 +94,9 @@ func (n *Node) requireWholeBackup(ctx context.Context, p *components) error {
 	case loss != nil:
 		refusal.Message = fmt.Sprintf("is required, because this store lacks %s, which backup.files has; what they spent could be spent again", loss)
 		refusal.Instead = restoreAdvice + ", " + acceptLoss
+	case evidence != "":
+		refusal.Message = "is required, because " + evidence
+		refusal.Instead = "once the lost calls are resent, run coffer cluster live --accept-loss"
 	default:
 		return nil
 	}

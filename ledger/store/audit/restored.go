@@ -7,7 +7,7 @@ import "github.com/coffer-ledger/coffer/ledger/kv"
 func checkRestored(row kv.Value, f *findings) error {
 	evidence, restored, err := row.Wait()
 	if restored {
-		f.add(checkNoGaps, "acknowledged commands may be missing: %s; resend them, then run coffer cluster live", evidence)
+		f.add(checkNoGaps, "acknowledged commands may be missing: %s. Once the store has them again, run coffer cluster live", evidence)
 	}
 	return err
 }

@@ -23,7 +23,7 @@
 //
 // [Stores.Choose] asks instead of guessing:
 //
-//   - if there are two owners, as when a replaced owner has come back;
+//   - if there are two owners, as when a replaced owner was only cut off from the location;
 //   - if a store is in standby or claiming, and the owner has been silent since, because it may hold resent calls. That
 //     does not apply to a store in standby that lacks commits of the owner's backup;
 //   - if a store has uploaded for an hour after the owner. Only this safeguard compares two clocks.
@@ -32,7 +32,8 @@
 //
 // A store cannot see its own rollback, but its backup can. Before a node uploads anything, it asks its engine for the last
 // commit that the location knows under the store's ID ([Location.WentBack]). A store that lacks it gets a new ID, so the
-// true backup stays whole. Before a store goes live, it does the same with the owner's backup ([Location.Behind]).
+// true backup stays whole. So does a store in whose absence another has gone live.
+// Before a store goes live, it does the same with the owner's backup ([Location.Behind]).
 //
 // # The chain
 //

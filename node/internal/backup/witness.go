@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sort"
 	"time"
 
@@ -45,7 +46,19 @@ func (s *Store) backedUp() (kv.Version, time.Time) {
 	return s.lastPiece.version, s.lastPiece.synced
 }
 
-// WentBack returns what an engine lacks of the commits that it has reported under its own ID, or nil.
+// successorOf returns a store that has gone live since s last uploaded, or nil.
+func (all Stores) successorOf(s *Store) *Store {
+	for _, other := range all {
+		isClaiming := other.Phase == claiming && slices.Contains(other.Rivals, s.ID) && !s.uploadedSince(other.Saw)
+		if isClaiming || !s.uploadedSince(other.Replaced) {
+			return other
+		}
+	}
+	return nil
+}
+
+// WentBack returns what an engine lacks of the commits that it has reported under its own ID, or of those of a store that
+// has taken its place. It returns nil if nothing is missing.
 func (l *Location) WentBack(ctx context.Context, id string, engine History) (*Loss, error) {
 	all, err := l.prepared(ctx)
 	self := all.find(id)
@@ -55,6 +68,11 @@ func (l *Location) WentBack(ctx context.Context, id string, engine History) (*Lo
 
 	if loss, err := l.lossOf(ctx, self, engine); err != nil || loss != nil {
 		return loss, err
+	}
+
+	// A store in standby waits anyway.
+	if next := all.successorOf(self); next != nil && self.Phase != standby {
+		return &Loss{Store: next.ID, To: next.lastUpload(), Restorable: next.restorable()}, nil
 	}
 
 	// Between two snapshots of a backup that is not continuous, only the record shows how far the store has come.

@@ -135,6 +135,22 @@ var ownerStories = map[string]func(original *siteNode){
 		time.Sleep(claimTime)
 
 		original.start()
+		original.wantStandby(true)
+		rehearsal.stop()
+		original.goLiveAcceptingLoss()
+		original.sell(claimTime)
+		original.wantWarning(false)
+		original.recoverFromLoss()
+	},
+	"the original was only cut off": func(original *siteNode) {
+		original.start()
+		rehearsal := original.rehearse()
+		original.connect(os.DevNull)
+		rehearsal.goLiveAcceptingLoss()
+		time.Sleep(claimTime)
+
+		original.connect(original.location)
+		time.Sleep(2 * time.Minute)
 		original.wantWarning(true)
 		original.wantQuestion()
 

@@ -63,6 +63,16 @@ func (n *siteNode) rollBack(older string) {
 	n.check(os.Remove(filepath.Join(n.dir, "PLACE")))
 }
 
+// recoverAndSpend replaces the stopped store with its backup, spends the card there, and stops after the given time.
+func (n *siteNode) recoverAndSpend(then time.Duration) {
+	must(n.T, "store", "restore", n.location, n.dir, "--replace")
+	n.start()
+	n.goLive()
+	n.check(n.payWithCard("o-1"))
+	time.Sleep(then)
+	n.stop()
+}
+
 func (n *siteNode) status() *cofferv1.GetClusterResponse {
 	n.Helper()
 	status, err := n.client.GetCluster(n.Context())
@@ -134,8 +144,7 @@ var witnessStories = map[string]func(*siteNode){
 		if warnings := n.warnings(); !strings.Contains(warnings, "has gone back in time") || strings.Contains(warnings, "store restore") {
 			n.Errorf("the warnings are %q", warnings)
 		}
-		_, err := n.client.GoLive(n.Context())
-		n.check(err)
+		n.wantLiveRefused("has gone back in time")
 	},
 	"the location returns after a rollback and a restart": func(n *siteNode) {
 		n.rollBack(n.spentCard())
@@ -153,6 +162,33 @@ var witnessStories = map[string]func(*siteNode){
 		time.Sleep(claimTime)
 		n.wantCardRefused(ledger.Unavailable)
 		n.wantTrueBackup()
+	},
+	"a volume is rolled back to before a restore": func(n *siteNode) {
+		older := n.sellCard()
+		n.recoverAndSpend(claimTime)
+		n.rollBack(older)
+
+		n.start()
+		n.wantCardRefused(ledger.Unavailable)
+		n.wantLiveRefused("lacks the commits of store")
+		n.wantTrueBackup()
+	},
+	"a volume is rolled back while the restored store takes over": func(n *siteNode) {
+		older := n.sellCard()
+		n.recoverAndSpend(2 * time.Second)
+		n.rollBack(older)
+
+		n.start()
+		n.wantCardRefused(ledger.Unavailable)
+	},
+	"a rolled-back store restarts with an empty location": func(n *siteNode) {
+		n.rollBack(n.spentCard())
+		n.start()
+		n.stop()
+
+		n.connect(n.TempDir())
+		n.start()
+		n.wantLiveRefused("has gone back in time")
 	},
 	"an older copy starts": func(n *siteNode) {
 		n.putBack(n.spentCard())

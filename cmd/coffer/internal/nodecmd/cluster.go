@@ -178,7 +178,7 @@ func (d *clusterDrain) Run(c *cli.Context) error {
 }
 
 type clusterLive struct {
-	AcceptLoss bool `help:"Go live even if backup.files has commits that this store lacks, or cannot be read."`
+	AcceptLoss bool `help:"Go live even if backup.files has seen commits that this store lacks, or cannot be read."`
 }
 
 func (clusterLive) Help() string {
