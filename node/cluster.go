@@ -103,7 +103,7 @@ func (n *Node) claimNodeID(ctx context.Context, p *components) error {
 	if n.cfg.TLS.On() {
 		scheme = "https://"
 	}
-	return p.explainOtherLedger(p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen)))
+	return n.explainOtherLedger(p.members.Claim(ctx, n.advertisedURL(scheme+n.cfg.Listen)))
 }
 
 // advertisedURL returns the URL to publish in heartbeats, given the listen URL. If forwarding is off, the URL only

@@ -19,12 +19,15 @@ import (
 	"github.com/coffer-ledger/coffer/node/election"
 	"github.com/coffer-ledger/coffer/node/faults"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
+	"github.com/coffer-ledger/coffer/node/internal/memory"
 )
 
 // Deps holds the dependencies that the caller supplies.
 type Deps struct {
 	// OpenStore opens the engine; the node closes it. Required.
 	OpenStore func(context.Context) (kv.Store, error)
+	// OpenExistingStore, if set, is like OpenStore but creates nothing. It returns schema.ErrNoLedger instead.
+	OpenExistingStore func(context.Context) (kv.Store, error)
 	// StoreKind names the engine: "embedded", "postgres" or "fdb".
 	StoreKind string
 	// Prefix is the ledger's key prefix; empty selects the default.
@@ -79,6 +82,7 @@ type Node struct {
 	drainStarted chan struct{}       // closed when the drain begins
 	unfinished   partSet             // what a shutdown waits for
 	pause        func(time.Duration) // waits for shutdown.delay; tests replace it
+	memory       *memory.File        // nil unless the store is shared, and the node has a directory
 	tracer       trace.Tracer        // nil if tracing is off
 }
 
@@ -110,7 +114,7 @@ func New(cfg Config, deps Deps) (*Node, error) {
 func (n *Node) run(ctx context.Context) (err error) {
 	endStartup := n.unfinished.begin("startup")
 
-	engine, err := n.deps.OpenStore(ctx)
+	engine, err := n.openStore(ctx)
 	if err != nil {
 		return err
 	}

@@ -20,7 +20,6 @@ import (
 	"github.com/coffer-ledger/coffer/node/internal/certs"
 	"github.com/coffer-ledger/coffer/node/internal/health"
 	"github.com/coffer-ledger/coffer/node/internal/locate"
-	"github.com/coffer-ledger/coffer/node/internal/memory"
 	"github.com/coffer-ledger/coffer/node/internal/oidc"
 	"github.com/coffer-ledger/coffer/node/internal/outbound"
 	"github.com/coffer-ledger/coffer/node/internal/outbound/participants"
@@ -44,7 +43,6 @@ type components struct {
 	clock  *db.Clock
 	ledger *store.Store
 	backup *backupParts // nil without backup.files
-	memory *memory.File // nil unless the store is shared, and the node has a directory
 
 	// The chain of executors; see buildExecutors
 	clients  facts.Executor // the entrance for API calls
@@ -113,9 +111,6 @@ func (n *Node) assemble(ctx context.Context, engine kv.Store) (*components, erro
 	}
 
 	if err := n.readTokens(p); err != nil {
-		return nil, err
-	}
-	if err := n.recall(ctx, p); err != nil {
 		return nil, err
 	}
 	if err := n.openLedger(ctx, p); err != nil {
@@ -285,7 +280,7 @@ func (n *Node) buildCluster(p *components) error {
 
 	if p.members != nil {
 		p.members.SetHealth(p.health)
-		p.members.SetClock(p.clock, p.knownLead())
+		p.members.SetClock(p.clock, n.knownLead(p.clock))
 		p.relay.SetHealth(p.health)
 		n.wireArchiveReaders(p)
 	}

@@ -140,7 +140,7 @@ func (n *Node) startClusterWork(g *partGroup, p *components, url string) {
 
 	// Heartbeats continue during the drain, because they tell the peers that the node is handing over its buckets.
 	g.start("members", func() error {
-		return failureOf("node members", p.explainOtherLedger(p.members.Run(g.membership, n.advertisedURL(url))))
+		return failureOf("node members", n.explainOtherLedger(p.members.Run(g.membership, n.advertisedURL(url))))
 	})
 	g.startInfallible("archive readers", func() { p.answerAboutArchive(g.membership) })
 	g.startInfallible("health", func() { p.health.Run(g.membership) })

@@ -26,7 +26,7 @@ func (v clusterView) warnings(ctx context.Context) ([]string, error) {
 		warnings = append(warnings, noBackupWarning)
 	}
 
-	warnings = append(warnings, p.memory.Warning(), p.certificateWarning())
+	warnings = append(warnings, v.n.memory.Warning(), p.certificateWarning())
 	warnings = append(warnings, p.certificates.Problems()...)
 	if p.members != nil {
 		warnings = append(warnings, p.members.ClockWarnings()...)

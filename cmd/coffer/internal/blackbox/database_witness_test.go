@@ -11,6 +11,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/storage"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 	"github.com/coffer-ledger/coffer/ledger/kv/testengine"
 )
 
@@ -198,7 +199,12 @@ func TestNodeServesOnlyItsLedger(t *testing.T) {
 		}
 		contains(t, message, "does not have the ledger that this node has served", "delete "+file)
 	}
-	fails(t, exitFailed, "NO_LEDGER", "store", "check", "--store", empty)
+
+	// Even empty tables would break the restore of a dump.
+	location, _ := storage.Parse(empty)
+	if _, err := location.Open(t.Context(), true); !errors.Is(err, pgkv.ErrNoSchema) {
+		t.Errorf("opening the empty database: %v, want no tables", err)
+	}
 
 	wantLive := func(place string) {
 		t.Helper()

@@ -128,11 +128,14 @@ func serve(c *cli.Context, cfg node.Config, log zerolog.Logger, deps node.Deps) 
 	}
 	heap.LimitMemory(log)
 	stoppedWaiting := false
-	deps.OpenStore = func(ctx context.Context) (kv.Store, error) {
-		engine, err := loc.Await(ctx, func(err error) { log.Warn().Err(err).Msg("waiting for the store") })
-		stoppedWaiting = errors.Is(err, context.Canceled)
-		return engine, err
+	opener := func(mustExist bool) func(context.Context) (kv.Store, error) {
+		return func(ctx context.Context) (kv.Store, error) {
+			engine, err := loc.Await(ctx, mustExist, func(err error) { log.Warn().Err(err).Msg("waiting for the store") })
+			stoppedWaiting = errors.Is(err, context.Canceled)
+			return engine, err
+		}
 	}
+	deps.OpenStore, deps.OpenExistingStore = opener(false), opener(true)
 	deps.StoreKind, deps.Prefix, deps.Collector = loc.Kind, loc.KeyPrefix(), storage.Collector
 	deps.OpenArchive = func(_ context.Context, location string) (archive.Files, error) { return c.ArchiveFiles(location) }
 	deps.Version, deps.Log = c.Version, log

@@ -8,18 +8,19 @@ import (
 	"github.com/coffer-ledger/coffer/internal/pause"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
+	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 )
 
 // Await opens the engine for writing, as Open does, but waits until ctx is done for a database that is not ready. onWait
-// receives the error of each attempt.
-func (l Location) Await(ctx context.Context, onWait func(error)) (kv.Store, error) {
+// receives the error of each attempt. With mustExist, it creates no tables in PostgreSQL.
+func (l Location) Await(ctx context.Context, mustExist bool, onWait func(error)) (kv.Store, error) {
 	if l.Kind == "postgres" {
-		return l.openPostgres(ctx, false, onWait)
+		return l.openPostgres(ctx, pgkv.Options{MustExist: mustExist, OnWait: onWait})
 	}
 	return awaitCluster(ctx, func() (kv.Store, error) { return l.Open(ctx, false) }, onWait)
 }
 
-// awaitCluster does not wait for a locked database. That is being restored, and needs a new incarnation before a node starts.
+// awaitCluster does not wait for a locked database. That is being restored, which an operator must see to the end.
 func awaitCluster(ctx context.Context, open func() (kv.Store, error), onWait func(error)) (kv.Store, error) {
 	for {
 		engine, err := open()

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/kv/embedded"
 	"github.com/coffer-ledger/coffer/ledger/kv/fdbkv"
+	"github.com/coffer-ledger/coffer/ledger/kv/pgkv"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/migrate"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
@@ -136,7 +137,7 @@ func (l Location) String() string {
 // Open opens the storage engine. It creates a missing store unless readOnly is set.
 func (l Location) Open(ctx context.Context, readOnly bool) (kv.Store, error) {
 	if l.Kind == "postgres" {
-		return l.openPostgres(ctx, readOnly, nil)
+		return l.openPostgres(ctx, pgkv.Options{MustExist: readOnly, AllowReplica: readOnly})
 	}
 	if l.Kind == "fdb" {
 		st, err := fdbkv.Open(ctx, l.fdbOptions())

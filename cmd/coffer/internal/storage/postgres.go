@@ -50,13 +50,14 @@ func parsePostgres(url string) (Location, error) {
 	return l, nil
 }
 
-func (l Location) openPostgres(ctx context.Context, readOnly bool, onWait func(error)) (kv.Store, error) {
-	engine, err := pgkv.Open(ctx, pgkv.Options{
-		URL: l.url, Name: l.Prefix, Connections: l.connections, MustExist: readOnly, AllowReplica: readOnly, OnWait: onWait,
-		OnRestore: func(ctx context.Context, engine kv.Store, evidence string) error {
-			return store.MarkRestored(ctx, engine, l.KeyPrefix(), evidence)
-		},
-	})
+// openPostgres adds the location to opt.
+func (l Location) openPostgres(ctx context.Context, opt pgkv.Options) (kv.Store, error) {
+	opt.URL, opt.Name, opt.Connections = l.url, l.Prefix, l.connections
+	opt.OnRestore = func(ctx context.Context, engine kv.Store, evidence string) error {
+		return store.MarkRestored(ctx, engine, l.KeyPrefix(), evidence)
+	}
+
+	engine, err := pgkv.Open(ctx, opt)
 	if errors.Is(err, pgkv.ErrNoSchema) {
 		err = fmt.Errorf("%w: %w", schema.ErrNoLedger, err)
 	}
