@@ -43,6 +43,13 @@ func (s *creditService) SellGiftCard(ctx context.Context, m *cofferv1.SellGiftCa
 	if err := s.regions.CheckSale(ctx, req.SoldWallet(), m.GetCode()); err != nil {
 		return nil, err
 	}
+
+	// A sale that has waited for approval has its wallet already, and its repeat is what adds the funds.
+	fund.Budget = req.SoldWallet()
+	if err := s.regions.CheckFunding(ctx, &fund); err != nil {
+		return nil, err
+	}
+
 	card, err := s.store.SellCard(withAliases(ctx), req, fund, m.GetCustomer())
 	if err != nil {
 		return nil, err

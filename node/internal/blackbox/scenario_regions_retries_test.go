@@ -71,26 +71,52 @@ func TestFundingWhileRegionsAreApart(t *testing.T) {
 	}
 }
 
-// Each region has a request of its own, because neither has funded anything yet.
-func TestFundingApprovedInTwoRegions(t *testing.T) {
-	t.Parallel()
-	eu, us := askingRegions(t)
-
-	staff := openOffice(t)
-
-	var offices []*office
-	var requests []*cofferv1.Approval
+// requestInBoth sends a call that needs approval to each region, and returns their offices and requests.
+func requestInBoth(eu, us *askingRegion, call func(*office) error) (offices []*office, requests []*cofferv1.Approval) {
+	staff := openOffice(eu.T)
 	for _, r := range []*askingRegion{eu, us} {
 		o := &office{tokens: staff.tokens, known: staff.known}
-		o.world = newWorld(t, r.store, func(deps *server.Deps) {
+		o.world = newWorld(r.T, r.store, func(deps *server.Deps) {
 			deps.Tokens, deps.Locator = func() *access.Set { return staff.known }, locate.New(r.store.Store, r)
 		})
 		o.client = o.as("ops")
 		o.sets(&cofferv1.ApprovalRule{Operation: cofferv1.ApprovalOperation_APPROVAL_OPERATION_FUND})
 
-		_, err := o.as("ana").FundBudget(t.Context(), &cofferv1.FundBudgetRequest{Budget: "SPRING", AmountMinor: 500000, Currency: "BRL", IdempotencyKey: "more"})
-		offices, requests = append(offices, o), append(requests, o.request(o.refused(err, ledger.ApprovalRequired).GetApprovalId()))
+		offices, requests = append(offices, o), append(requests, o.request(o.refused(call(o), ledger.ApprovalRequired).GetApprovalId()))
 	}
+	return offices, requests
+}
+
+func TestCardApprovedInTwoRegions(t *testing.T) {
+	t.Parallel()
+	eu, us := askingRegions(t)
+	sell := func(o *office) error {
+		return lastError(o.as("ana").SellGiftCard(t.Context(), &cofferv1.SellGiftCardRequest{
+			IdempotencyKey: "sale", Wallet: "card", AmountMinor: 8000, Currency: "BRL",
+		}))
+	}
+
+	us.cut.Store(true)
+	offices, requests := requestInBoth(eu, us, sell)
+	us.cut.Store(false)
+
+	eu.succeeds(offices[0].approve("carla", requests[0]))
+	us.refused(lastError(offices[1].approve("carla", requests[1])), ledger.IdempotencyConflict)
+
+	// A caller repeats an approved sale to get its code.
+	eu.succeeds(nil, sell(offices[0]))
+	us.wantRejection(sell(offices[1]), ledger.WrongRegion, "eu")
+}
+
+// Each region has a request of its own, because neither has funded anything yet.
+func TestFundingApprovedInTwoRegions(t *testing.T) {
+	t.Parallel()
+	eu, us := askingRegions(t)
+	offices, requests := requestInBoth(eu, us, func(o *office) error {
+		return lastError(o.as("ana").FundBudget(t.Context(), &cofferv1.FundBudgetRequest{
+			Budget: "SPRING", AmountMinor: 500000, Currency: "BRL", IdempotencyKey: "more",
+		}))
+	})
 
 	// The approval may come long after the request.
 	eu.followUp(time.Hour)
