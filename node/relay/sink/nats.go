@@ -185,10 +185,10 @@ func (s *natsSink) Deliver(ctx context.Context, e *event.Event) error {
 // withCause adds to an error why the connection is down, if it is. The client itself reports only that its buffer is full
 // or that it is closed.
 func withCause(err error, conn *nats.Conn) error {
-	if cause := conn.LastError(); cause != nil && !conn.IsConnected() {
-		return fmt.Errorf("the connection is lost: %w (%w)", cause, err)
+	if conn.IsConnected() {
+		return err
 	}
-	return err
+	return fmt.Errorf("the connection is lost: %w", cmp.Or(conn.LastError(), err))
 }
 
 // Limits returns the client's limit on unacknowledged messages.

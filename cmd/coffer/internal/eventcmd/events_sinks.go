@@ -219,7 +219,7 @@ type sinkGet struct {
 
 func (sinkGet) Help() string {
 	return `BEHIND counts undelivered ledger blocks, up to 1000 per partition, and may include blocks of
-other tenants. Errors that block delivery are listed below the table.
+other tenants. Errors that block delivery, or have parked events, are listed below the table.
 
 Example:
   coffer events sinks get shop`
@@ -232,6 +232,15 @@ func (k *sinkGet) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// While few events wait, a receiver that is down looks like one that rejects those events, so they are parked.
+	parked, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.ListParkedResponse, error) {
+		return s.ListParked(ctx, &cofferv1.ListParkedRequest{Sink: k.Sink, PageSize: 1})
+	})
+	if err != nil {
+		return err
+	}
+
 	return c.Show(res, func() {
 		sinkTable(c, []*cofferv1.Sink{res.GetSink()})
 		c.Printf("\n")
@@ -242,6 +251,9 @@ func (k *sinkGet) Run(c *cli.Context) error {
 		t.Print()
 		for _, line := range DeliveryErrors(res.GetCursors()) {
 			c.Printf("%s\n", line)
+		}
+		for _, key := range parked.GetKeys() {
+			c.Printf("\nevents are parked, the first of them because of:\n  %s\n", strings.ReplaceAll(key.GetReason(), "\n", "\n  "))
 		}
 	})
 }
