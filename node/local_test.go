@@ -77,6 +77,7 @@ func TestNodeWithoutTokensRefusesProxiedCalls(t *testing.T) {
 		{"X-Forwarded-For", "192.0.2.7", false},
 		{"X-Forwarded-Host", "coffer.shop.example", false},
 		{"X-Real-Ip", "192.0.2.7", false},
+		{"X-Envoy-External-Address", "192.0.2.7", false},
 		{"Via", "1.1 proxy", false},
 	} {
 		for _, protocol := range []client.Protocol{client.ProtocolConnect, client.ProtocolGRPC} {

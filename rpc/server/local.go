@@ -16,7 +16,7 @@ import (
 )
 
 // forwardingHeaders are those that proxies add, besides the ones that begin with forwardingPrefix.
-var forwardingHeaders = []string{"Forwarded", "Via", "X-Real-Ip", "True-Client-Ip", "Cf-Connecting-Ip"}
+var forwardingHeaders = []string{"Forwarded", "Via", "X-Real-Ip", "X-Client-Ip", "X-Envoy-External-Address", "True-Client-Ip", "Cf-Connecting-Ip"}
 
 const forwardingPrefix = "X-Forwarded-"
 
