@@ -31,12 +31,13 @@ func (a *Archiver) keepWithOrder(r kv.Reader, f *fileScope, cand *candidate) err
 	canMarkStub, err := gate.Wait()
 
 	cand.orderStays = o.SoldWithoutBenefit()
+	waitsForRaise := cand.orderStays && !canMarkStub
+	shopperWasAtWork := !cand.isPaid() && !o.Idle.Before(f.Until)
+
 	switch {
 	case o.PaidWithoutBenefit():
 		cand.eligibility = ineligible
-	case cand.orderStays && !canMarkStub:
-		cand.eligibility = deferred
-	case !cand.isPaid() && !o.Idle.Before(f.Until): // the shopper was still at work
+	case waitsForRaise, shopperWasAtWork:
 		cand.eligibility = deferred
 	}
 	return err
