@@ -90,7 +90,7 @@ func (b *backedUp) start() {
 	b.stream = backup.NewStream(b)
 	b.stream.Commits = b.files.Commits(ownStore)
 	schedule := &backup.Schedule{
-		Engine: b, Files: b.files, Stream: b.stream, Store: ownStore, Staging: b.TempDir(), Interval: time.Hour, Keep: 3,
+		Engine: b, History: wholeHistory{}, Files: b.files, Stream: b.stream, Store: ownStore, Snapshots: b.TempDir(), Interval: time.Hour, Keep: 3,
 	}
 
 	ctx, cancel := context.WithCancel(b.Context())

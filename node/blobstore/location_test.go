@@ -38,7 +38,7 @@ func TestDeniedDeleteFailsEachPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &backup.Schedule{
 			Engine: &treeEngine{tree: writeTree(t, snapshotFiles)}, Files: snapshotsIn(t, &fakeS3{deniesDeletes: true}),
-			Store: ownStore, Staging: t.TempDir(), Interval: time.Hour, Keep: 1,
+			History: wholeHistory{}, Store: ownStore, Snapshots: t.TempDir(), Interval: time.Hour, Keep: 1,
 		}
 		go s.Run(t.Context())
 
@@ -67,7 +67,7 @@ func TestRestoreAsksAboutAStoreThatRunsAlone(t *testing.T) {
 
 			live := time.Now().Add(time.Second)
 			p := backup.NewPresence()
-			p.Location, p.Store = s.Location(), id
+			p.Location, p.Schedule = s.Location(), &backup.Schedule{Store: id, History: wholeHistory{}}
 			p.Standby = func(context.Context) (bool, error) { return restored && time.Now().Before(live), nil }
 
 			ctx, stop := context.WithCancel(t.Context())

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/node/internal/backup"
 )
 
@@ -85,14 +86,27 @@ func (e *treeEngine) Snapshot(_ context.Context, dir string, _ func(_, _ int64))
 	return dir, 0, os.CopyFS(dir, os.DirFS(e.tree))
 }
 
+// wholeHistory is an engine that lacks no commit.
+type wholeHistory struct{}
+
+func (wholeHistory) LastCommit() kv.Version         { return 0 }
+func (wholeHistory) Lacks(kv.Version) (bool, error) { return false, nil }
+
 func TestSnapshotSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		files, engine := &Snapshots{localDir(t.TempDir())}, &treeEngine{tree: writeTree(t, snapshotFiles)}
-		staging := writeTree(t, snapshotFiles) // as after a crash
+		snapshots := t.TempDir()
+		staging := filepath.Join(snapshots, ".uploading-"+ownStore)
+		if err := os.CopyFS(staging, os.DirFS(engine.tree)); err != nil { // as after a crash
+			t.Fatal(err)
+		}
+
 		runFor := func(d time.Duration) *backup.Schedule {
 			ctx, cancel := context.WithTimeout(t.Context(), d)
 			defer cancel()
-			s := &backup.Schedule{Engine: engine, Files: files, Store: ownStore, Staging: staging, Interval: time.Hour, Keep: 2}
+			s := &backup.Schedule{
+				Engine: engine, History: wholeHistory{}, Files: files, Store: ownStore, Snapshots: snapshots, Interval: time.Hour, Keep: 2,
+			}
 			s.Run(ctx)
 			return s
 		}
