@@ -34,8 +34,8 @@ type Serve struct {
 	NodeID      string `help:"Node ID, unique within the cluster and recorded in every block that the node writes (default: the host name)." name:"node-id" placeholder:"ID"`
 	TLSCert     string `help:"Certificate file." name:"tls-cert" placeholder:"FILE"`
 	TLSKey      string `help:"Key file of the certificate." name:"tls-key" placeholder:"FILE"`
-	Tokens      string `help:"Access token file. Without it, authentication is disabled." placeholder:"FILE"`
-	Insecure    bool   `help:"Allow a non-loopback address without TLS or without tokens."`
+	Tokens      string `help:"Access token file. Without it, authentication is disabled, and the node serves only its own machine." placeholder:"FILE"`
+	Insecure    bool   `help:"Allow a non-loopback address without TLS or without tokens, and callers behind a proxy without tokens."`
 	LogLevel    string `help:"debug, info, warn or error (default: info)." placeholder:"LEVEL"`
 	LogFormat   string `help:"auto, json or console (default: auto)." placeholder:"FORMAT"`
 	PrintConfig bool   `help:"Print a configuration file that documents every setting, its default and its environment variable, then exit."`
