@@ -47,10 +47,10 @@ func (f refundIntake) checkRoom(c *ledger.Command) *ledger.Rejection {
 		}
 	}
 
-	switch {
-	case kind == kindPayout:
+	switch kind {
+	case kindPayout:
 		return f.checkReports(request, used, MaxPayouts, "payouts", "pay out all that the order owes at once")
-	case kind == kindReversal:
+	case kindReversal:
 		return f.checkReports(request, used, MaxReversals, "reversals", "reverse the whole payment")
 	default:
 		return f.checkRefunds(request, used)

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )

@@ -2,6 +2,7 @@ package availability
 
 import (
 	"context"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	"github.com/coffer-ledger/coffer/ledger/store/coupons"

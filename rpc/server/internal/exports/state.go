@@ -3,10 +3,11 @@ package exports
 import (
 	"context"
 	"fmt"
-	"github.com/coffer-ledger/coffer/ledger/report"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/coffer-ledger/coffer/ledger/report"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
