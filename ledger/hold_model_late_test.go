@@ -15,11 +15,28 @@ func (m *model) lateLimit(a *modelAttempt) int64 {
 
 func (m *model) commitLate(r *modelRow, c *Command, a *modelAttempt) Code {
 	amount := cmp.Or(c.Amount, a.lapsed)
-	if amount > m.lateLimit(a) {
+	limit := m.lateLimit(a)
+	if m.wallet { // a late settlement may exceed its hold by a fifth, like any other
+		limit += a.amount / 5
+	}
+	if amount > limit {
 		return OverCommitRefused
 	}
 
 	return m.spendLate(r, c, a, amount)
+}
+
+// awaitsLastPart reports whether partial settlements have used up the hold, and the final one is still to come.
+func (m *model) awaitsLastPart(a *modelAttempt) bool {
+	return m.wallet && a.holdEnded && !a.priceIsFinal && a.committed > 0
+}
+
+// settleLastPart bills a part that follows the hold. All parts together may exceed the hold by a fifth.
+func (m *model) settleLastPart(r *modelRow, c *Command, a *modelAttempt) Code {
+	if a.committed+c.Amount > a.amount+a.amount/5 {
+		return OverCommitRefused
+	}
+	return m.spendLate(r, c, a, c.Amount)
 }
 
 func (m *model) spendLate(r *modelRow, c *Command, a *modelAttempt, amount int64) Code {
@@ -30,14 +47,14 @@ func (m *model) spendLate(r *modelRow, c *Command, a *modelAttempt, amount int64
 	a.delivered = a.delivered || m.wallet
 	a.lapsed, a.released = max(0, a.lapsed-amount), max(0, a.released-amount)
 	if !c.Partial {
-		a.lapsed, a.released = 0, 0
+		a.lapsed, a.released, a.priceIsFinal = 0, 0, true
 	}
 	return ""
 }
 
 // settle runs a settlement, and remembers it if it is rejected.
 func (m *model) settle(r *modelRow, c *Command, a *modelAttempt) Code {
-	awaited := m.wallet && (a.state == StateReserved || m.lateLimit(a) > 0)
+	awaited := m.wallet && (a.state == StateReserved || m.lateLimit(a) > 0 || m.awaitsLastPart(a))
 	code := m.commit(r, c, a)
 	if !awaited {
 		return code

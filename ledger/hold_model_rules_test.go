@@ -138,6 +138,9 @@ func (m *model) commit(r *modelRow, c *Command, a *modelAttempt) Code {
 	if m.lateLimit(a) > 0 {
 		return m.commitLate(r, c, a)
 	}
+	if m.awaitsLastPart(a) {
+		return m.settleLastPart(r, c, a)
+	}
 	if a.state != StateReserved {
 		return IllegalState
 	}
@@ -238,7 +241,7 @@ func (m *model) success(r *modelRow, c *Command, a *modelAttempt) Code {
 	case StateReleased, StateExpired:
 		code := m.spend(r, c, a, a.amount)
 		if code == "" {
-			a.lapsed, a.released, a.delivered = 0, 0, true
+			a.lapsed, a.released, a.delivered, a.priceIsFinal = 0, 0, true, true
 		}
 		return code
 	default:

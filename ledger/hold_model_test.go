@@ -25,6 +25,7 @@ type modelAttempt struct {
 	delivered                                 bool
 	unpaid                                    []*Command // the rejected settlements
 	holdEnded                                 bool       // by a release, an expiry or partial settlements
+	priceIsFinal                              bool       // a final settlement or a reclaim has followed the hold
 	quote                                     *Quote
 	paid, back                                [][]int64 // by line and funder
 	quoted                                    []int64   // quoted amount per cell
