@@ -31,7 +31,7 @@ func dial(t *testing.T, url string) net.Conn {
 
 // sendRequest sends a request on c and returns the response status.
 func sendRequest(c net.Conn, path, header string) (status int, err error) {
-	if _, err = fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: h\r\n%s\r\n", path, header); err != nil {
+	if _, err = fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: localhost\r\n%s\r\n", path, header); err != nil {
 		return 0, err
 	}
 	res, err := http.ReadResponse(bufio.NewReader(c), nil)
@@ -260,7 +260,7 @@ func TestOperatorsHaveConnectionsOfTheirOwn(t *testing.T) {
 	}
 	r := start(t, n, nil)
 	taken := dial(t, r.url)
-	if _, err := io.WriteString(taken, "POST /coffer.v1.ReservationService/Reserve HTTP/1.1\r\nHost: h\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{"); err != nil {
+	if _, err := io.WriteString(taken, "POST /coffer.v1.ReservationService/Reserve HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n{"); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the call to have the only connection", func() bool {

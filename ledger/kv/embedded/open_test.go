@@ -294,7 +294,7 @@ func TestLeakedTransactionIsReaped(t *testing.T) {
 
 // Corruption in the middle of any WAL file, including the first, is not treated as a torn write.
 func TestDamagedLog(t *testing.T) {
-	for name, record := range map[string]int{"first log": 98969, "later log": 99037} {
+	for name, record := range map[string]int{"first log": 98969, "later log": 99063} {
 		t.Run(name, func(t *testing.T) {
 			mem := vfs.NewCrashableMem()
 			s := mustOpen(t, memOptions(mem))

@@ -54,7 +54,7 @@ func startRegions(a *agent) {
 	a.checks = append(a.checks, checkShares, checkTotals)
 	a.preparations = append(a.preparations, func(a *agent) {
 		for _, s := range a.sites {
-			a.at(s).fund(sharedBudget, plenty, "for repairs")
+			a.at(s).fund(sharedBudget, plenty, "for repairs in "+s.name)
 			must(a.at(s), (*api).UpdateLimit, &cofferv1.UpdateLimitRequest{Limit: sharedLimit, Paused: proto.Bool(true)})
 		}
 	})

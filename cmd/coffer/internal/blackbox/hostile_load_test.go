@@ -37,7 +37,7 @@ type hostile struct {
 // loads holds the loads of unauthenticated callers and of a greedy tenant. Each runs until its context is done.
 var loads = map[string]func(context.Context, hostile){
 	"unfinished headers": func(ctx context.Context, h hostile) {
-		header := []byte("POST " + reserveProcedure + " HTTP/1.1\r\nHost: coffer\r\nX-Long: " + strings.Repeat("a", 900<<10))
+		header := []byte("POST " + reserveProcedure + " HTTP/1.1\r\nHost: localhost\r\nX-Long: " + strings.Repeat("a", 900<<10))
 		h.connections(ctx, header)
 	},
 	"idle connections":    func(ctx context.Context, h hostile) { h.connections(ctx, nil) },
@@ -55,7 +55,7 @@ var loads = map[string]func(context.Context, hostile){
 	"unread streams": func(ctx context.Context, h hostile) {
 		const message = `{"start":{"beginning":true}}`
 		body := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message)))
-		h.connections(ctx, fmt.Appendf(nil, "POST /coffer.v1.EventService/Subscribe HTTP/1.1\r\nHost: coffer\r\nContent-Type: application/connect+json\r\n"+
+		h.connections(ctx, fmt.Appendf(nil, "POST /coffer.v1.EventService/Subscribe HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/connect+json\r\n"+
 			"Authorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s%s", h.Token, len(body)+len(message), body, message))
 	},
 }
