@@ -43,6 +43,8 @@ type Cart struct {
 	// indexed and foldedTags are the caches of [Cart.index] and [Cart.fold].
 	indexed    *lineIndex
 	foldedTags map[string]string
+	// drafted is the cache of [Cart.currentDraft].
+	drafted *draft
 }
 
 // Benefit is a discount, a code or a wallet that a cart asks for, or an automatic campaign.
@@ -174,6 +176,25 @@ type Checked struct {
 	Available          int64
 	// Held is what other orders hold of a gift card.
 	Held int64
+
+	// parsed is set by [Checked.Parsed].
+	parsed *parsedTerms
+}
+
+// parsedTerms are the terms of a code as pricing needs them, and as a hold states them. They never change.
+type parsedTerms struct {
+	// terms is nil if the code cannot be priced.
+	terms  *cofferv1.Discount
+	stated string
+}
+
+// Parsed returns c with its terms parsed, once for all the carts that will assume them. Those carts may be concurrent. Code
+// and Discount must not change afterwards.
+func (c Checked) Parsed() Checked {
+	if c.parsed == nil {
+		c.parsed = &parsedTerms{discount.OfCode(c.Code.Payload, c.Discount), ledger.CodeTerms(c.Code.Payload, c.Discount)}
+	}
+	return c
 }
 
 // Identify records that b is a valid code.
@@ -206,7 +227,7 @@ func (c *Cart) Identify(b *Benefit, checked Checked) {
 
 	// A campaign applies once, so its coupons can share a key.
 	b.kind, b.key = cofferv1.BenefitKind_BENEFIT_KIND_COUPON, keyOf("coupon", name)
-	b.terms = discount.OfCode(code.Payload, checked.Discount)
+	b.terms = checked.Parsed().parsed.terms
 	if b.terms == nil {
 		b.refusal = cofferv1.RefusalReason_REFUSAL_REASON_UNKNOWN_TERMS
 	}
@@ -215,11 +236,11 @@ func (c *Cart) Identify(b *Benefit, checked Checked) {
 // Assume is like Identify for the cart's only code, with the terms that it had in an earlier cart. It reports whether the
 // code then lowers the price. If not, the hold would leave the code out, and so could not confirm the terms.
 func (c *Cart) Assume(checked Checked) (applies bool) {
-	b := c.Codes[0]
+	b, checked := c.Codes[0], checked.Parsed()
 	c.Identify(b, checked)
-	b.assumed = ledger.CodeTerms(checked.Code.Payload, checked.Discount)
+	b.assumed = checked.parsed.stated
 
-	chosen, _ := c.newDraft().chooseWithinRoom()
+	chosen, _ := c.currentDraft().chooseWithinRoom()
 	return chosen.layerOf(b) != nil
 }
 

@@ -3,33 +3,10 @@ package pricing
 import (
 	"cmp"
 	"slices"
-	"sync"
 )
 
 // This file chooses among the plans of a cart. Trying every division of the lines would take too long, so it tries a few
 // for each promotion. One of them gives that promotion all of its lines.
-
-// draft is a cart after the shop's own discounts, with the promotions that it may get.
-type draft struct {
-	*Cart
-	own stack
-	// promotions has those that are not refused, whether or not they fit, in the order in which they apply.
-	promotions  []*promotion
-	byUnitPrice func() []int
-}
-
-func (c *Cart) newDraft() *draft {
-	d := &draft{Cart: c, own: c.ownDiscounts()}
-	d.byUnitPrice = sync.OnceValue(d.sortByUnitPrice)
-
-	for _, b := range c.benefits {
-		if b.terms != nil && b.refusal == 0 {
-			d.promotions = append(d.promotions, d.promotionOf(b))
-		}
-	}
-	slices.SortStableFunc(d.promotions, compareTurns)
-	return d
-}
 
 // isExclusiveCode reports whether a cart can use a promotion only instead of its other such codes.
 func (p *promotion) isExclusiveCode() bool { return !p.automatic && !p.terms.GetCombines() }

@@ -179,7 +179,7 @@ func (c *Cart) withLines(further []*cofferv1.CartLine) *Cart {
 	index.tagged = maps.Clone(index.tagged)
 
 	larger := *c
-	larger.lines, larger.indexed = slices.Concat(c.lines, further), &index
+	larger.lines, larger.indexed, larger.drafted = slices.Concat(c.lines, further), &index, nil
 	larger.taxRates = slices.Concat(c.taxRates, make([]int64, len(further)))
 	larger.addToIndex(len(c.lines))
 	return &larger

@@ -48,7 +48,7 @@ type Priced struct {
 
 // Price prices the cart without the benefits that are refused.
 func (c *Cart) Price() *Priced {
-	p := &Priced{Hold: c.emptyHold(), draft: c.newDraft()}
+	p := &Priced{Hold: c.emptyHold(), draft: c.currentDraft()}
 	p.refusals = sync.OnceValue(p.findRefusals)
 	for _, l := range c.lines {
 		p.prices = append(p.prices, &cofferv1.CartLinePrice{LineId: l.GetLineId()})
@@ -135,10 +135,11 @@ func (c *Cart) taxOn(price int64, line int) int64 {
 
 // tenders returns the gift cards and the store credit that are not refused.
 func (c *Cart) tenders() []*Benefit {
-	return filter(c.benefits, func(b *Benefit) bool {
-		isTender := b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
-		return isTender && b.refusal == 0
-	})
+	return filter(c.benefits, func(b *Benefit) bool { return b.isTender() && b.refusal == 0 })
+}
+
+func (b *Benefit) isTender() bool {
+	return b.kind == cofferv1.BenefitKind_BENEFIT_KIND_GIFT_CARD || b.kind == cofferv1.BenefitKind_BENEFIT_KIND_WALLET
 }
 
 // tenderScope returns the lines that gift cards and store credit may pay, or nil for all. They cannot buy a gift card, which

@@ -15,9 +15,7 @@ import (
 // A cart has 16 sales of 1.00 each. A gift card of 5.00 is its 17th benefit, and lowers the amount due by 4.00.
 func (d *draft) chooseWithinRoom() (s stack, crowdedOut []*Benefit) {
 	promotions := d.promotions
-	for {
-		s = d.choose(promotions)
-
+	for s = d.chooseAmongAll(); ; s = d.choose(promotions) {
 		surplus := d.surplusOf(s)
 		if len(surplus) == 0 {
 			return s, crowdedOut
