@@ -90,7 +90,7 @@ func (c jsonCodec) UnmarshalRead(ctx context.Context, src io.Reader, msg any) er
 			return r
 		}
 		m, ok := msg.(proto.Message)
-		if ok && len(b) < largeBytes && c.fast.Unmarshal(b, m) {
+		if ok && c.fast.Unmarshal(b, m) {
 			return nil
 		}
 		err := c.JSONCodec.UnmarshalRead(ctx, bytes.NewReader(b), msg) // resets msg first

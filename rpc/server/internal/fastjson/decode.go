@@ -2,178 +2,215 @@ package fastjson
 
 import (
 	"bytes"
-	"errors"
-	"io"
-	"math"
-	"strconv"
-	"sync"
+	"reflect"
+	"slices"
 
-	"github.com/go-json-experiment/json/jsontext"
+	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/rpc/server/internal/structs"
+)
+
+const (
+	// maxDepth bounds the recursion for a message that can contain itself.
+	maxDepth = 16
+	// usualItems is the room with which a list begins.
+	usualItems = 4
 )
 
 // decoder reads one JSON text. Its methods report whether they succeeded.
 type decoder struct {
-	jsontext.Decoder
-	text bytes.Buffer
+	scanner
+	depth int
 }
-
-var decoders = sync.Pool{New: func() any { return new(decoder) }}
-
-// skipNameCheck turns off the tokenizer's search for duplicate names. The decoder detects duplicates itself, because
-// the same field could appear once under its JSON name and once under its Protobuf name.
-var skipNameCheck = jsontext.AllowDuplicateNames(true)
 
 // Unmarshal decodes b into m, which must be empty. If it returns false, m may be partly set. The decoded message shares
 // no memory with b.
 func (c *Codec) Unmarshal(b []byte, m proto.Message) bool {
-	msg := m.ProtoReflect()
-	p := c.plans[msg.Descriptor()]
+	p := c.plans[reflect.TypeOf(m)]
 	if p == nil {
 		return false
 	}
-	d, _ := decoders.Get().(*decoder)
-	defer decoders.Put(d)
-	d.text = *bytes.NewBuffer(b)
-	d.Reset(&d.text, skipNameCheck)
-	if !d.message(p, msg) {
-		return false
-	}
-	_, err := d.ReadToken()
-	return errors.Is(err, io.EOF)
+
+	d := decoder{scanner: scanner{text: b}}
+	return d.message(p, reflect.ValueOf(m).Elem()) && d.isAtEnd()
 }
 
-// expect reads a token of the given kind.
-func (d *decoder) expect(k jsontext.Kind) bool {
-	t, err := d.ReadToken()
-	return err == nil && t.Kind() == k
-}
-
-func (d *decoder) message(p *plan, msg protoreflect.Message) bool {
-	if !d.expect('{') {
+// sequence reads an object or an array, and calls readItem for each of its members or elements.
+func (d *decoder) sequence(opening, closing byte, readItem func() bool) bool {
+	if !d.skip(opening) {
 		return false
 	}
-	var seen uint64 // the bits of the fields read so far
-	for d.PeekKind() == '"' {
-		name, _ := d.ReadValue() // after an error, name is nil and matches no field
+	if d.skip(closing) {
+		return true
+	}
+
+	for readItem() {
+		if !d.skip(',') {
+			return d.skip(closing)
+		}
+	}
+	return false
+}
+
+// name reads the name of a member, and its colon.
+func (d *decoder) name() (name []byte, ok bool) {
+	name, ok = d.quoted()
+	return name, ok && d.skip(':')
+}
+
+func (d *decoder) message(p *plan, msg reflect.Value) bool {
+	if d.depth == maxDepth {
+		return false
+	}
+
+	// A field may be repeated under its other name.
+	var seen uint64
+
+	d.depth++
+	ok := d.sequence('{', '}', func() bool {
+		name, ok := d.name()
 		f := p.byName[string(name)]
-		if f == nil || f.kind == kindUnsupported || seen&f.bit != 0 || !d.field(f, msg) {
+		if !ok || f == nil || seen&f.bit != 0 {
 			return false
 		}
+
 		seen |= f.bit
-	}
-	return d.expect('}')
+		return d.field(f, msg)
+	})
+	d.depth--
+	return ok
 }
 
-func (d *decoder) field(f *field, msg protoreflect.Message) bool {
-	switch oneof := f.desc.ContainingOneof(); {
-	case d.PeekKind() == 'n': // null leaves the field unset
-		return d.expect('n')
-	case oneof != nil && msg.WhichOneof(oneof) != nil:
+func (d *decoder) field(f *field, msg reflect.Value) bool {
+	if f.kind == kindUnsupported {
 		return false
-	case f.isList:
-		return d.list(f, msg.Mutable(f.desc).List())
-	case f.isMap:
-		return d.entries(f, msg.Mutable(f.desc).Map())
 	}
-	v, ok := d.value(f, func() protoreflect.Value { return msg.NewField(f.desc) })
-	if ok {
-		msg.Set(f.desc, v)
+	if d.skipWord("null") { // it leaves the field unset
+		return true
+	}
+
+	switch v, ok := f.Add(msg); {
+	case !ok:
+		return false
+	case f.isList && f.kind == kindString:
+		return d.strings(v)
+	case f.isList:
+		return d.list(f, v)
+	case f.isMap:
+		return d.entries(f, v)
+	default:
+		return d.value(f, v)
+	}
+}
+
+// strings is list for the tags and the codes of a cart. It allocates the list once, and with its final size.
+func (d *decoder) strings(list reflect.Value) bool {
+	read := make([]string, 0, 4*usualItems)
+	ok := d.sequence('[', ']', func() bool {
+		content, ok := d.quoted()
+		read = append(read, string(content))
+		return ok
+	})
+
+	if target, _ := list.Addr().Interface().(*[]string); len(read) > 0 {
+		*target = slices.Concat(read)
 	}
 	return ok
 }
 
-func (d *decoder) list(f *field, list protoreflect.List) bool {
-	if !d.expect('[') {
-		return false
-	}
-	for d.PeekKind() != ']' {
-		v, ok := d.value(f, list.NewElement)
-		if !ok {
-			return false
+func (d *decoder) list(f *field, list reflect.Value) bool {
+	return d.sequence('[', ']', func() bool {
+		n := list.Len()
+		if n == list.Cap() {
+			list.Grow(usualItems)
 		}
-		list.Append(v)
-	}
-	return d.expect(']')
+
+		list.SetLen(n + 1)
+		return d.value(f, list.Index(n))
+	})
 }
 
-func (d *decoder) entries(f *field, m protoreflect.Map) bool {
-	if !d.expect('{') {
-		return false
-	}
-	for d.PeekKind() == '"' {
-		name, err := d.ReadToken()
-		if err != nil {
+func (d *decoder) entries(f *field, m reflect.Value) bool {
+	m.Set(reflect.MakeMap(m.Type()))
+	key, value := reflect.New(m.Type().Key()).Elem(), reflect.New(m.Type().Elem()).Elem()
+
+	return d.sequence('{', '}', func() bool {
+		name, ok := d.name()
+		if !ok || !d.value(f, value) {
 			return false
 		}
-		key := protoreflect.ValueOfString(name.String()).MapKey()
-		v, ok := d.value(f, m.NewValue)
-		if !ok || m.Has(key) {
-			return false
-		}
-		m.Set(key, v)
-	}
-	return d.expect('}')
+
+		before := m.Len()
+		key.SetString(string(name))
+		m.SetMapIndex(key, value)
+
+		isNewKey := m.Len() > before
+		return isNewKey
+	})
 }
 
-// value reads one value of f. newMessage returns an empty message of the field's type.
-func (d *decoder) value(f *field, newMessage func() protoreflect.Value) (protoreflect.Value, bool) {
+// value reads one value of f into v. It declines exponents and the numbers of enums.
+func (d *decoder) value(f *field, v reflect.Value) bool {
 	switch f.kind {
-	case kindMessage:
-		v := newMessage()
-		return v, d.message(f.message, v.Message())
 	case kindString:
-		if t, err := d.ReadToken(); err == nil && t.Kind() == '"' {
-			return protoreflect.ValueOfString(t.String()), true
-		}
-	default:
-		if raw, err := d.ReadValue(); err == nil {
-			return f.scalar(raw)
-		}
-	}
-	return protoreflect.Value{}, false
-}
-
-// scalar converts a JSON value. It returns false for negative numbers, fractions, exponents, escapes, enum numbers and
-// timestamps.
-func (f *field) scalar(raw []byte) (protoreflect.Value, bool) {
-	text, quoted := raw, raw[0] == '"'
-	if quoted {
-		text = raw[1 : len(raw)-1]
-	}
-	switch f.kind {
+		content, ok := d.quoted()
+		v.SetString(string(content))
+		return ok
 	case kindBool:
-		return protoreflect.ValueOfBool(string(raw) == "true"), string(raw) == "true" || string(raw) == "false"
-	case kindInt32:
-		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfInt32(int32(n)), ok && n <= math.MaxInt32
-	case kindUint32:
-		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfUint32(uint32(n)), ok && n <= math.MaxUint32
-	case kindInt64:
-		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfInt64(n), ok
-	case kindUint64:
-		n, ok := parseNonNegative(text)
-		return protoreflect.ValueOfUint64(uint64(n)), ok
+		v.SetBool(d.skipWord("true"))
+		return v.Bool() || d.skipWord("false")
+	case kindInt32, kindInt64:
+		n, ok := parseInteger(d.number())
+		v.SetInt(n)
+		return ok && !v.OverflowInt(n)
+	case kindUint32, kindUint64:
+		n, ok := parseNatural(d.number())
+		v.SetUint(n)
+		return ok && !v.OverflowUint(n)
+	case kindDouble:
+		x, ok := parseDouble(d.number())
+		v.SetFloat(x)
+		return ok
 	case kindEnum:
-		if value := f.enum.ByName(protoreflect.Name(text)); value != nil && quoted {
-			return protoreflect.ValueOfEnum(value.Number()), true
-		}
-	case kindDuration:
-		seconds, hasUnit := bytes.CutSuffix(text, []byte("s"))
-		n, ok := parseNonNegative(seconds)
-		d := &durationpb.Duration{Seconds: n}
-		return protoreflect.ValueOfMessage(d.ProtoReflect()), ok && hasUnit && d.IsValid()
+		return d.enum(f, v)
+	case kindDuration, kindTimestamp:
+		return d.time(v)
+	case kindMessage:
+		return d.message(f.message, structs.Allocate(v))
 	default:
+		return false
 	}
-	return protoreflect.Value{}, false
 }
 
-// parseNonNegative parses a decimal number without sign or leading zeros.
-func parseNonNegative(text []byte) (int64, bool) {
-	n, err := strconv.ParseInt(string(text), 10, 64)
-	return n, err == nil && (len(text) == 1 || text[0] >= '1')
+func (d *decoder) enum(f *field, v reflect.Value) bool {
+	name, ok := d.quoted()
+	value := f.enum.ByName(protoreflect.Name(name))
+	if !ok || value == nil {
+		return false
+	}
+
+	v.SetInt(int64(value.Number()))
+	return true
+}
+
+// time reads a duration or a timestamp. Except for whole seconds, it passes the one string to protojson.
+func (d *decoder) time(v reflect.Value) bool {
+	start := d.at
+	content, ok := d.quoted()
+	if !ok {
+		return false
+	}
+
+	m, _ := structs.Allocate(v).Addr().Interface().(proto.Message)
+	if duration, isDuration := m.(*durationpb.Duration); isDuration {
+		seconds, hasUnit := bytes.CutSuffix(content, []byte("s"))
+		if n, isWhole := parseNatural(seconds); isWhole && hasUnit {
+			duration.Seconds = int64(n)
+			return duration.IsValid() && duration.GetSeconds() >= 0
+		}
+	}
+	return protojson.Unmarshal(d.text[start:d.at], m) == nil
 }

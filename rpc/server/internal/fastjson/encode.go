@@ -1,8 +1,11 @@
 package fastjson
 
 import (
+	"math"
+	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -10,30 +13,33 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/coffer-ledger/coffer/rpc/server/internal/structs"
 )
 
 // Append appends the JSON form of m to b, without white space. If ok is false, the result must be discarded.
 func (c *Codec) Append(b []byte, m proto.Message) (_ []byte, ok bool) {
-	msg := m.ProtoReflect()
-	if p := c.plans[msg.Descriptor()]; p != nil {
-		return p.append(b, msg)
+	if p := c.plans[reflect.TypeOf(m)]; p != nil {
+		return p.append(b, structs.Of(reflect.ValueOf(m)))
 	}
 	return b, false
 }
 
-func (p *plan) append(b []byte, msg protoreflect.Message) (_ []byte, ok bool) {
+func (p *plan) append(b []byte, msg reflect.Value) (_ []byte, ok bool) {
 	b = append(b, '{')
 	for i := range p.fields {
 		f := &p.fields[i]
-		if f.hasPresence && !msg.Has(f.desc) {
+		v, isPresent := f.Get(msg)
+		if !isPresent {
 			continue
 		}
+
 		b = append(b, f.label...)
-		switch v := msg.Get(f.desc); {
+		switch {
 		case f.isList:
-			b, ok = f.appendList(b, v.List())
+			b, ok = f.appendList(b, v)
 		case f.isMap:
-			b, ok = f.appendMap(b, v.Map())
+			b, ok = f.appendMap(b, v)
 		default:
 			b, ok = f.appendValue(b, v)
 		}
@@ -53,10 +59,10 @@ func closeWith(b []byte, delimiter byte) []byte {
 	return append(b, delimiter)
 }
 
-func (f *field) appendList(b []byte, list protoreflect.List) (_ []byte, ok bool) {
+func (f *field) appendList(b []byte, list reflect.Value) (_ []byte, ok bool) {
 	b = append(b, '[')
 	for i := range list.Len() {
-		if b, ok = f.appendValue(b, list.Get(i)); !ok {
+		if b, ok = f.appendValue(b, list.Index(i)); !ok {
 			return b, false
 		}
 		b = append(b, ',')
@@ -64,18 +70,20 @@ func (f *field) appendList(b []byte, list protoreflect.List) (_ []byte, ok bool)
 	return closeWith(b, ']'), true
 }
 
-func (f *field) appendMap(b []byte, m protoreflect.Map) (_ []byte, ok bool) {
-	var keys []string
-	for key := range m.Range {
-		keys = append(keys, key.String())
+func (f *field) appendMap(b []byte, m reflect.Value) (_ []byte, ok bool) {
+	if m.Len() > 0 && f.kind == kindUnsupported { // its keys may be no strings
+		return b, false
 	}
-	slices.Sort(keys)
+
+	keys := m.MapKeys()
+	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
+
 	b = append(b, '{')
 	for _, key := range keys {
-		if b, ok = appendString(b, key); !ok {
+		if b, ok = appendString(b, key.String()); !ok {
 			return b, false
 		}
-		if b, ok = f.appendValue(append(b, ':'), m.Get(protoreflect.ValueOfString(key).MapKey())); !ok {
+		if b, ok = f.appendValue(append(b, ':'), m.MapIndex(key)); !ok {
 			return b, false
 		}
 		b = append(b, ',')
@@ -83,7 +91,7 @@ func (f *field) appendMap(b []byte, m protoreflect.Map) (_ []byte, ok bool) {
 	return closeWith(b, '}'), true
 }
 
-func (f *field) appendValue(b []byte, v protoreflect.Value) (_ []byte, ok bool) {
+func (f *field) appendValue(b []byte, v reflect.Value) (_ []byte, ok bool) {
 	switch f.kind {
 	case kindString:
 		return appendString(b, v.String())
@@ -97,26 +105,33 @@ func (f *field) appendValue(b []byte, v protoreflect.Value) (_ []byte, ok bool) 
 		return append(strconv.AppendInt(append(b, '"'), v.Int(), 10), '"'), true
 	case kindUint64:
 		return append(strconv.AppendUint(append(b, '"'), v.Uint(), 10), '"'), true
+	case kindDouble:
+		if x := v.Float(); needsNoExponent(x) {
+			return strconv.AppendFloat(b, x, 'f', -1, 64), true
+		}
 	case kindEnum:
-		if value := f.enum.ByNumber(v.Enum()); value != nil {
+		if value := f.enum.ByNumber(protoreflect.EnumNumber(v.Int())); value != nil {
 			return appendString(b, string(value.Name()))
 		}
 	case kindDuration:
-		if d, _ := v.Message().Interface().(*durationpb.Duration); d.IsValid() && d.GetSeconds() >= 0 && d.GetNanos() >= 0 {
+		if d, _ := v.Interface().(*durationpb.Duration); d.IsValid() && d.GetSeconds() >= 0 && d.GetNanos() >= 0 {
 			b = strconv.AppendInt(append(b, '"'), d.GetSeconds(), 10)
 			return append(appendFraction(b, d.GetNanos()), `s"`...), true
 		}
 	case kindTimestamp:
-		if t, _ := v.Message().Interface().(*timestamppb.Timestamp); t.IsValid() {
+		if t, _ := v.Interface().(*timestamppb.Timestamp); t.IsValid() {
 			b = t.AsTime().AppendFormat(append(b, '"'), time.RFC3339)
 			return append(appendFraction(b[:len(b)-len("Z")], t.GetNanos()), `Z"`...), true
 		}
 	case kindMessage:
-		return f.message.append(b, v.Message())
+		return f.message.append(b, structs.Of(v))
 	case kindUnsupported:
 	}
 	return b, false
 }
+
+// needsNoExponent reports whether protojson writes x as a plain decimal.
+func needsNoExponent(x float64) bool { return x == 0 || 1e-6 <= math.Abs(x) && math.Abs(x) < 1e21 }
 
 func appendString(b []byte, s string) (_ []byte, ok bool) {
 	b, err := jsontext.AppendQuote(b, s)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -31,9 +32,9 @@ var schema, messages = func() (*Codec, []protoreflect.MessageType) {
 	})
 	c := New(services...)
 	var all []protoreflect.MessageType
-	for md := range c.plans {
-		mt, _ := protoregistry.GlobalTypes.FindMessageByName(md.FullName())
-		all = append(all, mt)
+	for pointer := range c.plans {
+		m, _ := reflect.Zero(pointer).Interface().(proto.Message)
+		all = append(all, m.ProtoReflect().Type())
 	}
 	slices.SortFunc(all, func(a, b protoreflect.MessageType) int {
 		return strings.Compare(string(a.Descriptor().FullName()), string(b.Descriptor().FullName()))
@@ -47,12 +48,19 @@ var (
 	// Edge cases are rare, so that most generated messages have none.
 	edgeTexts   = []string{"\xff", "a\xc3", "\xed\xa0\x80"}
 	edgeNumbers = []int64{-1, 1e9, math.MaxInt32, math.MinInt32, math.MaxUint32, 253402300799, 253402300800, -62135596800, 315576000001, math.MaxInt64, math.MinInt64}
+	doubles     = []float64{0, 19, 8.25, 0.0001, 7.0625, 100, 1.0 / 3, -2.5}
+	edgeDoubles = []float64{math.Copysign(0, -1), 1e-6, 9e-7, 1e20, 1e21, math.MaxFloat64, math.SmallestNonzeroFloat64, math.Inf(1), math.Inf(-1), math.NaN()}
 	// fragments replace the tokens of a valid text.
 	fragments = []string{
 		``, ` `, `null`, `true`, `"true"`, `false`, `{}`, `[]`, `[null]`, `{"a":null}`, `{"a":"1","\u0061":"2"}`, `{`, `}`, `[`, `]`, `,`, `:`, `""`, `"`, `} {}`, `}x`,
 		`0`, `-0`, `01`, `"01"`, `"+1"`, `"-1"`, `" 1"`, `"1 "`, `1.0`, `1.5`, `1e2`, `"1e2"`, `"1_0"`, `"0x1"`, `"\u0031"`, `7`, `"7"`, `2147483648`, `4294967296`,
 		`9223372036854775807`, `9223372036854775808`, `"18446744073709551616"`, `"s"`, `"0s"`, `"01s"`, `"+1s"`, `"-1s"`, `"1.5s"`, `"1ss"`, `"15m"`, `"315576000000s"`,
 		`"315576000001s"`, `"\ud800"`, `"\ud83c\udf81"`, `"\udf81\ud83c"`, `"\x"`, "\"\xff\"", "\"\n\"", "\ufeff", "\f", `"order_id"`, `"orderId"`, `"\u006frder_id"`, `"ORDER_ID"`, `"[a.b]"`,
+		`-`, `-1`, `--1`, `1-`, `-01`, `-0.0`, `"-0"`, `1.`, `.5`, `-.5`, `0.5`, `00.5`, `1.00`, `1.0.0`, `1.-5`, `"1.0"`, `"1.5"`, `"1."`, `1.5e1`, `1E2`, `+1`, `1 1`, `"1`, `1"`,
+		`"NaN"`, `"Infinity"`, `NaN`, `-2147483649`, `-9223372036854775808`, `-9223372036854775809`, `9999999999999999999`, `18446744073709551615`, `0.1234567890123456789012`,
+		`nul`, `nullx`, `null null`, `truefalse`, `tru`, `True`, `[,]`, `["a",]`, `["a" "b"]`, `["a",null]`, `{,}`, `{"a":"1",}`, `{"a"}`, `{"a":"1","a":"1"}`, `{"":""}`, "\x00", "\t\r\n",
+		`"\\"`, `"\"`, `"\""`, `"\/"`, `"\u00e9\n"`, `"\u00"`, `"é"`, "\"\x7f\"", "\"é\t\"", `"0.5s"`, `"1.s"`, `"9223372036854775808s"`, `"\u0031s"`,
+		`"2027-01-09T10:00:00Z"`, `"2027-01-09T10:00:00.5+01:00"`, `"2027-13-09T10:00:00Z"`,
 	}
 	token = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[\w.-]+|\S`)
 )
@@ -100,6 +108,8 @@ func randomValue(r *rand.Rand, fd protoreflect.FieldDescriptor, zero protoreflec
 		return protoreflect.ValueOf(n)
 	case uint64:
 		return protoreflect.ValueOf(uint64(n))
+	case float64:
+		return protoreflect.ValueOf(pick(r, doubles, edgeDoubles))
 	case protoreflect.EnumNumber:
 		return protoreflect.ValueOf(pick(r, []protoreflect.EnumNumber{fd.Enum().Values().Get(r.IntN(fd.Enum().Values().Len())).Number()}, []protoreflect.EnumNumber{-1, 999}))
 	case protoreflect.Message:
@@ -192,8 +202,10 @@ func FuzzGenerated(f *testing.F) {
 func TestMalformedRequests(t *testing.T) {
 	t.Parallel()
 	for m, text := range map[proto.Message]string{
-		&cofferv1.ReserveRequest{}: `{"order_id":"o","attempt":1,"amountMinor":"100","ttl":"900s","up_to":true,"attributes":{"a":"1","b":"2"},"quote":null}`,
-		&cofferv1.ExecuteRequest{}: `{"commands":[{"hold_order":{"revision":1},"commit":null},{"commit":{"quote":{"rounding":"ROUNDING_UNSPECIFIED"}}}]}`,
+		&cofferv1.ReserveRequest{}:     `{"order_id":"o","attempt":1,"amountMinor":"100","ttl":"900s","up_to":true,"attributes":{"a":"1","b":"2"},"quote":null}`,
+		&cofferv1.ExecuteRequest{}:     `{"commands":[{"hold_order":{"revision":1},"commit":null},{"commit":{"quote":{"rounding":"ROUNDING_UNSPECIFIED"}}}]}`,
+		&cofferv1.HoldCartRequest{}:    `{"lines":[{"price_minor":100,"tax_percent":8.25,"tags":["a","b"]},{}],"codes":[],"automatic":false}`,
+		&cofferv1.CommitOrderRequest{}: `{"revision":"1","collect_by_time":"2027-01-09T10:00:00Z","quotes":{"a":{"lines":[]},"b":{}}}`,
 	} {
 		mt := m.ProtoReflect().Type()
 		if !checkUnmarshal(t, mt, []byte(text)) {
@@ -205,5 +217,52 @@ func TestMalformedRequests(t *testing.T) {
 				checkUnmarshal(t, mt, []byte(text[:at[0]]+f+text[at[1]:]))
 			}
 		}
+	}
+}
+
+// The JSON libraries of shops write a cart in these forms.
+func TestOrdinaryCartsAreNotDeclined(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		`{"lines":[{"tax_percent":19},{"tax_percent":19.0},{"taxPercent":8.875},{"tax_percent":"7.7"},{"tax_percent":null}]}`,
+		`{"lines":[{"price_minor":1999.0,"quantity":"2"}]}`,
+		`{"customer":"Zo\u00eb","tags":["promo\/a","cupão","\ud83c\udf81"]}`,
+		`{"ttl":"899.500s","attributes":{},"discounts":[{"campaign":"a","amount_minor":1,"line_ids":[]}]}`,
+		"{\r\n\t\"codes\" : [ \"A\" , \"B\" ] ,\n  \"use_wallet\": true\n}\n",
+	} {
+		if !checkUnmarshal(t, new(cofferv1.HoldCartRequest).ProtoReflect().Type(), []byte(text)) {
+			t.Errorf("%s was declined", text)
+		}
+	}
+
+	missesATier := &cofferv1.HoldCartResponse{NearMisses: []*cofferv1.NearMiss{{Tier: &cofferv1.DiscountTier{Percent: 12.5}}}}
+	if !checkAppend(t, missesATier) {
+		t.Errorf("%v was declined", missesATier)
+	}
+}
+
+func TestNilIsAnEmptyMessage(t *testing.T) {
+	t.Parallel()
+	for _, m := range []proto.Message{
+		&cofferv1.HoldCartResponse{Lines: []*cofferv1.CartLinePrice{nil}},
+		&cofferv1.CommitOrderRequest{Quotes: map[string]*cofferv1.Quote{"a": nil}},
+		&cofferv1.Command{Command: &cofferv1.Command_HoldOrder{}},
+		&cofferv1.Command{Command: (*cofferv1.Command_HoldOrder)(nil)},
+	} {
+		if !checkAppend(t, m) {
+			t.Errorf("%v was declined", m)
+		}
+	}
+}
+
+func TestDeepNestingIsDeclined(t *testing.T) {
+	t.Parallel()
+	nested := func(levels int) []byte {
+		return []byte(strings.Repeat(`{"benefits":[{"detail":`, levels) + "{}" + strings.Repeat("}]}", levels))
+	}
+
+	detail := new(cofferv1.ErrorDetail).ProtoReflect().Type()
+	if !checkUnmarshal(t, detail, nested(2)) || checkUnmarshal(t, detail, nested(maxDepth)) {
+		t.Error("only the deeper text should be declined")
 	}
 }

@@ -1,5 +1,5 @@
 // Package fastjson encodes and decodes the common forms of Protobuf JSON several times faster than protojson, by
-// resolving each message's fields once instead of on every call.
+// resolving each message's fields once instead of on every call, and by using its struct directly.
 //
 // The package is only a fast path. It reports no errors: for invalid or unusual input it returns false, and the caller
 // falls back to protojson. For all other input, the result is the same as that of protojson with the options
@@ -7,24 +7,30 @@
 package fastjson
 
 import (
+	"reflect"
+
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/coffer-ledger/coffer/rpc/server/internal/structs"
 )
 
 // Codec handles a fixed set of messages. It is safe for concurrent use.
 type Codec struct {
-	plans map[protoreflect.MessageDescriptor]*plan
+	// plans has each plan under the type of a pointer to its message.
+	plans map[reflect.Type]*plan
 }
 
 // plan describes the JSON form of a message.
 type plan struct {
 	fields []field // in declaration order
-	// byName holds each field under its schema name and its camel-case name, both in quotes.
+	// byName holds each field under its schema name and its camel-case name.
 	byName map[string]*field
 }
 
 // field describes the JSON form of a field.
 type field struct {
-	desc protoreflect.FieldDescriptor
+	structs.Field
 	// label is the quoted name and a colon.
 	label string
 	// bit identifies the field among those of its message.
@@ -34,7 +40,7 @@ type field struct {
 	enum    protoreflect.EnumValueDescriptors
 	message *plan
 
-	isList, isMap, hasPresence bool
+	isList, isMap bool
 }
 
 // kind is the JSON form of a value.
@@ -48,6 +54,7 @@ const (
 	kindUint32
 	kindInt64
 	kindUint64
+	kindDouble
 	kindEnum
 	kindDuration
 	kindTimestamp
@@ -57,6 +64,7 @@ const (
 var scalarKinds = map[protoreflect.Kind]kind{
 	protoreflect.StringKind: kindString, protoreflect.BoolKind: kindBool, protoreflect.Int32Kind: kindInt32,
 	protoreflect.Uint32Kind: kindUint32, protoreflect.Int64Kind: kindInt64, protoreflect.Uint64Kind: kindUint64,
+	protoreflect.DoubleKind: kindDouble,
 }
 
 var timeKinds = map[protoreflect.FullName]kind{"google.protobuf.Duration": kindDuration, "google.protobuf.Timestamp": kindTimestamp}
@@ -66,7 +74,7 @@ const maxFields = 64
 
 // New returns a Codec for the requests and responses of proto3 services.
 func New(services ...protoreflect.ServiceDescriptor) *Codec {
-	c := &Codec{plans: map[protoreflect.MessageDescriptor]*plan{}}
+	c := &Codec{plans: map[reflect.Type]*plan{}}
 	for _, s := range services {
 		for i := range s.Methods().Len() {
 			c.planOf(s.Methods().Get(i).Input())
@@ -83,16 +91,28 @@ func isWellKnown(d protoreflect.Descriptor) bool {
 
 // planOf builds and caches the plans of a message and its nested messages. It returns nil for an unsupported message.
 func (c *Codec) planOf(md protoreflect.MessageDescriptor) *plan {
-	if p := c.plans[md]; p != nil || isWellKnown(md) || md.Fields().Len() > maxFields {
+	messageType, err := protoregistry.GlobalTypes.FindMessageByName(md.FullName())
+	if err != nil || isWellKnown(md) || md.Fields().Len() > maxFields {
+		return nil
+	}
+
+	pointer := reflect.TypeOf(messageType.Zero().Interface())
+	if p := c.plans[pointer]; p != nil {
 		return p
 	}
+
 	p := &plan{fields: make([]field, md.Fields().Len()), byName: map[string]*field{}}
-	c.plans[md] = p // register first, because fields may refer to this message
+	for i := range p.fields {
+		if p.fields[i].Field, err = structs.Find(md.Fields().Get(i)); err != nil {
+			return nil
+		}
+	}
+
+	c.plans[pointer] = p // register first, because fields may refer to this message
 	for i := range p.fields {
 		fd, f := md.Fields().Get(i), &p.fields[i]
-		name := `"` + string(fd.Name()) + `"`
-		*f = field{desc: fd, label: name + ":", bit: 1 << i, isList: fd.IsList(), isMap: fd.IsMap(), hasPresence: fd.HasPresence()}
-		p.byName[name], p.byName[`"`+fd.JSONName()+`"`] = f, f
+		f.label, f.bit, f.isList, f.isMap = `"`+string(fd.Name())+`":`, 1<<i, fd.IsList(), fd.IsMap()
+		p.byName[string(fd.Name())], p.byName[fd.JSONName()] = f, f
 		if !f.isMap {
 			c.describeValue(f, fd)
 		} else if fd.MapKey().Kind() == protoreflect.StringKind {
