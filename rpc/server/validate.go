@@ -8,12 +8,9 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/rpc/server/codec"
-	"github.com/coffer-ledger/coffer/rpc/server/convert"
 )
 
 // validateInterceptor checks each request against the schema's rules, and converts decoding and validation errors to
@@ -68,29 +65,4 @@ func (s *validatedStream) decodeError(msg any, err error) error {
 	default:
 		return err
 	}
-}
-
-// valueText formats a field's value for a rejection, with bounded length.
-func valueText(fd protoreflect.FieldDescriptor, v protoreflect.Value) string {
-	if collection, ok := v.Interface().(interface{ Len() int }); ok { // a list or map
-		return fmt.Sprint(collection.Len())
-	}
-	switch {
-	case fd.Kind() == protoreflect.StringKind:
-		if s := v.String(); len(s) > ledger.MaxIDBytes {
-			return fmt.Sprintf("%.32q… (%d bytes)", s, len(s))
-		}
-		return fmt.Sprintf("%q", v.String())
-	case fd.Kind() == protoreflect.EnumKind:
-		if d := fd.Enum().Values().ByNumber(v.Enum()); d != nil {
-			return string(d.Name())
-		}
-		return fmt.Sprint(v.Enum())
-	case fd.Kind() == protoreflect.MessageKind:
-		if d, ok := v.Message().Interface().(*durationpb.Duration); ok {
-			return convert.DurationText(d)
-		}
-		return "invalid"
-	}
-	return fmt.Sprint(v.Interface())
 }
