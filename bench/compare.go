@@ -5,19 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"path/filepath"
 	"slices"
 	"strings"
 )
-
-// postgresCallers lists the caller counts tried to find PostgreSQL's best throughput.
-var postgresCallers = []int{4, 8, 16, 32, 64}
 
 // CompareConfig describes a comparison of configurations (sides) that run alternately.
 type CompareConfig struct {
 	Base Config
 	// Sides are targets with optional settings, such as "node" or "executor,workload=grown". Ratios compare the first
-	// with each of the others.
+	// with each of the others, and each node's side with PostgreSQL at its best.
 	Sides []string
 	// Rounds is the number of runs per side.
 	Rounds int
@@ -42,13 +38,17 @@ type Side struct {
 	PerSecond []float64 `json:"commands_per_second"`
 	Median    float64   `json:"median_commands_per_second"`
 	// MedianTasks is the median throughput in tasks per second, such as whole checkouts.
-	MedianTasks float64   `json:"median_tasks_per_second"`
-	Results     []*Result `json:"results"`
-	Audit       *Audit    `json:"audit"`
+	MedianTasks float64 `json:"median_tasks_per_second"`
+	// MedianCPU is the median CPU time per task.
+	MedianCPU TaskCPU   `json:"median_task_cpu"`
+	Results   []*Result `json:"results"`
+	Audit     *Audit    `json:"audit"`
 
-	// group is the common name of PostgreSQL sides that differ only in their number of callers. The fastest side of a
+	// group is the common name of PostgreSQL sides that differ only in their callers and buckets. The fastest side of a
 	// group gets its own ratio. group is empty for other targets.
 	group string
+	// meetsBest is set if the side gets a ratio to the fastest of each group, as the first side does.
+	meetsBest bool
 	// against is CompareConfig.Against if the side runs that binary.
 	against string
 }
@@ -59,6 +59,19 @@ func (s *Side) Spread() (low, high float64) {
 		return 0, 0
 	}
 	return slices.Min(s.PerSecond), slices.Max(s.PerSecond)
+}
+
+// summarize sets the medians.
+func (s *Side) summarize() {
+	var tasks, server, withCallers []float64
+	for _, r := range s.Results {
+		tasks = append(tasks, r.TasksPerSecond)
+		server = append(server, r.TaskCPU.Server)
+		withCallers = append(withCallers, r.TaskCPU.WithCallers)
+	}
+
+	s.Median, s.MedianTasks = median(s.PerSecond), median(tasks)
+	s.MedianCPU = TaskCPU{Server: median(server), WithCallers: median(withCallers)}
 }
 
 // Ratio compares the sides named Of and To. Rounds holds the throughput of side Of divided by that of side To, for
@@ -72,59 +85,6 @@ type Ratio struct {
 	Rounds []float64 `json:"rounds"`
 	// P99 is the median over rounds of the first side's p99 latency divided by the other's.
 	P99 float64 `json:"p99_ratio"`
-}
-
-const maxRounds = 1000
-
-// sides returns each side's configuration. A PostgreSQL side is repeated for each count in postgresCallers.
-func (c CompareConfig) sides() ([]Config, []Side, error) {
-	if len(c.Sides) == 0 || len(c.Sides) == 1 && c.Against == "" {
-		return nil, nil, fmt.Errorf("only %d side to compare (allowed: 2 or more; name more sides, or add --vs)", len(c.Sides))
-	}
-	if c.Rounds < 1 || c.Rounds > maxRounds {
-		return nil, nil, fmt.Errorf("rounds is %d (allowed: 1 to %d)", c.Rounds, maxRounds)
-	}
-	var cfgs []Config
-	var out []Side
-	for i, name := range c.Sides {
-		cfg, err := c.Base.With(name)
-		if err != nil {
-			return nil, nil, err
-		}
-		if slices.ContainsFunc(out, func(s Side) bool { return s.Name == name }) {
-			name = fmt.Sprintf("%s (%d)", name, i+1)
-		}
-		if c.Against != "" {
-			other := cfg
-			other.Binary = c.Against
-			cfgs, out = append(cfgs, cfg, other), append(out, Side{Name: name}, Side{Name: name + " of " + filepath.Base(c.Against), against: c.Against})
-			continue
-		}
-		if cfg.Target != "postgres" {
-			cfgs, out = append(cfgs, cfg), append(out, Side{Name: name})
-			continue
-		}
-		for _, n := range c.callerCounts(cfg, i == 0) {
-			variant := cfg
-			variant.Callers = n
-			cfgs, out = append(cfgs, variant), append(out, Side{Name: fmt.Sprintf("%s, %d callers", name, n), group: name})
-		}
-	}
-	return cfgs, out, nil
-}
-
-// callerCounts returns the numbers of callers with which a PostgreSQL side runs.
-func (c CompareConfig) callerCounts(side Config, first bool) []int {
-	switch {
-	case len(c.PostgresCallers) > 0:
-		return c.PostgresCallers
-	case side.Rate != 0 || first:
-		return []int{side.Callers}
-	}
-
-	others := slices.DeleteFunc(slices.Clone(postgresCallers), func(n int) bool { return n == side.Callers })
-
-	return append([]int{side.Callers}, others...)
 }
 
 // Distant reports whether any side simulates network latency (Config.Distance), which requires Deps.Cluster.
@@ -166,12 +126,7 @@ func Compare(ctx context.Context, c CompareConfig, deps Deps) (*Comparison, erro
 		return nil, err
 	}
 	for i := range sides {
-		sides[i].Median = median(sides[i].PerSecond)
-		var tasks []float64
-		for _, r := range sides[i].Results {
-			tasks = append(tasks, r.TasksPerSecond)
-		}
-		sides[i].MedianTasks = median(tasks)
+		sides[i].summarize()
 	}
 	out := &Comparison{Rounds: c.Rounds, Sides: sides}
 	if c.Against == "" {
@@ -217,7 +172,7 @@ func runTogether(ctx context.Context, rounds int, cfgs []Config, sides []Side, d
 	}
 	for range rounds {
 		for i, b := range benches {
-			b.cfg.Callers = cfgs[i].Callers
+			b.cfg.Callers, b.cfg.Buckets = cfgs[i].Callers, cfgs[i].Buckets
 			_, resets := b.target.(resetter) // audit before the next round resets the data
 			if err := b.runSide(ctx, sides, i, resets); err != nil {
 				return fmt.Errorf("side %s: %w", sides[i].Name, err)
@@ -263,13 +218,13 @@ func (b *Bench) runSide(ctx context.Context, sides []Side, i int, audit bool) er
 	return nil
 }
 
-// openSide opens a side. PostgreSQL sides that differ only in callers share one server.
+// openSide opens a side. PostgreSQL sides that differ only in callers and buckets share one server.
 func openSide(ctx context.Context, cfg *Config, openCfgs []Config, openBenches []*Bench, deps Deps) (*Bench, error) {
 	for i := range openCfgs {
 		candidate := *cfg
-		candidate.Callers, candidate.RunID = openCfgs[i].Callers, openCfgs[i].RunID
+		candidate.RunID = openCfgs[i].RunID
 		hasConnections := cfg.Callers <= max(openCfgs[i].Callers, slices.Max(postgresCallers))
-		if cfg.Target == "postgres" && candidate == openCfgs[i] && hasConnections {
+		if cfg.Target == "postgres" && candidate.formless() == openCfgs[i].formless() && hasConnections {
 			return openBenches[i], nil
 		}
 	}
@@ -300,7 +255,8 @@ func (b *Bench) matchExecutor(sides []Side) {
 	}
 }
 
-// ratios compares the first side with each other side, and with the best side of each group.
+// ratios compares the first side with each other side. It then compares the first side and those that ask for it with the
+// best side of each group.
 func ratios(sides []Side) []Ratio {
 	var out []Ratio
 	best := map[string]*Side{}
@@ -321,7 +277,11 @@ func ratios(sides []Side) []Ratio {
 		}
 	}
 	for _, g := range groups {
-		out = append(out, ratio(&sides[0], best[g], g+" at its best: "+best[g].Name))
+		for i := range sides {
+			if i == 0 || sides[i].meetsBest {
+				out = append(out, ratio(&sides[i], best[g], g+" at its best: "+best[g].Name))
+			}
+		}
 	}
 	return out
 }

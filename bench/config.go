@@ -64,8 +64,8 @@ type Config struct {
 	// Buckets is the number of buckets per budget, or 0 for the workload's default.
 	Buckets int `json:"buckets"`
 	// Budgets and Exponent configure the zipf workload: P(k) ∝ 1/(1+k)^Exponent. Exponent must exceed 1. Budgets is
-	// also the number of wallets in the workloads that have them. The workload "storefront" has one for each cart, so it
-	// ends after that many at the rate "max", and ignores Budgets with a Rate or Tasks.
+	// also the number of wallets in the workloads that have them. In "storefront", it is the number of customers, one for
+	// each cart. That workload ends after that many at the rate "max", and ignores Budgets with a Rate or Tasks.
 	Budgets  int     `json:"budgets"`
 	Exponent float64 `json:"exponent"`
 	// Preload is the number of items stored before the load: reservations for the workload "grown", coupon codes for

@@ -2,9 +2,10 @@
 -- Each call is one function in one transaction.
 --
 -- The functions are specialized for the workload: a cart has one code for a
--- percentage, one sale for free shipping and one wallet, and no taxes. It keeps
--- only its last revision, and cannot be paid once it has expired. A hold fails
--- if another has just taken the last funds of its campaign.
+-- percentage, one sale for free shipping, at most one wallet, and one tax rate
+-- for its goods, whose shares of the discount need no rounding. It keeps only
+-- its last revision, and cannot be paid once it has expired. A hold fails if
+-- another has just taken the last funds of its campaign.
 ALTER TABLE code ADD percent int NOT NULL DEFAULT 0;
 
 CREATE TABLE sale (
@@ -29,13 +30,17 @@ CREATE TABLE shown_cart (
   prices     bigint[] NOT NULL,
   discount   bigint   NOT NULL,
   shipping   bigint   NOT NULL,              -- what the sale pays
+  tax        bigint   NOT NULL,
+  wallet     int,                            -- null if the customer has none
   credit     bigint   NOT NULL,
   due        bigint   NOT NULL,
   ends       timestamptz NOT NULL,
   state      "char"   NOT NULL DEFAULT 'R',  -- as in hold
   payment    text     NOT NULL DEFAULT ''
 ) WITH (fillfactor = 70);
-CREATE INDEX shown_cart_ends ON shown_cart (ends) WHERE state = 'R';
+-- Only a query on "ends" implies the second condition. Without it, plans from when the table was empty would find an open
+-- cart by scanning this whole index.
+CREATE INDEX shown_cart_ends ON shown_cart (ends) WHERE state = 'R' AND ends IS NOT NULL;
 
 -- Makes a hold that has the amount "held" have the amount "wanted".
 CREATE FUNCTION set_hold(k text, rev bigint, b int, s int, held bigint, wanted bigint) RETURNS void LANGUAGE plpgsql AS $$
@@ -50,10 +55,11 @@ BEGIN
 END $$;
 
 -- Prices a cart, whose own holds count as available. The planner inlines it, so a view is one prepared query without a lock.
-CREATE FUNCTION price_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint)
+-- "taxed" has the price of each line of goods, and "rate" their tax in millionths. Each line's tax is rounded half up.
+CREATE FUNCTION price_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint, taxed bigint[], rate bigint)
   RETURNS TABLE (code int, campaign int, bucket int, discount bigint, sale int, sale_bucket int, shipping bigint,
-    wallet int, credit bigint, due bigint) LANGUAGE sql STABLE AS $$
-  SELECT c.id, c.budget, c.bucket, d.discount, s.budget, s.bucket, d.shipping, w.budget, t.credit, t.open - t.credit
+    tax bigint, wallet int, credit bigint, due bigint) LANGUAGE sql STABLE AS $$
+  SELECT c.id, c.budget, c.bucket, d.discount, s.budget, s.bucket, d.shipping, v.tax, w.budget, t.credit, n.open - t.credit
   FROM (SELECT) one
   LEFT JOIN coffer_bench.shown_cart x ON x.key = o AND x.state = 'R'
   LEFT JOIN LATERAL (
@@ -72,12 +78,13 @@ CREATE FUNCTION price_cart(o text, who text, typed text, tagged text, route int,
       JOIN coffer_bench.balance b ON b.budget = k.budget AND b.bucket = 0 WHERE k.customer = who
   ) w ON true,
   LATERAL (SELECT coalesce(c.amount, 0) AS discount, CASE WHEN s.budget IS NULL THEN 0 ELSE post END AS shipping) d,
-  LATERAL (SELECT goods + post - d.discount - d.shipping AS open,
-    least(coalesce(w.available, 0) + coalesce(x.credit, 0), goods + post - d.discount - d.shipping) AS credit) t
+  LATERAL (SELECT sum((((price - price * d.discount / goods) * rate + 500000) / 1000000)::int) AS tax FROM unnest(taxed) price) v,
+  LATERAL (SELECT goods + post - d.discount - d.shipping + v.tax AS open) n,
+  LATERAL (SELECT least(coalesce(w.available, 0) + coalesce(x.credit, 0), n.open) AS credit) t
 $$;
 
 -- Prices a cart, and holds its discounts and store credit. A null ttl means 15 minutes.
-CREATE FUNCTION hold_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint,
+CREATE FUNCTION hold_cart(o text, who text, typed text, tagged text, route int, goods bigint, post bigint, taxed bigint[], rate bigint,
   ids text[], units bigint[], amounts bigint[], ttl interval, OUT outcome text, OUT rev bigint, OUT to_pay bigint) LANGUAGE plpgsql AS $$
 DECLARE
   x coffer_bench.shown_cart; p record; changed boolean;
@@ -100,7 +107,7 @@ BEGIN
       WHERE key = o RETURNING * INTO x;
   END IF;
 
-  SELECT * INTO p FROM coffer_bench.price_cart(o, who, typed, tagged, route, goods, post);
+  SELECT * INTO p FROM coffer_bench.price_cart(o, who, typed, tagged, route, goods, post, taxed, rate);
   to_pay := p.due;
 
   IF x.code IS DISTINCT FROM p.code THEN
@@ -108,8 +115,8 @@ BEGIN
     IF p.code IS NOT NULL THEN INSERT INTO coffer_bench.code_use VALUES (p.code, who, o); END IF;
   END IF;
 
-  changed := (x.line_ids, x.quantities, x.prices, x.code, x.discount, x.shipping, x.credit)
-    IS DISTINCT FROM (ids, units, amounts, p.code, p.discount, p.shipping, p.credit);
+  changed := (x.line_ids, x.quantities, x.prices, x.code, x.discount, x.shipping, x.tax, x.credit)
+    IS DISTINCT FROM (ids, units, amounts, p.code, p.discount, p.shipping, p.tax, p.credit);
   rev := coalesce(x.revision, 0) + changed::int;
 
   -- A reload writes nothing, and so does not wait for the disk, unless it gains time. Without a ttl, that takes a minute.
@@ -119,28 +126,34 @@ BEGIN
   END IF;
 
   IF x.key IS NULL THEN
-    INSERT INTO coffer_bench.shown_cart VALUES (o, rev, who, p.code, ids, units, amounts, p.discount, p.shipping, p.credit, to_pay, until);
+    INSERT INTO coffer_bench.shown_cart
+      VALUES (o, rev, who, p.code, ids, units, amounts, p.discount, p.shipping, p.tax, p.wallet, p.credit, to_pay, until);
   ELSE
     UPDATE coffer_bench.shown_cart SET revision = rev, code = p.code, line_ids = ids, quantities = units, prices = amounts,
-      discount = p.discount, shipping = p.shipping, credit = p.credit, due = to_pay, ends = until WHERE key = o AND state = 'R';
+      discount = p.discount, shipping = p.shipping, tax = p.tax, wallet = p.wallet, credit = p.credit, due = to_pay, ends = until
+      WHERE key = o AND state = 'R';
     IF NOT FOUND THEN RAISE EXCEPTION 'cart % was paid or expired during the call', o; END IF;
   END IF;
 
-  PERFORM coffer_bench.set_hold(o || '/credit', rev, p.wallet, 0, coalesce(x.credit, 0), p.credit);
+  IF p.wallet IS NOT NULL THEN
+    PERFORM coffer_bench.set_hold(o || '/credit', rev, p.wallet, 0, coalesce(x.credit, 0), p.credit);
+  END IF;
   PERFORM coffer_bench.set_hold(o || '/code', rev, p.campaign, p.bucket, coalesce(x.discount, 0), p.discount);
   PERFORM coffer_bench.set_hold(o || '/sale', rev, p.sale, p.sale_bucket, coalesce(x.shipping, 0), p.shipping);
 END $$;
 
 -- Spends the holds of a revision, if the payment covers what is due.
 CREATE FUNCTION pay_cart(o text, rev bigint, pay text, paid bigint) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE has_wallet boolean;
 BEGIN
-  UPDATE coffer_bench.shown_cart SET state = 'C', payment = pay WHERE key = o AND revision = rev AND state = 'R' AND due <= paid;
+  UPDATE coffer_bench.shown_cart SET state = 'C', payment = pay WHERE key = o AND revision = rev AND state = 'R' AND due <= paid
+    RETURNING wallet IS NOT NULL INTO has_wallet;
   IF NOT FOUND THEN
     RETURN coalesce((SELECT CASE WHEN revision <> rev THEN 'STALE_REVISION' WHEN state = 'R' THEN 'PAYMENT_TOO_LOW'
       WHEN payment = pay THEN 'replayed' ELSE 'ILLEGAL_STATE' END FROM coffer_bench.shown_cart WHERE key = o), 'RESERVATION_NOT_FOUND');
   END IF;
 
-  PERFORM coffer_bench.settle(o || '/credit', 'C', '');
+  IF has_wallet THEN PERFORM coffer_bench.settle(o || '/credit', 'C', ''); END IF;
   PERFORM coffer_bench.settle(o || '/code', 'C', '');
   PERFORM coffer_bench.settle(o || '/sale', 'C', '');
   RETURN 'done';
@@ -187,7 +200,7 @@ CREATE FUNCTION audit_carts() RETURNS TABLE (problem text) LANGUAGE sql AS $$
       OR d.state <> c.state OR s.state <> c.state OR w.state <> c.state
   UNION ALL
   SELECT format('cart %s does not add up', key) FROM coffer_bench.shown_cart
-    WHERE discount + shipping + credit + due <> (SELECT sum(price) FROM unnest(prices) price)
+    WHERE discount + shipping + credit + due <> tax + (SELECT sum(price) FROM unnest(prices) price)
   UNION ALL
   SELECT format('cart %s differs from the uses of its code', c.key) FROM coffer_bench.shown_cart c
     LEFT JOIN coffer_bench.code_use u ON u.cart = c.key

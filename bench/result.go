@@ -60,6 +60,8 @@ type Result struct {
 	// ProcessorMicros is the CPU time per command in microseconds, including the load generator. It is 0 if unknown
 	// or if the target is another process.
 	ProcessorMicros float64 `json:"processor_micros_per_command,omitempty"`
+	// TaskCPU is the CPU time per task.
+	TaskCPU TaskCPU `json:"task_cpu"`
 	// Store is the work done in FoundationDB. Run reports it on a private cluster.
 	Store *StoreCost `json:"store,omitempty"`
 	// ConflictRate is the number of transaction conflicts per batch, or negative if unknown.
@@ -74,6 +76,15 @@ type Result struct {
 	Audit           *Audit  `json:"audit"`
 
 	hist *hdr.Histogram
+}
+
+// TaskCPU is the CPU time that the load and its warm-up took, in microseconds per task. An unknown time is 0.
+type TaskCPU struct {
+	// Server is the time of the nodes or of a private PostgreSQL server, with their background work. It leaves out a
+	// separate storage engine, and is unknown for a target in this process.
+	Server float64 `json:"server_micros,omitempty"`
+	// WithCallers also has the time of this process, which generates the load.
+	WithCallers float64 `json:"with_callers_micros,omitempty"`
 }
 
 // Point is one interval of a timeline.

@@ -202,7 +202,14 @@ func (b *Bench) measure(ctx context.Context, w workload) (*Result, error) {
 
 	hasNodeProcesses := b.cfg.Binary != "" || b.cfg.Nodes > 0 || b.cfg.RealClient
 	runsElsewhere := hasNodeProcesses || slices.Contains([]string{"http", "postgres", "redis", "tigerbeetle"}, b.cfg.Target)
+	perTask := 1e6 / float64(max(r.tasksEnded.Load(), 1))
+	serverSeconds := after.cpuSeconds - before.cpuSeconds
+
+	if runsElsewhere && serverSeconds > 0 {
+		res.TaskCPU = TaskCPU{Server: serverSeconds * perTask, WithCallers: (serverSeconds + cpuTime.Seconds()) * perTask}
+	}
 	if b.cond.SameMachine && !runsElsewhere {
+		res.TaskCPU.WithCallers = cpuTime.Seconds() * perTask
 		res.ResidentBytes = residentBytes()
 		res.ProcessorMicros = float64(cpuTime.Microseconds()) / float64(max(r.completed.Load(), 1))
 	}

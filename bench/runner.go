@@ -30,6 +30,7 @@ type runner struct {
 	tick       time.Duration // length of one timeline interval
 	recs       [recorderCount]*recorder
 	completed  atomic.Uint64 // commands that have received a reply
+	tasksEnded atomic.Uint64 // including those of the warm-up
 }
 
 // lateAfter is the delay after which an arrival counts as late. It is long enough to ignore timer jitter.

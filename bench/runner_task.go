@@ -42,6 +42,7 @@ func (r *runner) do(ctx context.Context, t task, due time.Time, rec *recorder) {
 		r.giveUp(ended, due, rec)
 		return
 	}
+	r.tasksEnded.Add(1)
 	if r.sale != nil {
 		r.sale.observe(t, ended, at.Sub(r.start))
 	}

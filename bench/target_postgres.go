@@ -29,6 +29,7 @@ type postgres struct {
 	pipeline bool
 	engine   string
 	stop     func() error
+	dir      string // of the private server, or empty
 
 	mu           sync.RWMutex
 	budgets      map[ledger.BudgetID]pgBudget
@@ -55,25 +56,27 @@ const (
 // pgSpareConns is the number of connections in addition to the callers'.
 const pgSpareConns = 4
 
-// startPostgres starts a private server in a new directory. The returned function stops the server and removes the
-// directory.
-func startPostgres(ctx context.Context, cfg Config) (dsn string, stop func() error, err error) {
+// startServer starts a private server in a new directory, both of which last until Close.
+func (p *postgres) startServer(ctx context.Context, cfg Config) (dsn string, err error) {
 	dir, remove, err := tempDir(cfg)
 	if err != nil {
-		return "", nil, err
+		return "", err
 	}
 	dsn, stopServer, err := pgserver.Start(ctx, dir)
 	if err != nil {
-		return "", nil, errors.Join(err, remove())
+		return "", errors.Join(err, remove())
 	}
-	return dsn, func() error { return errors.Join(stopServer(), remove()) }, nil
+
+	p.dir = dir
+	p.stop = func() error { return errors.Join(stopServer(), remove()) }
+	return dsn, nil
 }
 
 func openPostgres(ctx context.Context, cfg Config, _ Deps) (_ Target, err error) {
 	p := &postgres{callers: cfg.Callers, pipeline: cfg.Pipeline, stop: func() error { return nil }}
 	dsn := cfg.DSN
 	if dsn == "" {
-		if dsn, p.stop, err = startPostgres(ctx, cfg); err != nil {
+		if dsn, err = p.startServer(ctx, cfg); err != nil {
 			return nil, err
 		}
 	}
@@ -278,7 +281,11 @@ func (p *postgres) Balances(ctx context.Context, id ledger.BudgetID) (b ledger.B
 
 // Counters implements Target. PostgreSQL provides no batch or conflict counts.
 func (p *postgres) Counters(context.Context) (Counters, error) {
-	return Counters{NoConflicts: true}, nil
+	c := Counters{NoConflicts: true}
+	if p.dir != "" {
+		c.cpuSeconds = pgserver.CPUTime(p.dir).Seconds()
+	}
+	return c, nil
 }
 
 // Audit implements Target. It cross-checks balances, entries, holds, carts and events.

@@ -3,6 +3,7 @@ package bench
 import (
 	"context"
 	_ "embed" // the schema
+	"math"
 
 	"github.com/coffer-ledger/coffer/ledger"
 )
@@ -12,8 +13,8 @@ var postgresCartSchema string
 
 // Statements of the storefront workload: one for each call, and one for expiry.
 const (
-	pgPriceCart   = "SELECT 'done', 0::bigint, due FROM coffer_bench.price_cart($1, $2, $3, $4, $5, $6, $7)"
-	pgHoldCart    = "SELECT * FROM coffer_bench.hold_cart($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, nullif($11::bigint, 0) * interval '1 ms')"
+	pgPriceCart   = "SELECT 'done', 0::bigint, due FROM coffer_bench.price_cart($1, $2, $3, $4, $5, $6, $7, $8, $9)"
+	pgHoldCart    = "SELECT * FROM coffer_bench.hold_cart($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, nullif($13::bigint, 0) * interval '1 ms')"
 	pgPayCart     = "SELECT coffer_bench.pay_cart($1, $2, $3, $4)"
 	pgExpireCarts = "SELECT coffer_bench.lapse_carts($1)"
 )
@@ -44,8 +45,8 @@ func (p *postgres) sendCart(ctx context.Context, c *cartCall) Reply {
 	order := &ledger.Command{Key: ledger.OrderKey{Order: m.GetOrderId()}}
 
 	var ids []string
-	var quantities, prices []int64
-	var goods, shipping int64
+	var quantities, prices, taxed []int64
+	var goods, shipping, taxRate int64
 	for _, l := range m.GetLines() {
 		ids = append(ids, l.GetLineId())
 		quantities = append(quantities, l.GetQuantity())
@@ -55,11 +56,13 @@ func (p *postgres) sendCart(ctx context.Context, c *cartCall) Reply {
 			shipping += l.GetPriceMinor()
 		} else {
 			goods += l.GetPriceMinor()
+			taxed = append(taxed, l.GetPriceMinor())
+			taxRate = int64(math.Round(l.GetTaxPercent() * 1e4))
 		}
 	}
 
 	statement := pgPriceCart
-	args := []any{m.GetOrderId(), m.GetCustomer(), m.GetCodes()[0], m.GetTags()[0], pgRoute(order), goods, shipping}
+	args := []any{m.GetOrderId(), m.GetCustomer(), m.GetCodes()[0], m.GetTags()[0], pgRoute(order), goods, shipping, taxed, taxRate}
 	if c.holds() {
 		statement = pgHoldCart
 		args = append(args, ids, quantities, prices, m.GetTtl().AsDuration().Milliseconds())

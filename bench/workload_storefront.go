@@ -14,9 +14,11 @@ import (
 )
 
 const (
-	// storeCredit is the balance of each customer's wallet, in minor units. Every cart costs more.
+	// storeCredit is the balance of each wallet, in minor units. Every cart costs more.
 	storeCredit = 3000
-	// maxCustomers bounds the wallets that a run creates before its load.
+	// salesTax is the tax on the goods, in millionths: 8.875 %.
+	salesTax = 88_750
+	// maxCustomers bounds the customers of a run, whose wallets it creates before its load.
 	maxCustomers = 1_000_000
 	// storefrontPauses is the number of gaps in the longest task: five views, a hold and a payment.
 	storefrontPauses = 6
@@ -26,9 +28,10 @@ const (
 
 // storefront is the checkout that the manual teaches: PriceCart whenever the cart is shown, HoldCart when the shopper
 // goes to pay, and CommitOrder with the revision and the amount of that response. Each cart has a new customer, because
-// the shared code is once per customer, and the cart finds the wallet by the customer's ID.
+// the shared code is once per customer. Half of the customers have a wallet, which the cart finds by the customer's ID.
 type storefront struct {
 	*checkout
+	customers uint64
 	// patience is expiryPatience, except in tests.
 	patience time.Duration
 }
@@ -36,19 +39,28 @@ type storefront struct {
 func newStorefront(cfg Config, round int) (workload, error) {
 	customers := cfg.customers()
 	if customers > maxCustomers {
-		return nil, fmt.Errorf("workload storefront needs %.0f wallets, one for each cart (allowed: up to %d; lower the rate, the duration or the tasks)",
+		return nil, fmt.Errorf("workload storefront needs %.0f customers, one for each cart (allowed: up to %d; lower the rate, the duration or the tasks)",
 			customers, maxCustomers)
 	}
 
 	w := &checkout{baseWorkload: newBaseWorkload(cfg, round, 1, ledger.Policy{})}
 	w.addShipping()
 	for i := range uint64(customers) {
-		id := ledger.BudgetID{Tenant: tenant, Key: w.names.uuid("customer", i)}
-		w.wallets = append(w.wallets, budgetSpec{id: id, buckets: 1, funded: storeCredit, wallet: true})
+		if hasWallet(i) {
+			w.wallets = append(w.wallets, budgetSpec{id: w.names.customerWallet(i), buckets: 1, funded: storeCredit, wallet: true})
+		}
 	}
 	w.specs = append(w.specs, w.wallets...)
 
-	return storefront{w, expiryPatience}, nil
+	return storefront{w, uint64(customers), expiryPatience}, nil
+}
+
+// hasWallet alternates in groups of four customers, so that it is independent of how often they reload and whether they pay.
+func hasWallet(customer uint64) bool { return customer/4%2 == 0 }
+
+// customerWallet returns the ID that a customer's wallet has, or would have. Its key is the customer's ID.
+func (n names) customerWallet(customer uint64) ledger.BudgetID {
+	return ledger.BudgetID{Tenant: tenant, Key: n.uuid("customer", customer)}
 }
 
 // customers returns how many carts a run of storefront may have.
@@ -70,7 +82,7 @@ func (w storefront) tasks() uint64 {
 	if w.cfg.Rate > 0 {
 		return 0
 	}
-	return uint64(len(w.wallets))
+	return w.customers
 }
 
 func (w storefront) preload(ctx context.Context, t Target, _ func(done, total int)) error {
@@ -121,18 +133,24 @@ func (w storefront) task(i uint64) task {
 
 // cart returns the cart of task i, before it is shown.
 func (w storefront) cart(i uint64) *shownCart {
-	customer := w.wallets[i%uint64(len(w.wallets))].id.Key
+	customer := i % w.customers
+	wallet := w.names.customerWallet(customer)
 
-	return &shownCart{
-		order:    w.order(w.names.uuid("order", i), customer, i),
+	cart := &shownCart{
+		order:    w.order(w.names.uuid("order", i), wallet.Key, i),
 		tag:      w.promotions().tag,
-		customer: customer,
+		customer: wallet.Key,
 		address:  fmt.Sprintf("10.%d.%d.%d", byte(i>>16), byte(i>>8), byte(i)),
 		shoes:    8000 + 10*w.rand(i).Int64N(400),
 		socks:    2,
-		credit:   storeCredit,
 		payment:  &ledger.OrderCommand{Paid: true, Amount: new(int64)},
 	}
+
+	cart.order.wallet = wallet
+	if hasWallet(customer) {
+		cart.credit = storeCredit
+	}
+	return cart
 }
 
 func (w storefront) check(ctx context.Context, t Target, tally *tally) ([]Check, error) {
@@ -188,7 +206,12 @@ func (w storefront) checkSecondCart(ctx context.Context, target Target) Check {
 	}
 
 	second := hold("second")
-	second.due = totalOf(second.request.GetLines()) - shippingCost
+	second.due = 0
+	for _, l := range second.request.GetLines() {
+		if !l.GetShipping() {
+			second.due += withTax(l.GetPriceMinor())
+		}
+	}
 	if r := t.sendCart(ctx, second); r.Code != "" {
 		return checkf(name, false, "a customer's second cart failed: %v", r.err())
 	}
@@ -215,15 +238,22 @@ func (c *shownCart) call() (call *cartCall, discount int64) {
 		{LineId: "hat", Quantity: 1, PriceMinor: new(int64(4000))},
 		{LineId: "socks", Quantity: c.socks, PriceMinor: new(2000 * c.socks)},
 	}
-	goods := totalOf(lines)
-	discount = goods / 10
+
+	// Each price is a multiple of 10, so the code takes exactly a tenth off each line.
+	var total int64
+	for _, l := range lines {
+		l.TaxPercent = salesTax / 1e4
+		off := l.GetPriceMinor() / 10
+		discount += off
+		total += withTax(l.GetPriceMinor() - off)
+	}
 
 	request := &cofferv1.HoldCartRequest{
 		OrderId: c.order.key.Order, Currency: currency, Tags: []string{c.tag},
 		Lines:    append(lines, &cofferv1.CartLine{LineId: "post", Quantity: 1, PriceMinor: new(int64(shippingCost)), Shipping: true}),
 		Customer: c.customer, Address: c.address, Codes: []string{c.order.code}, UseWallet: true,
 	}
-	return &cartCall{request: request, due: goods - discount - c.credit}, discount
+	return &cartCall{request: request, due: total - c.credit}, discount
 }
 
 // view returns a PriceCart of the cart as it is now.
@@ -250,9 +280,5 @@ func (c *shownCart) pay(id string) step {
 	return s
 }
 
-func totalOf(lines []*cofferv1.CartLine) (total int64) {
-	for _, l := range lines {
-		total += l.GetPriceMinor()
-	}
-	return total
-}
+// withTax returns the price of a line with its tax, which is rounded half up.
+func withTax(price int64) int64 { return price + (price*salesTax+500_000)/1_000_000 }

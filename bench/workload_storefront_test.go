@@ -5,6 +5,7 @@ package bench
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -88,6 +89,28 @@ func TestStorefrontCalls(t *testing.T) {
 	}
 }
 
+func TestHalfOfEachKindOfShopperHasAWallet(t *testing.T) {
+	cfg := testConfig(t, "storefront", "node")
+	cfg.Tasks = 40
+	w, err := newStorefront(cfg, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	// Shoppers with a wallet count 1, and the others -1.
+	surplus := map[string]int{}
+	for i := range w.tasks() {
+		steps := w.task(i)
+		kind := fmt.Sprint(len(steps), " calls up to a ", steps[len(steps)-1].op)
+		surplus[kind] += int(2*w.(storefront).cart(i).credit/storeCredit) - 1
+	}
+
+	for kind, n := range surplus {
+		wantEqual(t, "the surplus of wallets among shoppers with "+kind, n, 0)
+	}
+	wantEqual(t, "wallets", len(w.(storefront).wallets), 20)
+}
+
 func TestStorefrontHasACustomerForEachCart(t *testing.T) {
 	cfg := testConfig(t, "storefront", "node")
 	wantEqual(t, "with 200 tasks", cfg.customers(), 200)
@@ -141,13 +164,13 @@ func checkStorefrontRules(t *testing.T, b *Bench) {
 	cart := w.cart(0)
 	cart.shoes = 10_000
 
-	// 100.00 + 40.00 + 2 × 20.00, less a tenth and 30.00 of store credit. Shipping is free.
+	// 100.00 + 40.00 + 2 × 20.00, less a tenth, plus 7.99 + 3.20 + 3.20 of tax, less 30.00 of store credit. Shipping is free.
 	wantEqual(t, "the first view", sendStep(t, b, cart.view()).Code, "")
 	wantBalances(t, b, campaign, 0, 0)
 	wantEqual(t, "the hold", sendStep(t, b, cart.hold()).Code, "")
 	wantEqual(t, "a view of the held cart", sendStep(t, b, cart.view()).Code, "")
 	wantBalances(t, b, *w.shipping, shippingCost, 0)
-	wantEqual(t, "due", *cart.payment.Amount, 13_200)
+	wantEqual(t, "due", *cart.payment.Amount, 14_639)
 	first := cart.payment.Revision
 
 	wantEqual(t, "a reload", sendStep(t, b, cart.hold()).Code, "")
@@ -157,7 +180,7 @@ func checkStorefrontRules(t *testing.T, b *Bench) {
 
 	cart.socks++
 	wantEqual(t, "a change", sendStep(t, b, cart.hold()).Code, "")
-	wantEqual(t, "due after the change", *cart.payment.Amount, 15_000)
+	wantEqual(t, "due after the change", *cart.payment.Amount, 16_598)
 	wantEqual(t, "a change has a later revision", cart.payment.Revision > first, true)
 
 	wantEqual(t, "the payment", sendStep(t, b, cart.pay("p")), Reply{})
@@ -170,8 +193,15 @@ func checkStorefrontRules(t *testing.T, b *Bench) {
 	again := w.cart(0)
 	again.order.key.Order, again.shoes = "again", 10_000
 	for _, s := range []step{again.view(), again.hold()} {
-		wantEqual(t, "a second cart's "+s.op, sendStep(t, b, s).err().Error(), "the cart leaves 18000 to pay instead of 13200")
+		wantEqual(t, "a second cart's "+s.op, sendStep(t, b, s).err().Error(), "the cart leaves 19598 to pay instead of 14639")
 	}
+
+	guest := w.cart(4)
+	guest.shoes = 10_000
+	for _, s := range []step{guest.view(), guest.hold(), guest.pay("q")} {
+		wantEqual(t, "the "+s.op+" of a customer without a wallet", sendStep(t, b, s).Code, "")
+	}
+	wantEqual(t, "due without a wallet", *guest.payment.Amount, 17_639)
 }
 
 // careless changes the calls of a storefront on their way to the ledger.
@@ -227,6 +257,24 @@ func TestStorefrontNoticesWrongResults(t *testing.T) {
 		if !ok || len(void.Faults) != 1 || !strings.Contains(void.Faults[0], tc.want) {
 			t.Errorf("round %d: got %v, want a failed check %q", round, err, tc.want)
 		}
+	}
+}
+
+// A baseline that scanned the open carts for each view would flatter Coffer.
+func TestPostgresFindsACartByItsKey(t *testing.T) {
+	t.Parallel()
+	pool := openStorefront(t, "postgres").target.(*postgres).pool
+
+	for query, index := range map[string]string{
+		"SELECT due FROM coffer_bench.price_cart('o', 'who', 'CODE', 'tag', 0, 100, 5, '{100}', 0)": "shown_cart_pkey",
+		"UPDATE coffer_bench.shown_cart SET state = 'C' WHERE key = 'o' AND state = 'R'":            "shown_cart_pkey",
+		"SELECT key FROM coffer_bench.shown_cart WHERE state = 'R' AND ends < now() ORDER BY ends":  "shown_cart_ends",
+	} {
+		var plan string
+		if err := pool.QueryRow(t.Context(), "EXPLAIN (FORMAT YAML) "+query).Scan(&plan); err != nil {
+			t.Fatal(err)
+		}
+		wantEqual(t, query+" uses "+index, strings.Contains(plan, index), true)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/coffer-ledger/coffer/bench/internal/cputime"
 	"github.com/coffer-ledger/coffer/bench/internal/loopback"
 	"github.com/coffer-ledger/coffer/internal/pause"
 )
@@ -24,6 +25,9 @@ var binDirs = []string{"/usr/lib/postgresql/15/bin", "/usr/lib/postgresql/*/bin"
 
 // ErrMissing indicates that PostgreSQL is not installed.
 var ErrMissing = errors.New("PostgreSQL is not installed; install it (Debian: postgresql-15), or specify a running server with --pg-dsn")
+
+// dataDir is the name of the data directory within the directory of a server.
+const dataDir = "data"
 
 // startStopTimeout bounds starting and stopping PostgreSQL.
 const startStopTimeout = 60 * time.Second
@@ -59,6 +63,21 @@ func Start(ctx context.Context, dir string) (dsn string, stop func() error, err 
 	return s.dsn, s.stop, nil
 }
 
+// CPUTime returns the CPU time of the server that Start has started in dir, with all its backends, or 0 if unknown.
+func CPUTime(dir string) time.Duration {
+	lock, err := os.ReadFile(filepath.Join(dir, dataDir, "postmaster.pid"))
+	if err != nil {
+		return 0
+	}
+
+	firstLine, _, _ := strings.Cut(string(lock), "\n")
+	pid, err := strconv.Atoi(firstLine)
+	if err != nil {
+		return 0
+	}
+	return cputime.WithChildren(pid)
+}
+
 // server is a PostgreSQL server that this process started.
 type server struct {
 	bin, dir, dsn string
@@ -72,7 +91,7 @@ func (s *server) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	data := filepath.Join(s.dir, "data")
+	data := filepath.Join(s.dir, dataDir)
 	initdb := exec.CommandContext(ctx, filepath.Join(s.bin, "initdb"), "-D", data, "-A", "trust", "-U", "postgres", "--encoding=UTF8", "--no-locale", "--no-sync")
 	runAs(initdb)
 	initdb.Dir = s.dir

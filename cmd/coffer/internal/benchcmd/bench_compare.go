@@ -25,8 +25,15 @@ type benchCompare struct {
 func (benchCompare) Help() string {
 	return `Runs the sides alternately (A B A B …), audits each, and prints the throughput of the first
 side (default: node) divided by that of each other side, with the lowest and highest round.
-PostgreSQL runs with the same number of callers, and also with 4, 8, 16, 32 and 64 to find
-its best result. The raw engine uses the batch sizes of the first side.
+The raw engine uses the batch sizes of the first side.
+
+To find its best result, PostgreSQL runs with the same number of callers, and also with 4, 8,
+16, 32 and 64. Unless the side has a number of buckets, it keeps a hot budget in one row and
+then in 16. Each side of the target node or http is divided by that best result.
+
+On Linux, "server ms" is the CPU time per task of the nodes or of PostgreSQL with all its
+backends, and "all ms" adds the load generator. The target node shares the load generator's
+process, so it has only the second figure.
 
 With --against, each side runs with this binary and with the other, each as a separate
 process under the same load, and the ratios compare the two. On a private FoundationDB
@@ -110,8 +117,16 @@ func (b *benchCompare) currentBinary() (string, error) {
 func noDecimals(v float64) string  { return strconv.FormatFloat(v, 'f', 0, 64) }
 func twoDecimals(v float64) string { return strconv.FormatFloat(v, 'f', 2, 64) }
 
+// cpuMillis formats a CPU time in microseconds, which is 0 if unknown.
+func cpuMillis(micros float64) string {
+	if micros == 0 {
+		return ""
+	}
+	return strconv.FormatFloat(micros/1000, 'f', 3, 64)
+}
+
 func sidesTable(c *cli.Context, res *bench.Comparison) {
-	numbers := []string{"commands/s", "lowest", "highest", "tasks/s", "p50 ms", "p99 ms", "batch"}
+	numbers := []string{"commands/s", "lowest", "highest", "tasks/s", "p50 ms", "p99 ms", "server ms", "all ms", "batch"}
 	t := c.Table(slices.Concat([]string{"side"}, numbers, []string{"audit"}), numbers...)
 	for i := range res.Sides {
 		s := &res.Sides[i]
@@ -127,10 +142,11 @@ func sidesTable(c *cli.Context, res *bench.Comparison) {
 		}
 		t.Row(s.Name, noDecimals(s.Median), noDecimals(low), noDecimals(high), noDecimals(s.MedianTasks),
 			strconv.FormatFloat(last.Latency.P50*1000, 'f', 2, 64),
-			strconv.FormatFloat(last.Latency.P99*1000, 'f', 2, 64), batch, audit)
+			strconv.FormatFloat(last.Latency.P99*1000, 'f', 2, 64),
+			cpuMillis(s.MedianCPU.Server), cpuMillis(s.MedianCPU.WithCallers), batch, audit)
 	}
 	t.Print()
-	c.Printf("\n")
+	c.Printf("\nServer ms is the servers' CPU time per task, and all ms includes the load generator.\n\n")
 }
 
 func ratiosTable(c *cli.Context, res *bench.Comparison) {

@@ -46,7 +46,7 @@ const whenTimed = "with a percentage as --rate, or a workload other than flash-s
 // isTimed reports whether a round of the run lasts for a given time.
 func isTimed(cfg *bench.Config) bool { return cfg.Workload != "flash-sale" || cfg.PeakShare > 0 }
 
-// countsWallets reports whether --budgets may set the number of wallets. The workload storefront creates one for each
+// countsWallets reports whether --budgets may set the number of wallets. The workload storefront has a customer for each
 // cart if it knows their number.
 func countsWallets(cfg *bench.Config) bool {
 	return cfg.Workload != "storefront" || cfg.Rate == 0 && cfg.Tasks == 0
