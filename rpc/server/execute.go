@@ -33,6 +33,9 @@ func executeForOutcome(ctx context.Context, entrance Executor, m *metrics, c led
 // others. Clients that combine concurrent calls, such as those of CommitOrder, send them here.
 func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
 	requests := m.GetCommands()
+	if len(requests) == 0 {
+		return nil, ledger.Invalid("commands", "0", "1 to 1000", "must not be empty")
+	}
 	s.metrics.batch.Observe(float64(len(requests)))
 
 	results := make([]*cofferv1.CommandResult, len(requests))

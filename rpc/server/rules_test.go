@@ -38,7 +38,7 @@ func TestRulesNameThePlace(t *testing.T) {
 		"config unset is required (allowed: must be set)":                                                            sink(nil),
 		"config.receiver unset is required (allowed: webhook, nats, kafka)":                                          sink(&cofferv1.SinkConfig{}),
 		`config.kafka.brokers[1] "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"… (2049 bytes) is too long (allowed: 2048 bytes)`: sink(&cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Kafka{Kafka: brokers}}),
-		"commands 0 must not be empty (allowed: 1 to 1000)":                                                          &cofferv1.ExecuteRequest{},
+		"checks 0 must not be empty (allowed: 1 to 64)":                                                              &cofferv1.CheckCodesRequest{},
 		`quote.lines[0].line_id "" must not be empty (allowed: 1 to 128 bytes)`:                                      quote(&cofferv1.QuoteLine{}),
 		`count 0 must be positive (allowed: 1 to 100000000)`:                                                         &cofferv1.GenerateCodesRequest{Budget: "b", BatchId: "b"},
 		`currency "BR" is too short (allowed: 3 to 12 bytes)`:                                                        &cofferv1.CreateBudgetRequest{Budget: "b", Currency: "BR"},

@@ -1177,6 +1177,14 @@ components:
           pattern: ^-?[0-9]+$
           type: string
       type: object
+    CartResult:
+      description: CartResult is what PriceCart or HoldCart would have returned as a single call.
+      properties:
+        cart:
+          $ref: '#/components/schemas/HoldCartResponse'
+        error:
+          $ref: '#/components/schemas/CommandError'
+      type: object
     Case:
       description: Case is a discrepancy or stalled operation that needs manual review.
       properties:
@@ -3290,18 +3298,33 @@ components:
           type: array
       type: object
     ExecuteRequest:
+      description: ExecuteRequest has exactly one of its three lists, because its response waits for the slowest item. A cart may wait during an overload, and must not delay a payment.
       properties:
         commands:
           description: The commands to run. Each is validated independently, so an invalid command does not affect the others. A command with the same idempotency key as an earlier one in the batch is rejected with DUPLICATE_IN_BATCH.
           items:
             $ref: '#/components/schemas/Command'
           type: array
-      required:
-        - commands
+        hold_carts:
+          description: Requests of HoldCart, which run in the same way.
+          items:
+            $ref: '#/components/schemas/HoldCartRequest'
+          type: array
+        price_carts:
+          description: Requests of PriceCart. Each runs as a call of its own, with this request's headers and timeout, in any order.
+          items:
+            $ref: '#/components/schemas/HoldCartRequest'
+          type: array
       type: object
     ExecuteResponse:
       properties:
+        cart_results:
+          description: One result for each cart, in order.
+          items:
+            $ref: '#/components/schemas/CartResult'
+          type: array
         results:
+          description: One result for each command, in order.
           items:
             $ref: '#/components/schemas/CommandResult'
           type: array
@@ -15482,7 +15505,10 @@ paths:
         - ReservationService
   /coffer.v1.ReservationService/Execute:
     post:
-      description: Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
+      description: |-
+        Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does not affect the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried with it.
+
+        Instead of commands, a request can have up to 64 calls of PriceCart, or of HoldCart. The Go and TypeScript clients combine concurrent carts in that way.
       operationId: ReservationExecute
       parameters:
         - $ref: '#/components/parameters/tenant'

@@ -5840,11 +5840,17 @@ func (*Command_Settle) isCommand_Command() {}
 
 func (*Command_ReleaseHold) isCommand_Command() {}
 
+// ExecuteRequest has exactly one of its three lists, because its response waits for the slowest item. A cart may wait
+// during an overload, and must not delay a payment.
 type ExecuteRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The commands to run. Each is validated independently, so an invalid command does not affect the others. A command
 	// with the same idempotency key as an earlier one in the batch is rejected with DUPLICATE_IN_BATCH.
-	Commands      []*Command `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	Commands []*Command `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	// Requests of PriceCart. Each runs as a call of its own, with this request's headers and timeout, in any order.
+	PriceCarts []*HoldCartRequest `protobuf:"bytes,2,rep,name=price_carts,json=priceCarts,proto3" json:"price_carts,omitempty"`
+	// Requests of HoldCart, which run in the same way.
+	HoldCarts     []*HoldCartRequest `protobuf:"bytes,3,rep,name=hold_carts,json=holdCarts,proto3" json:"hold_carts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5882,6 +5888,20 @@ func (*ExecuteRequest) Descriptor() ([]byte, []int) {
 func (x *ExecuteRequest) GetCommands() []*Command {
 	if x != nil {
 		return x.Commands
+	}
+	return nil
+}
+
+func (x *ExecuteRequest) GetPriceCarts() []*HoldCartRequest {
+	if x != nil {
+		return x.PriceCarts
+	}
+	return nil
+}
+
+func (x *ExecuteRequest) GetHoldCarts() []*HoldCartRequest {
+	if x != nil {
+		return x.HoldCarts
 	}
 	return nil
 }
@@ -6064,16 +6084,102 @@ func (x *CommandError) GetDetail() *ErrorDetail {
 	return nil
 }
 
+// CartResult is what PriceCart or HoldCart would have returned as a single call.
+type CartResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Types that are valid to be assigned to Result:
+	//
+	//	*CartResult_Cart
+	//	*CartResult_Error
+	Result        isCartResult_Result `protobuf_oneof:"result"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CartResult) Reset() {
+	*x = CartResult{}
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CartResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CartResult) ProtoMessage() {}
+
+func (x *CartResult) ProtoReflect() protoreflect.Message {
+	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CartResult.ProtoReflect.Descriptor instead.
+func (*CartResult) Descriptor() ([]byte, []int) {
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *CartResult) GetResult() isCartResult_Result {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *CartResult) GetCart() *HoldCartResponse {
+	if x != nil {
+		if x, ok := x.Result.(*CartResult_Cart); ok {
+			return x.Cart
+		}
+	}
+	return nil
+}
+
+func (x *CartResult) GetError() *CommandError {
+	if x != nil {
+		if x, ok := x.Result.(*CartResult_Error); ok {
+			return x.Error
+		}
+	}
+	return nil
+}
+
+type isCartResult_Result interface {
+	isCartResult_Result()
+}
+
+type CartResult_Cart struct {
+	Cart *HoldCartResponse `protobuf:"bytes,1,opt,name=cart,proto3,oneof"`
+}
+
+type CartResult_Error struct {
+	Error *CommandError `protobuf:"bytes,2,opt,name=error,proto3,oneof"`
+}
+
+func (*CartResult_Cart) isCartResult_Result() {}
+
+func (*CartResult_Error) isCartResult_Result() {}
+
 type ExecuteResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Results       []*CommandResult       `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One result for each command, in order.
+	Results []*CommandResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	// One result for each cart, in order.
+	CartResults   []*CartResult `protobuf:"bytes,2,rep,name=cart_results,json=cartResults,proto3" json:"cart_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6085,7 +6191,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[62]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6098,12 +6204,19 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{62}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExecuteResponse) GetResults() []*CommandResult {
 	if x != nil {
 		return x.Results
+	}
+	return nil
+}
+
+func (x *ExecuteResponse) GetCartResults() []*CartResult {
+	if x != nil {
+		return x.CartResults
 	}
 	return nil
 }
@@ -6129,7 +6242,7 @@ type ExecuteBulkRequest struct {
 
 func (x *ExecuteBulkRequest) Reset() {
 	*x = ExecuteBulkRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6141,7 +6254,7 @@ func (x *ExecuteBulkRequest) String() string {
 func (*ExecuteBulkRequest) ProtoMessage() {}
 
 func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[63]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6154,7 +6267,7 @@ func (x *ExecuteBulkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkRequest.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{63}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ExecuteBulkRequest) GetTemplate() *Command {
@@ -6209,7 +6322,7 @@ type AttributeColumn struct {
 
 func (x *AttributeColumn) Reset() {
 	*x = AttributeColumn{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6221,7 +6334,7 @@ func (x *AttributeColumn) String() string {
 func (*AttributeColumn) ProtoMessage() {}
 
 func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[64]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6234,7 +6347,7 @@ func (x *AttributeColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AttributeColumn.ProtoReflect.Descriptor instead.
 func (*AttributeColumn) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{64}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *AttributeColumn) GetValues() []string {
@@ -6255,7 +6368,7 @@ type RowError struct {
 
 func (x *RowError) Reset() {
 	*x = RowError{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6267,7 +6380,7 @@ func (x *RowError) String() string {
 func (*RowError) ProtoMessage() {}
 
 func (x *RowError) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[65]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6280,7 +6393,7 @@ func (x *RowError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowError.ProtoReflect.Descriptor instead.
 func (*RowError) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{65}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RowError) GetRow() uint32 {
@@ -6311,7 +6424,7 @@ type ExecuteBulkResponse struct {
 
 func (x *ExecuteBulkResponse) Reset() {
 	*x = ExecuteBulkResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6323,7 +6436,7 @@ func (x *ExecuteBulkResponse) String() string {
 func (*ExecuteBulkResponse) ProtoMessage() {}
 
 func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[66]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6336,7 +6449,7 @@ func (x *ExecuteBulkResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteBulkResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteBulkResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{66}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ExecuteBulkResponse) GetStatuses() []RowStatus {
@@ -6390,7 +6503,7 @@ type PreviewRequest struct {
 
 func (x *PreviewRequest) Reset() {
 	*x = PreviewRequest{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6402,7 +6515,7 @@ func (x *PreviewRequest) String() string {
 func (*PreviewRequest) ProtoMessage() {}
 
 func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[67]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6415,7 +6528,7 @@ func (x *PreviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRequest) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{67}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PreviewRequest) GetOf() isPreviewRequest_Of {
@@ -6739,7 +6852,7 @@ type PreviewResponse struct {
 
 func (x *PreviewResponse) Reset() {
 	*x = PreviewResponse{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6751,7 +6864,7 @@ func (x *PreviewResponse) String() string {
 func (*PreviewResponse) ProtoMessage() {}
 
 func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[68]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6764,7 +6877,7 @@ func (x *PreviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewResponse.ProtoReflect.Descriptor instead.
 func (*PreviewResponse) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{68}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *PreviewResponse) GetResult() *CommandResult {
@@ -6828,7 +6941,7 @@ type WalletChange struct {
 
 func (x *WalletChange) Reset() {
 	*x = WalletChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6840,7 +6953,7 @@ func (x *WalletChange) String() string {
 func (*WalletChange) ProtoMessage() {}
 
 func (x *WalletChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[69]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6853,7 +6966,7 @@ func (x *WalletChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WalletChange.ProtoReflect.Descriptor instead.
 func (*WalletChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{69}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *WalletChange) GetBefore() *Wallet {
@@ -6882,7 +6995,7 @@ type LimitChange struct {
 
 func (x *LimitChange) Reset() {
 	*x = LimitChange{}
-	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6894,7 +7007,7 @@ func (x *LimitChange) String() string {
 func (*LimitChange) ProtoMessage() {}
 
 func (x *LimitChange) ProtoReflect() protoreflect.Message {
-	mi := &file_coffer_v1_reservation_proto_msgTypes[70]
+	mi := &file_coffer_v1_reservation_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6907,7 +7020,7 @@ func (x *LimitChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitChange.ProtoReflect.Descriptor instead.
 func (*LimitChange) Descriptor() ([]byte, []int) {
-	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{70}
+	return file_coffer_v1_reservation_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *LimitChange) GetBefore() *LimitUsage {
@@ -7482,10 +7595,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x06settle\x18$ \x01(\v2\x18.coffer.v1.SettleRequestH\x00R\x06settle\x12B\n" +
 	"\frelease_hold\x18% \x01(\v2\x1d.coffer.v1.ReleaseHoldRequestH\x00R\vreleaseHold\x12%\n" +
 	"\x0erepair_version\x18@ \x01(\x04R\rrepairVersionB\t\n" +
-	"\acommand\"R\n" +
-	"\x0eExecuteRequest\x12@\n" +
-	"\bcommands\x18\x01 \x03(\v2\x12.coffer.v1.CommandB\x10\xbaH\r\x92\x01\n" +
-	"\b\x01\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\"\x9b\x02\n" +
+	"\acommand\"\xe6\x01\n" +
+	"\x0eExecuteRequest\x12>\n" +
+	"\bcommands\x18\x01 \x03(\v2\x12.coffer.v1.CommandB\x0e\xbaH\v\x92\x01\b\x10\xe8\a\"\x03\xd8\x01\x03R\bcommands\x12J\n" +
+	"\vprice_carts\x18\x02 \x03(\v2\x1a.coffer.v1.HoldCartRequestB\r\xbaH\n" +
+	"\x92\x01\a\x10@\"\x03\xd8\x01\x03R\n" +
+	"priceCarts\x12H\n" +
+	"\n" +
+	"hold_carts\x18\x03 \x03(\v2\x1a.coffer.v1.HoldCartRequestB\r\xbaH\n" +
+	"\x92\x01\a\x10@\"\x03\xd8\x01\x03R\tholdCarts\"\x9b\x02\n" +
 	"\rCommandResult\x12.\n" +
 	"\aoutcome\x18\x01 \x01(\v2\x12.coffer.v1.OutcomeH\x00R\aoutcome\x12<\n" +
 	"\n" +
@@ -7497,9 +7615,15 @@ const file_coffer_v1_reservation_proto_rawDesc = "" +
 	"\x06result\"R\n" +
 	"\fCommandError\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12.\n" +
-	"\x06detail\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x06detail\"E\n" +
+	"\x06detail\x18\x02 \x01(\v2\x16.coffer.v1.ErrorDetailR\x06detail\"z\n" +
+	"\n" +
+	"CartResult\x121\n" +
+	"\x04cart\x18\x01 \x01(\v2\x1b.coffer.v1.HoldCartResponseH\x00R\x04cart\x12/\n" +
+	"\x05error\x18\x02 \x01(\v2\x17.coffer.v1.CommandErrorH\x00R\x05errorB\b\n" +
+	"\x06result\"\x7f\n" +
 	"\x0fExecuteResponse\x122\n" +
-	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\"\xb9\x03\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.coffer.v1.CommandResultR\aresults\x128\n" +
+	"\fcart_results\x18\x02 \x03(\v2\x15.coffer.v1.CartResultR\vcartResults\"\xb9\x03\n" +
 	"\x12ExecuteBulkRequest\x126\n" +
 	"\btemplate\x18\x01 \x01(\v2\x12.coffer.v1.CommandB\x06\xbaH\x03\xd8\x01\x03R\btemplate\x12-\n" +
 	"\torder_ids\x18\x02 \x03(\tB\x10\xbaH\r\x92\x01\n" +
@@ -7634,7 +7758,7 @@ func file_coffer_v1_reservation_proto_rawDescGZIP() []byte {
 }
 
 var file_coffer_v1_reservation_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_coffer_v1_reservation_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_coffer_v1_reservation_proto_goTypes = []any{
 	(OrderRefundState)(0),               // 0: coffer.v1.OrderRefundState
 	(OrderStatus)(0),                    // 1: coffer.v1.OrderStatus
@@ -7703,88 +7827,89 @@ var file_coffer_v1_reservation_proto_goTypes = []any{
 	(*ExecuteRequest)(nil),              // 64: coffer.v1.ExecuteRequest
 	(*CommandResult)(nil),               // 65: coffer.v1.CommandResult
 	(*CommandError)(nil),                // 66: coffer.v1.CommandError
-	(*ExecuteResponse)(nil),             // 67: coffer.v1.ExecuteResponse
-	(*ExecuteBulkRequest)(nil),          // 68: coffer.v1.ExecuteBulkRequest
-	(*AttributeColumn)(nil),             // 69: coffer.v1.AttributeColumn
-	(*RowError)(nil),                    // 70: coffer.v1.RowError
-	(*ExecuteBulkResponse)(nil),         // 71: coffer.v1.ExecuteBulkResponse
-	(*PreviewRequest)(nil),              // 72: coffer.v1.PreviewRequest
-	(*PreviewResponse)(nil),             // 73: coffer.v1.PreviewResponse
-	(*WalletChange)(nil),                // 74: coffer.v1.WalletChange
-	(*LimitChange)(nil),                 // 75: coffer.v1.LimitChange
-	nil,                                 // 76: coffer.v1.HoldOrderRequest.AttributesEntry
-	nil,                                 // 77: coffer.v1.CommitOrderRequest.QuotesEntry
-	nil,                                 // 78: coffer.v1.RefundOrderRequest.AmountsMinorEntry
-	nil,                                 // 79: coffer.v1.PricedLineShares.SharesMinorEntry
-	nil,                                 // 80: coffer.v1.ReserveRequest.AttributesEntry
-	nil,                                 // 81: coffer.v1.ListReservationsRequest.AttributesEntry
-	nil,                                 // 82: coffer.v1.ExecuteBulkRequest.AttributesEntry
-	(*AppliedBenefit)(nil),              // 83: coffer.v1.AppliedBenefit
-	(*RefusedBenefit)(nil),              // 84: coffer.v1.RefusedBenefit
-	(*CartLinePrice)(nil),               // 85: coffer.v1.CartLinePrice
-	(*timestamppb.Timestamp)(nil),       // 86: google.protobuf.Timestamp
-	(*NearMiss)(nil),                    // 87: coffer.v1.NearMiss
-	(*durationpb.Duration)(nil),         // 88: google.protobuf.Duration
-	(CodeType)(0),                       // 89: coffer.v1.CodeType
-	(ReversalWallets)(0),                // 90: coffer.v1.ReversalWallets
-	(ReservationState)(0),               // 91: coffer.v1.ReservationState
-	(Rounding)(0),                       // 92: coffer.v1.Rounding
-	(*Outcome)(nil),                     // 93: coffer.v1.Outcome
-	(Operation)(0),                      // 94: coffer.v1.Operation
-	(*ErrorDetail)(nil),                 // 95: coffer.v1.ErrorDetail
-	(*Reservation)(nil),                 // 96: coffer.v1.Reservation
-	(*Job)(nil),                         // 97: coffer.v1.Job
-	(*ChargeRequest)(nil),               // 98: coffer.v1.ChargeRequest
-	(*RefundRequest)(nil),               // 99: coffer.v1.RefundRequest
-	(*CreditServiceReclaimRequest)(nil), // 100: coffer.v1.CreditServiceReclaimRequest
-	(*HoldRequest)(nil),                 // 101: coffer.v1.HoldRequest
-	(*SettleRequest)(nil),               // 102: coffer.v1.SettleRequest
-	(*ReleaseHoldRequest)(nil),          // 103: coffer.v1.ReleaseHoldRequest
-	(*FundBudgetRequest)(nil),           // 104: coffer.v1.FundBudgetRequest
-	(*DefundBudgetRequest)(nil),         // 105: coffer.v1.DefundBudgetRequest
-	(*FreezeBudgetRequest)(nil),         // 106: coffer.v1.FreezeBudgetRequest
-	(*UnfreezeBudgetRequest)(nil),       // 107: coffer.v1.UnfreezeBudgetRequest
-	(*CloseBudgetRequest)(nil),          // 108: coffer.v1.CloseBudgetRequest
-	(*ReshardBudgetRequest)(nil),        // 109: coffer.v1.ReshardBudgetRequest
-	(*UpdateBudgetRequest)(nil),         // 110: coffer.v1.UpdateBudgetRequest
-	(*GrantRequest)(nil),                // 111: coffer.v1.GrantRequest
-	(*VoidGrantRequest)(nil),            // 112: coffer.v1.VoidGrantRequest
-	(*UpdateGrantRequest)(nil),          // 113: coffer.v1.UpdateGrantRequest
-	(*SetPlanRequest)(nil),              // 114: coffer.v1.SetPlanRequest
-	(*EndPlanRequest)(nil),              // 115: coffer.v1.EndPlanRequest
-	(*UpdateWalletRequest)(nil),         // 116: coffer.v1.UpdateWalletRequest
-	(*MergeWalletsRequest)(nil),         // 117: coffer.v1.MergeWalletsRequest
-	(*ExtendGiftCardRequest)(nil),       // 118: coffer.v1.ExtendGiftCardRequest
-	(*TransferCreditsRequest)(nil),      // 119: coffer.v1.TransferCreditsRequest
-	(*UndoVoidRequest)(nil),             // 120: coffer.v1.UndoVoidRequest
-	(*Budget)(nil),                      // 121: coffer.v1.Budget
-	(*Event)(nil),                       // 122: coffer.v1.Event
-	(*Wallet)(nil),                      // 123: coffer.v1.Wallet
-	(*LimitUsage)(nil),                  // 124: coffer.v1.LimitUsage
-	(*HoldCartRequest)(nil),             // 125: coffer.v1.HoldCartRequest
+	(*CartResult)(nil),                  // 67: coffer.v1.CartResult
+	(*ExecuteResponse)(nil),             // 68: coffer.v1.ExecuteResponse
+	(*ExecuteBulkRequest)(nil),          // 69: coffer.v1.ExecuteBulkRequest
+	(*AttributeColumn)(nil),             // 70: coffer.v1.AttributeColumn
+	(*RowError)(nil),                    // 71: coffer.v1.RowError
+	(*ExecuteBulkResponse)(nil),         // 72: coffer.v1.ExecuteBulkResponse
+	(*PreviewRequest)(nil),              // 73: coffer.v1.PreviewRequest
+	(*PreviewResponse)(nil),             // 74: coffer.v1.PreviewResponse
+	(*WalletChange)(nil),                // 75: coffer.v1.WalletChange
+	(*LimitChange)(nil),                 // 76: coffer.v1.LimitChange
+	nil,                                 // 77: coffer.v1.HoldOrderRequest.AttributesEntry
+	nil,                                 // 78: coffer.v1.CommitOrderRequest.QuotesEntry
+	nil,                                 // 79: coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	nil,                                 // 80: coffer.v1.PricedLineShares.SharesMinorEntry
+	nil,                                 // 81: coffer.v1.ReserveRequest.AttributesEntry
+	nil,                                 // 82: coffer.v1.ListReservationsRequest.AttributesEntry
+	nil,                                 // 83: coffer.v1.ExecuteBulkRequest.AttributesEntry
+	(*AppliedBenefit)(nil),              // 84: coffer.v1.AppliedBenefit
+	(*RefusedBenefit)(nil),              // 85: coffer.v1.RefusedBenefit
+	(*CartLinePrice)(nil),               // 86: coffer.v1.CartLinePrice
+	(*timestamppb.Timestamp)(nil),       // 87: google.protobuf.Timestamp
+	(*NearMiss)(nil),                    // 88: coffer.v1.NearMiss
+	(*durationpb.Duration)(nil),         // 89: google.protobuf.Duration
+	(CodeType)(0),                       // 90: coffer.v1.CodeType
+	(ReversalWallets)(0),                // 91: coffer.v1.ReversalWallets
+	(ReservationState)(0),               // 92: coffer.v1.ReservationState
+	(Rounding)(0),                       // 93: coffer.v1.Rounding
+	(*Outcome)(nil),                     // 94: coffer.v1.Outcome
+	(Operation)(0),                      // 95: coffer.v1.Operation
+	(*ErrorDetail)(nil),                 // 96: coffer.v1.ErrorDetail
+	(*Reservation)(nil),                 // 97: coffer.v1.Reservation
+	(*Job)(nil),                         // 98: coffer.v1.Job
+	(*ChargeRequest)(nil),               // 99: coffer.v1.ChargeRequest
+	(*RefundRequest)(nil),               // 100: coffer.v1.RefundRequest
+	(*CreditServiceReclaimRequest)(nil), // 101: coffer.v1.CreditServiceReclaimRequest
+	(*HoldRequest)(nil),                 // 102: coffer.v1.HoldRequest
+	(*SettleRequest)(nil),               // 103: coffer.v1.SettleRequest
+	(*ReleaseHoldRequest)(nil),          // 104: coffer.v1.ReleaseHoldRequest
+	(*HoldCartRequest)(nil),             // 105: coffer.v1.HoldCartRequest
+	(*FundBudgetRequest)(nil),           // 106: coffer.v1.FundBudgetRequest
+	(*DefundBudgetRequest)(nil),         // 107: coffer.v1.DefundBudgetRequest
+	(*FreezeBudgetRequest)(nil),         // 108: coffer.v1.FreezeBudgetRequest
+	(*UnfreezeBudgetRequest)(nil),       // 109: coffer.v1.UnfreezeBudgetRequest
+	(*CloseBudgetRequest)(nil),          // 110: coffer.v1.CloseBudgetRequest
+	(*ReshardBudgetRequest)(nil),        // 111: coffer.v1.ReshardBudgetRequest
+	(*UpdateBudgetRequest)(nil),         // 112: coffer.v1.UpdateBudgetRequest
+	(*GrantRequest)(nil),                // 113: coffer.v1.GrantRequest
+	(*VoidGrantRequest)(nil),            // 114: coffer.v1.VoidGrantRequest
+	(*UpdateGrantRequest)(nil),          // 115: coffer.v1.UpdateGrantRequest
+	(*SetPlanRequest)(nil),              // 116: coffer.v1.SetPlanRequest
+	(*EndPlanRequest)(nil),              // 117: coffer.v1.EndPlanRequest
+	(*UpdateWalletRequest)(nil),         // 118: coffer.v1.UpdateWalletRequest
+	(*MergeWalletsRequest)(nil),         // 119: coffer.v1.MergeWalletsRequest
+	(*ExtendGiftCardRequest)(nil),       // 120: coffer.v1.ExtendGiftCardRequest
+	(*TransferCreditsRequest)(nil),      // 121: coffer.v1.TransferCreditsRequest
+	(*UndoVoidRequest)(nil),             // 122: coffer.v1.UndoVoidRequest
+	(*Budget)(nil),                      // 123: coffer.v1.Budget
+	(*Event)(nil),                       // 124: coffer.v1.Event
+	(*Wallet)(nil),                      // 125: coffer.v1.Wallet
+	(*LimitUsage)(nil),                  // 126: coffer.v1.LimitUsage
 }
 var file_coffer_v1_reservation_proto_depIdxs = []int32{
-	83,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
-	84,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
-	85,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
-	86,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
+	84,  // 0: coffer.v1.HoldCartResponse.applied:type_name -> coffer.v1.AppliedBenefit
+	85,  // 1: coffer.v1.HoldCartResponse.refused:type_name -> coffer.v1.RefusedBenefit
+	86,  // 2: coffer.v1.HoldCartResponse.lines:type_name -> coffer.v1.CartLinePrice
+	87,  // 3: coffer.v1.HoldCartResponse.expire_time:type_name -> google.protobuf.Timestamp
 	6,   // 4: coffer.v1.HoldCartResponse.hold:type_name -> coffer.v1.HoldOrderRequest
-	87,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
+	88,  // 5: coffer.v1.HoldCartResponse.near_misses:type_name -> coffer.v1.NearMiss
 	8,   // 6: coffer.v1.HoldOrderRequest.benefits:type_name -> coffer.v1.CartBenefit
-	88,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
-	76,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
+	89,  // 7: coffer.v1.HoldOrderRequest.ttl:type_name -> google.protobuf.Duration
+	77,  // 8: coffer.v1.HoldOrderRequest.attributes:type_name -> coffer.v1.HoldOrderRequest.AttributesEntry
 	7,   // 9: coffer.v1.HoldOrderRequest.lines:type_name -> coffer.v1.PricedLine
 	38,  // 10: coffer.v1.CartBenefit.quote:type_name -> coffer.v1.Quote
-	89,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
+	90,  // 11: coffer.v1.CartBenefit.code_type:type_name -> coffer.v1.CodeType
 	35,  // 12: coffer.v1.HoldOrderResponse.order:type_name -> coffer.v1.Order
-	77,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
-	86,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
+	78,  // 13: coffer.v1.CommitOrderRequest.quotes:type_name -> coffer.v1.CommitOrderRequest.QuotesEntry
+	87,  // 14: coffer.v1.CommitOrderRequest.collect_by_time:type_name -> google.protobuf.Timestamp
 	35,  // 15: coffer.v1.CommitOrderResponse.order:type_name -> coffer.v1.Order
 	35,  // 16: coffer.v1.ReleaseOrderResponse.order:type_name -> coffer.v1.Order
 	51,  // 17: coffer.v1.RefundOrderRequest.lines:type_name -> coffer.v1.RefundLine
-	78,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
+	79,  // 18: coffer.v1.RefundOrderRequest.amounts_minor:type_name -> coffer.v1.RefundOrderRequest.AmountsMinorEntry
 	35,  // 19: coffer.v1.RefundOrderResponse.order:type_name -> coffer.v1.Order
-	90,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
+	91,  // 20: coffer.v1.ReversePaymentRequest.wallets:type_name -> coffer.v1.ReversalWallets
 	35,  // 21: coffer.v1.ReversePaymentResponse.order:type_name -> coffer.v1.Order
 	0,   // 22: coffer.v1.OrderRefund.state:type_name -> coffer.v1.OrderRefundState
 	20,  // 23: coffer.v1.OrderRefund.shares:type_name -> coffer.v1.RefundShare
@@ -7797,51 +7922,51 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	23,  // 30: coffer.v1.GetOrderResponse.lines:type_name -> coffer.v1.PricedLineShares
 	24,  // 31: coffer.v1.GetOrderResponse.store_credits:type_name -> coffer.v1.StoreCredit
 	7,   // 32: coffer.v1.PricedLineShares.line:type_name -> coffer.v1.PricedLine
-	79,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
+	80,  // 33: coffer.v1.PricedLineShares.shares_minor:type_name -> coffer.v1.PricedLineShares.SharesMinorEntry
 	27,  // 34: coffer.v1.ListOrdersResponse.orders:type_name -> coffer.v1.PaidOrder
-	86,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
+	87,  // 35: coffer.v1.PaidOrder.pay_time:type_name -> google.protobuf.Timestamp
 	2,   // 36: coffer.v1.PaidOrder.verdict:type_name -> coffer.v1.OrderVerdict
 	30,  // 37: coffer.v1.ListOrdersToCollectResponse.orders:type_name -> coffer.v1.OrderToCollect
-	86,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
-	86,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
+	87,  // 38: coffer.v1.OrderToCollect.start_time:type_name -> google.protobuf.Timestamp
+	87,  // 39: coffer.v1.OrderToCollect.collect_by_time:type_name -> google.protobuf.Timestamp
 	33,  // 40: coffer.v1.ListOwingOrdersResponse.orders:type_name -> coffer.v1.OwingOrder
-	86,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
+	87,  // 41: coffer.v1.OwingOrder.start_time:type_name -> google.protobuf.Timestamp
 	36,  // 42: coffer.v1.Order.benefits:type_name -> coffer.v1.BenefitState
 	18,  // 43: coffer.v1.Order.refund:type_name -> coffer.v1.OrderRefund
 	2,   // 44: coffer.v1.Order.verdict:type_name -> coffer.v1.OrderVerdict
-	86,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
-	91,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
-	86,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
-	88,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
+	87,  // 45: coffer.v1.Order.collect_by_time:type_name -> google.protobuf.Timestamp
+	92,  // 46: coffer.v1.BenefitState.state:type_name -> coffer.v1.ReservationState
+	87,  // 47: coffer.v1.BenefitState.expire_time:type_name -> google.protobuf.Timestamp
+	89,  // 48: coffer.v1.ReserveRequest.ttl:type_name -> google.protobuf.Duration
 	38,  // 49: coffer.v1.ReserveRequest.quote:type_name -> coffer.v1.Quote
-	80,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
-	89,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
-	92,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
+	81,  // 50: coffer.v1.ReserveRequest.attributes:type_name -> coffer.v1.ReserveRequest.AttributesEntry
+	90,  // 51: coffer.v1.ReserveRequest.code_type:type_name -> coffer.v1.CodeType
+	93,  // 52: coffer.v1.Quote.rounding:type_name -> coffer.v1.Rounding
 	39,  // 53: coffer.v1.Quote.lines:type_name -> coffer.v1.QuoteLine
 	40,  // 54: coffer.v1.Quote.funders:type_name -> coffer.v1.QuoteFunder
-	93,  // 55: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 55: coffer.v1.ReserveResponse.outcome:type_name -> coffer.v1.Outcome
 	38,  // 56: coffer.v1.CommitRequest.quote:type_name -> coffer.v1.Quote
-	93,  // 57: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
-	88,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
-	93,  // 59: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
-	93,  // 60: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
-	93,  // 61: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 57: coffer.v1.CommitResponse.outcome:type_name -> coffer.v1.Outcome
+	89,  // 58: coffer.v1.ExtendRequest.ttl:type_name -> google.protobuf.Duration
+	94,  // 59: coffer.v1.ExtendResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 60: coffer.v1.ReleaseResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 61: coffer.v1.ReclaimResponse.outcome:type_name -> coffer.v1.Outcome
 	51,  // 62: coffer.v1.ReverseRequest.lines:type_name -> coffer.v1.RefundLine
-	93,  // 63: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
-	93,  // 64: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
-	94,  // 65: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
+	94,  // 63: coffer.v1.ReverseResponse.outcome:type_name -> coffer.v1.Outcome
+	94,  // 64: coffer.v1.ReinstateResponse.outcome:type_name -> coffer.v1.Outcome
+	95,  // 65: coffer.v1.ResolveRequest.operation:type_name -> coffer.v1.Operation
 	3,   // 66: coffer.v1.ResolveResponse.resolution:type_name -> coffer.v1.Resolution
-	93,  // 67: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
-	95,  // 68: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
-	96,  // 69: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
-	91,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
-	88,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
-	88,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
-	81,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
-	96,  // 74: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	97,  // 75: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
-	96,  // 76: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
-	97,  // 77: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
+	94,  // 67: coffer.v1.ResolveResponse.outcome:type_name -> coffer.v1.Outcome
+	96,  // 68: coffer.v1.ResolveResponse.rejection:type_name -> coffer.v1.ErrorDetail
+	97,  // 69: coffer.v1.GetReservationResponse.attempts:type_name -> coffer.v1.Reservation
+	92,  // 70: coffer.v1.ListReservationsRequest.state:type_name -> coffer.v1.ReservationState
+	89,  // 71: coffer.v1.ListReservationsRequest.older_than:type_name -> google.protobuf.Duration
+	89,  // 72: coffer.v1.ListReservationsRequest.newer_than:type_name -> google.protobuf.Duration
+	82,  // 73: coffer.v1.ListReservationsRequest.attributes:type_name -> coffer.v1.ListReservationsRequest.AttributesEntry
+	97,  // 74: coffer.v1.ListReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	98,  // 75: coffer.v1.ListReservationsResponse.jobs:type_name -> coffer.v1.Job
+	97,  // 76: coffer.v1.FindReservationsResponse.reservations:type_name -> coffer.v1.Reservation
+	98,  // 77: coffer.v1.FindReservationsResponse.jobs:type_name -> coffer.v1.Job
 	37,  // 78: coffer.v1.Command.reserve:type_name -> coffer.v1.ReserveRequest
 	42,  // 79: coffer.v1.Command.commit:type_name -> coffer.v1.CommitRequest
 	44,  // 80: coffer.v1.Command.extend:type_name -> coffer.v1.ExtendRequest
@@ -7855,110 +7980,115 @@ var file_coffer_v1_reservation_proto_depIdxs = []int32{
 	12,  // 88: coffer.v1.Command.release_order:type_name -> coffer.v1.ReleaseOrderRequest
 	14,  // 89: coffer.v1.Command.refund_order:type_name -> coffer.v1.RefundOrderRequest
 	16,  // 90: coffer.v1.Command.reverse_payment:type_name -> coffer.v1.ReversePaymentRequest
-	98,  // 91: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
-	99,  // 92: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
-	100, // 93: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
-	101, // 94: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
-	102, // 95: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
-	103, // 96: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
+	99,  // 91: coffer.v1.Command.charge:type_name -> coffer.v1.ChargeRequest
+	100, // 92: coffer.v1.Command.refund:type_name -> coffer.v1.RefundRequest
+	101, // 93: coffer.v1.Command.reclaim_charge:type_name -> coffer.v1.CreditServiceReclaimRequest
+	102, // 94: coffer.v1.Command.hold:type_name -> coffer.v1.HoldRequest
+	103, // 95: coffer.v1.Command.settle:type_name -> coffer.v1.SettleRequest
+	104, // 96: coffer.v1.Command.release_hold:type_name -> coffer.v1.ReleaseHoldRequest
 	63,  // 97: coffer.v1.ExecuteRequest.commands:type_name -> coffer.v1.Command
-	93,  // 98: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
-	56,  // 99: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
-	66,  // 100: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
-	35,  // 101: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
-	35,  // 102: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
-	95,  // 103: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
-	65,  // 104: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
-	63,  // 105: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
-	82,  // 106: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
-	66,  // 107: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
-	4,   // 108: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
-	70,  // 109: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
-	63,  // 110: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
-	104, // 111: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
-	105, // 112: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
-	106, // 113: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
-	107, // 114: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
-	108, // 115: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
-	109, // 116: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
-	110, // 117: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
-	111, // 118: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
-	112, // 119: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
-	113, // 120: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
-	114, // 121: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
-	115, // 122: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
-	116, // 123: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
-	117, // 124: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
-	118, // 125: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
-	119, // 126: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
-	120, // 127: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
-	65,  // 128: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
-	121, // 129: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
-	121, // 130: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
-	75,  // 131: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
-	122, // 132: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
-	74,  // 133: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
-	123, // 134: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
-	123, // 135: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
-	124, // 136: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
-	124, // 137: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
-	38,  // 138: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
-	69,  // 139: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
-	125, // 140: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
-	125, // 141: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
-	6,   // 142: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
-	10,  // 143: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
-	12,  // 144: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
-	14,  // 145: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
-	16,  // 146: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
-	21,  // 147: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
-	25,  // 148: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
-	28,  // 149: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
-	31,  // 150: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
-	37,  // 151: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
-	42,  // 152: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
-	44,  // 153: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
-	46,  // 154: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
-	48,  // 155: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
-	50,  // 156: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
-	53,  // 157: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
-	55,  // 158: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
-	57,  // 159: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
-	59,  // 160: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
-	61,  // 161: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
-	72,  // 162: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
-	64,  // 163: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
-	68,  // 164: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
-	5,   // 165: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
-	5,   // 166: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
-	9,   // 167: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
-	11,  // 168: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
-	13,  // 169: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
-	15,  // 170: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
-	17,  // 171: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
-	22,  // 172: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
-	26,  // 173: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
-	29,  // 174: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
-	32,  // 175: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
-	41,  // 176: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
-	43,  // 177: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
-	45,  // 178: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
-	47,  // 179: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
-	49,  // 180: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
-	52,  // 181: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
-	54,  // 182: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
-	56,  // 183: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
-	58,  // 184: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
-	60,  // 185: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
-	62,  // 186: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
-	73,  // 187: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
-	67,  // 188: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
-	71,  // 189: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
-	165, // [165:190] is the sub-list for method output_type
-	140, // [140:165] is the sub-list for method input_type
-	140, // [140:140] is the sub-list for extension type_name
-	140, // [140:140] is the sub-list for extension extendee
-	0,   // [0:140] is the sub-list for field type_name
+	105, // 98: coffer.v1.ExecuteRequest.price_carts:type_name -> coffer.v1.HoldCartRequest
+	105, // 99: coffer.v1.ExecuteRequest.hold_carts:type_name -> coffer.v1.HoldCartRequest
+	94,  // 100: coffer.v1.CommandResult.outcome:type_name -> coffer.v1.Outcome
+	56,  // 101: coffer.v1.CommandResult.resolution:type_name -> coffer.v1.ResolveResponse
+	66,  // 102: coffer.v1.CommandResult.error:type_name -> coffer.v1.CommandError
+	35,  // 103: coffer.v1.CommandResult.order:type_name -> coffer.v1.Order
+	35,  // 104: coffer.v1.CommandResult.repaired_order:type_name -> coffer.v1.Order
+	96,  // 105: coffer.v1.CommandError.detail:type_name -> coffer.v1.ErrorDetail
+	5,   // 106: coffer.v1.CartResult.cart:type_name -> coffer.v1.HoldCartResponse
+	66,  // 107: coffer.v1.CartResult.error:type_name -> coffer.v1.CommandError
+	65,  // 108: coffer.v1.ExecuteResponse.results:type_name -> coffer.v1.CommandResult
+	67,  // 109: coffer.v1.ExecuteResponse.cart_results:type_name -> coffer.v1.CartResult
+	63,  // 110: coffer.v1.ExecuteBulkRequest.template:type_name -> coffer.v1.Command
+	83,  // 111: coffer.v1.ExecuteBulkRequest.attributes:type_name -> coffer.v1.ExecuteBulkRequest.AttributesEntry
+	66,  // 112: coffer.v1.RowError.error:type_name -> coffer.v1.CommandError
+	4,   // 113: coffer.v1.ExecuteBulkResponse.statuses:type_name -> coffer.v1.RowStatus
+	71,  // 114: coffer.v1.ExecuteBulkResponse.errors:type_name -> coffer.v1.RowError
+	63,  // 115: coffer.v1.PreviewRequest.command:type_name -> coffer.v1.Command
+	106, // 116: coffer.v1.PreviewRequest.fund:type_name -> coffer.v1.FundBudgetRequest
+	107, // 117: coffer.v1.PreviewRequest.defund:type_name -> coffer.v1.DefundBudgetRequest
+	108, // 118: coffer.v1.PreviewRequest.freeze:type_name -> coffer.v1.FreezeBudgetRequest
+	109, // 119: coffer.v1.PreviewRequest.unfreeze:type_name -> coffer.v1.UnfreezeBudgetRequest
+	110, // 120: coffer.v1.PreviewRequest.close:type_name -> coffer.v1.CloseBudgetRequest
+	111, // 121: coffer.v1.PreviewRequest.reshard:type_name -> coffer.v1.ReshardBudgetRequest
+	112, // 122: coffer.v1.PreviewRequest.update:type_name -> coffer.v1.UpdateBudgetRequest
+	113, // 123: coffer.v1.PreviewRequest.grant:type_name -> coffer.v1.GrantRequest
+	114, // 124: coffer.v1.PreviewRequest.void_grant:type_name -> coffer.v1.VoidGrantRequest
+	115, // 125: coffer.v1.PreviewRequest.update_grant:type_name -> coffer.v1.UpdateGrantRequest
+	116, // 126: coffer.v1.PreviewRequest.set_plan:type_name -> coffer.v1.SetPlanRequest
+	117, // 127: coffer.v1.PreviewRequest.end_plan:type_name -> coffer.v1.EndPlanRequest
+	118, // 128: coffer.v1.PreviewRequest.update_wallet:type_name -> coffer.v1.UpdateWalletRequest
+	119, // 129: coffer.v1.PreviewRequest.merge_wallets:type_name -> coffer.v1.MergeWalletsRequest
+	120, // 130: coffer.v1.PreviewRequest.extend_gift_card:type_name -> coffer.v1.ExtendGiftCardRequest
+	121, // 131: coffer.v1.PreviewRequest.transfer_credits:type_name -> coffer.v1.TransferCreditsRequest
+	122, // 132: coffer.v1.PreviewRequest.undo_void:type_name -> coffer.v1.UndoVoidRequest
+	65,  // 133: coffer.v1.PreviewResponse.result:type_name -> coffer.v1.CommandResult
+	123, // 134: coffer.v1.PreviewResponse.before:type_name -> coffer.v1.Budget
+	123, // 135: coffer.v1.PreviewResponse.after:type_name -> coffer.v1.Budget
+	76,  // 136: coffer.v1.PreviewResponse.limits:type_name -> coffer.v1.LimitChange
+	124, // 137: coffer.v1.PreviewResponse.events:type_name -> coffer.v1.Event
+	75,  // 138: coffer.v1.PreviewResponse.wallets:type_name -> coffer.v1.WalletChange
+	125, // 139: coffer.v1.WalletChange.before:type_name -> coffer.v1.Wallet
+	125, // 140: coffer.v1.WalletChange.after:type_name -> coffer.v1.Wallet
+	126, // 141: coffer.v1.LimitChange.before:type_name -> coffer.v1.LimitUsage
+	126, // 142: coffer.v1.LimitChange.after:type_name -> coffer.v1.LimitUsage
+	38,  // 143: coffer.v1.CommitOrderRequest.QuotesEntry.value:type_name -> coffer.v1.Quote
+	70,  // 144: coffer.v1.ExecuteBulkRequest.AttributesEntry.value:type_name -> coffer.v1.AttributeColumn
+	105, // 145: coffer.v1.ReservationService.PriceCart:input_type -> coffer.v1.HoldCartRequest
+	105, // 146: coffer.v1.ReservationService.HoldCart:input_type -> coffer.v1.HoldCartRequest
+	6,   // 147: coffer.v1.ReservationService.HoldOrder:input_type -> coffer.v1.HoldOrderRequest
+	10,  // 148: coffer.v1.ReservationService.CommitOrder:input_type -> coffer.v1.CommitOrderRequest
+	12,  // 149: coffer.v1.ReservationService.ReleaseOrder:input_type -> coffer.v1.ReleaseOrderRequest
+	14,  // 150: coffer.v1.ReservationService.RefundOrder:input_type -> coffer.v1.RefundOrderRequest
+	16,  // 151: coffer.v1.ReservationService.ReversePayment:input_type -> coffer.v1.ReversePaymentRequest
+	21,  // 152: coffer.v1.ReservationService.GetOrder:input_type -> coffer.v1.GetOrderRequest
+	25,  // 153: coffer.v1.ReservationService.ListOrders:input_type -> coffer.v1.ListOrdersRequest
+	28,  // 154: coffer.v1.ReservationService.ListOrdersToCollect:input_type -> coffer.v1.ListOrdersToCollectRequest
+	31,  // 155: coffer.v1.ReservationService.ListOwingOrders:input_type -> coffer.v1.ListOwingOrdersRequest
+	37,  // 156: coffer.v1.ReservationService.Reserve:input_type -> coffer.v1.ReserveRequest
+	42,  // 157: coffer.v1.ReservationService.Commit:input_type -> coffer.v1.CommitRequest
+	44,  // 158: coffer.v1.ReservationService.Extend:input_type -> coffer.v1.ExtendRequest
+	46,  // 159: coffer.v1.ReservationService.Release:input_type -> coffer.v1.ReleaseRequest
+	48,  // 160: coffer.v1.ReservationService.Reclaim:input_type -> coffer.v1.ReclaimRequest
+	50,  // 161: coffer.v1.ReservationService.Reverse:input_type -> coffer.v1.ReverseRequest
+	53,  // 162: coffer.v1.ReservationService.Reinstate:input_type -> coffer.v1.ReinstateRequest
+	55,  // 163: coffer.v1.ReservationService.Resolve:input_type -> coffer.v1.ResolveRequest
+	57,  // 164: coffer.v1.ReservationService.GetReservation:input_type -> coffer.v1.GetReservationRequest
+	59,  // 165: coffer.v1.ReservationService.ListReservations:input_type -> coffer.v1.ListReservationsRequest
+	61,  // 166: coffer.v1.ReservationService.FindReservations:input_type -> coffer.v1.FindReservationsRequest
+	73,  // 167: coffer.v1.ReservationService.Preview:input_type -> coffer.v1.PreviewRequest
+	64,  // 168: coffer.v1.ReservationService.Execute:input_type -> coffer.v1.ExecuteRequest
+	69,  // 169: coffer.v1.ReservationService.ExecuteBulk:input_type -> coffer.v1.ExecuteBulkRequest
+	5,   // 170: coffer.v1.ReservationService.PriceCart:output_type -> coffer.v1.HoldCartResponse
+	5,   // 171: coffer.v1.ReservationService.HoldCart:output_type -> coffer.v1.HoldCartResponse
+	9,   // 172: coffer.v1.ReservationService.HoldOrder:output_type -> coffer.v1.HoldOrderResponse
+	11,  // 173: coffer.v1.ReservationService.CommitOrder:output_type -> coffer.v1.CommitOrderResponse
+	13,  // 174: coffer.v1.ReservationService.ReleaseOrder:output_type -> coffer.v1.ReleaseOrderResponse
+	15,  // 175: coffer.v1.ReservationService.RefundOrder:output_type -> coffer.v1.RefundOrderResponse
+	17,  // 176: coffer.v1.ReservationService.ReversePayment:output_type -> coffer.v1.ReversePaymentResponse
+	22,  // 177: coffer.v1.ReservationService.GetOrder:output_type -> coffer.v1.GetOrderResponse
+	26,  // 178: coffer.v1.ReservationService.ListOrders:output_type -> coffer.v1.ListOrdersResponse
+	29,  // 179: coffer.v1.ReservationService.ListOrdersToCollect:output_type -> coffer.v1.ListOrdersToCollectResponse
+	32,  // 180: coffer.v1.ReservationService.ListOwingOrders:output_type -> coffer.v1.ListOwingOrdersResponse
+	41,  // 181: coffer.v1.ReservationService.Reserve:output_type -> coffer.v1.ReserveResponse
+	43,  // 182: coffer.v1.ReservationService.Commit:output_type -> coffer.v1.CommitResponse
+	45,  // 183: coffer.v1.ReservationService.Extend:output_type -> coffer.v1.ExtendResponse
+	47,  // 184: coffer.v1.ReservationService.Release:output_type -> coffer.v1.ReleaseResponse
+	49,  // 185: coffer.v1.ReservationService.Reclaim:output_type -> coffer.v1.ReclaimResponse
+	52,  // 186: coffer.v1.ReservationService.Reverse:output_type -> coffer.v1.ReverseResponse
+	54,  // 187: coffer.v1.ReservationService.Reinstate:output_type -> coffer.v1.ReinstateResponse
+	56,  // 188: coffer.v1.ReservationService.Resolve:output_type -> coffer.v1.ResolveResponse
+	58,  // 189: coffer.v1.ReservationService.GetReservation:output_type -> coffer.v1.GetReservationResponse
+	60,  // 190: coffer.v1.ReservationService.ListReservations:output_type -> coffer.v1.ListReservationsResponse
+	62,  // 191: coffer.v1.ReservationService.FindReservations:output_type -> coffer.v1.FindReservationsResponse
+	74,  // 192: coffer.v1.ReservationService.Preview:output_type -> coffer.v1.PreviewResponse
+	68,  // 193: coffer.v1.ReservationService.Execute:output_type -> coffer.v1.ExecuteResponse
+	72,  // 194: coffer.v1.ReservationService.ExecuteBulk:output_type -> coffer.v1.ExecuteBulkResponse
+	170, // [170:195] is the sub-list for method output_type
+	145, // [145:170] is the sub-list for method input_type
+	145, // [145:145] is the sub-list for extension type_name
+	145, // [145:145] is the sub-list for extension extendee
+	0,   // [0:145] is the sub-list for field type_name
 }
 
 func init() { file_coffer_v1_reservation_proto_init() }
@@ -8008,7 +8138,11 @@ func file_coffer_v1_reservation_proto_init() {
 		(*CommandResult_Error)(nil),
 		(*CommandResult_Order)(nil),
 	}
-	file_coffer_v1_reservation_proto_msgTypes[67].OneofWrappers = []any{
+	file_coffer_v1_reservation_proto_msgTypes[62].OneofWrappers = []any{
+		(*CartResult_Cart)(nil),
+		(*CartResult_Error)(nil),
+	}
+	file_coffer_v1_reservation_proto_msgTypes[68].OneofWrappers = []any{
 		(*PreviewRequest_Command)(nil),
 		(*PreviewRequest_Fund)(nil),
 		(*PreviewRequest_Defund)(nil),
@@ -8035,7 +8169,7 @@ func file_coffer_v1_reservation_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_coffer_v1_reservation_proto_rawDesc), len(file_coffer_v1_reservation_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   78,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

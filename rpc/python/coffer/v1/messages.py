@@ -3584,8 +3584,62 @@ class PreviewResponse(TypedDict):
     wallets: List[WalletChange]
 
 
+class HoldCartRequest(TypedDict, total=False):
+    """HoldCartRequest is a cart, for PriceCart and HoldCart.
+    """
+    #: Your own id for the order. Keep it while the cart changes. HoldCart requires it.
+    order_id: str
+    #: The currency of all amounts, such as BRL.
+    currency: str
+    #: The goods and shipping.
+    lines: List[CartLine]
+    #: Coupon codes and gift cards, as the shopper typed them. A repeated code counts once. Every coupon that
+    #: combines applies, and so does the other one that lowers the total most. Gift cards pay in the order listed.
+    codes: List[str]
+    #: The customer, who must have logged in. Leave it empty for a guest.
+    customer: str
+    #: The shopper's IP address. Wrong codes are counted by customer and by address. A port is ignored, and IPv6
+    #: counts by /64. Carts that have neither field share one count, beyond which their unique codes and gift cards
+    #: are refused.
+    address: str
+    #: If true, the customer's store credit pays what the gift cards leave. That is the wallet which GetWallet finds
+    #: under the customer's id, unless it is a gift card whose code does not name this customer. It has no effect
+    #: for a guest.
+    use_wallet: bool
+    #: The shop's own discounts, which need no code. They apply before all others.
+    discounts: List[CartDiscount]
+    #: The least that your payment provider can charge. Gift cards and store credit pay everything, or leave this
+    #: much.
+    minimum_charge_minor: int
+    #: How long the holds last from now. A call never shortens a hold.
+    #:
+    #: Without it, they last 14 to 15 minutes: a hold is renewed only if that gains a minute, so that most reloads
+    #: of a cart write nothing.
+    ttl: Duration
+    #: Further values by which to find or limit orders, such as a guest's email. HoldOrder has the details.
+    attributes: Dict[str, str]
+    #: Whether the cart gets the discounts of automatic campaigns. Defaults to true. State false to record a payment
+    #: of the full price.
+    automatic: bool
+    #: What you know about the cart or its customer, such as first-order. A campaign can require these tags. They
+    #: are not stored.
+    tags: List[str]
+    #: An id for tracing. It does not affect the result, and is stored only if the call changes or renews a hold.
+    correlation_id: str
+
+
+class CartResult(TypedDict):
+    """CartResult is what PriceCart or HoldCart would have returned as a single call.
+    """
+    cart: NotRequired[HoldCartResponse]
+    error: NotRequired[CommandError]
+
+
 class ExecuteResponse(TypedDict):
+    #: One result for each command, in order.
     results: List[CommandResult]
+    #: One result for each cart, in order.
+    cart_results: List[CartResult]
 
 
 class AttributeColumn(TypedDict, total=False):

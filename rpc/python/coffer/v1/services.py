@@ -144,6 +144,7 @@ DURATIONS: Dict[str, List[str]] = {
     ],
     "ReservationService/Execute": [
         "commands.reserve.ttl", "commands.extend.ttl", "commands.hold_order.ttl", "commands.hold.ttl",
+        "price_carts.ttl", "hold_carts.ttl",
     ],
     "ReservationService/ExecuteBulk": [
         "template.reserve.ttl", "template.extend.ttl", "template.hold_order.ttl", "template.hold.ttl",
@@ -3196,19 +3197,31 @@ class ReservationService(Service):
     def execute(
         self,
         *,
-        commands: List[messages.Command],
+        commands: List[messages.Command] | None = None,
+        price_carts: List[messages.HoldCartRequest] | None = None,
+        hold_carts: List[messages.HoldCartRequest] | None = None,
     ) -> messages.ExecuteResponse:
         """Execute runs up to 1000 commands and returns one result per command, in order. A rejected command does
         not affect the others. Commands on the same benefit of an order run in the order given, and a command on a
         whole order counts for each of its benefits. If one of them fails with a retryable error, the later ones do
         not run and must be retried with it.
 
+        Instead of commands, a request can have up to 64 calls of PriceCart, or of HoldCart. The Go and TypeScript
+        clients combine concurrent carts in that way.
+
         commands: The commands to run. Each is validated independently, so an invalid command does not affect the
         others. A command with the same idempotency key as an earlier one in the batch is rejected with
         DUPLICATE_IN_BATCH.
+
+        price_carts: Requests of PriceCart. Each runs as a call of its own, with this request's headers and timeout,
+        in any order.
+
+        hold_carts: Requests of HoldCart, which run in the same way.
         """
         return self._unary("ReservationService/Execute", messages.ExecuteResponse, {
             "commands": commands,
+            "price_carts": price_carts,
+            "hold_carts": hold_carts,
         })
 
     def execute_bulk(

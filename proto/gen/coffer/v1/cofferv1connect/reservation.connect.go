@@ -438,6 +438,9 @@ type ReservationServiceClient interface {
 	// the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts
 	// for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried
 	// with it.
+	//
+	// Instead of commands, a request can have up to 64 calls of PriceCart, or of HoldCart. The Go and TypeScript clients
+	// combine concurrent carts in that way.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for
@@ -612,6 +615,9 @@ type ReservationServiceHandler interface {
 	// the others. Commands on the same benefit of an order run in the order given, and a command on a whole order counts
 	// for each of its benefits. If one of them fails with a retryable error, the later ones do not run and must be retried
 	// with it.
+	//
+	// Instead of commands, a request can have up to 64 calls of PriceCart, or of HoldCart. The Go and TypeScript clients
+	// combine concurrent carts in that way.
 	Execute(context.Context, *v1.ExecuteRequest) (*v1.ExecuteResponse, error)
 	// ExecuteBulk is a compact form of Execute for up to 1000 reserves, commits or releases. The request has the common
 	// fields once and a column for each field that varies. The response has a status per row, and details only for
