@@ -71,7 +71,7 @@ func (c *OrderCommand) checkLines() *Rejection {
 	}
 
 	var sum int64
-	ids := map[string]bool{}
+	ids := make(map[string]bool, len(c.Lines))
 	for i, l := range c.Lines {
 		if r := l.check(ids); r != nil {
 			r.Field = fmt.Sprintf("lines[%d].%s", i, r.Field)

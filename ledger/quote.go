@@ -78,22 +78,17 @@ func (q *Quote) validate(amount int64) *Rejection {
 		return Invalid("quote.funders", fmt.Sprint(len(q.Funders)), fmt.Sprintf("up to %d funders", MaxFunders), "exceeds the maximum count")
 	}
 	sum := int64(0)
-	ids := map[string]bool{}
-	for i := range q.Lines {
-		l := &q.Lines[i]
-		field := fmt.Sprintf("quote.lines[%d]", i)
-		if r := checkUniqueID(field+".line_id", l.ID, ids); r != nil {
+	ids := make(map[string]bool, len(q.Lines))
+	for i, l := range q.Lines {
+		r := l.check(ids)
+
+		var fits bool
+		if sum, fits = add(sum, l.Amount); r == nil && !fits {
+			r = Invalid("amount_minor", itoa(l.Amount), itoa(amount)+" in total", "makes the sum of the lines overflow")
+		}
+		if r != nil {
+			r.Field = fmt.Sprintf("quote.lines[%d].%s", i, r.Field)
 			return r
-		}
-		if l.Quantity < 1 || l.Quantity > MaxQuantity {
-			return Invalid(field+".quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
-		}
-		if l.Amount < 0 {
-			return Invalid(field+".amount_minor", itoa(l.Amount), "0 or more minor units", "is negative")
-		}
-		var ok bool
-		if sum, ok = add(sum, l.Amount); !ok {
-			return Invalid(field+".amount_minor", itoa(l.Amount), itoa(amount)+" in total", "makes the sum of the lines overflow")
 		}
 	}
 	if sum != amount {
@@ -109,6 +104,19 @@ func (q *Quote) validate(amount int64) *Rejection {
 		if f.Weight < 1 || f.Weight > MaxWeight {
 			return Invalid(field+".weight", itoa(f.Weight), fmt.Sprintf("1 to %d", MaxWeight), "is out of range")
 		}
+	}
+	return nil
+}
+
+func (l QuoteLine) check(seen map[string]bool) *Rejection {
+	if r := checkUniqueID("line_id", l.ID, seen); r != nil {
+		return r
+	}
+	if l.Quantity < 1 || l.Quantity > MaxQuantity {
+		return Invalid("quantity", itoa(l.Quantity), fmt.Sprintf("1 to %d", MaxQuantity), "is out of range")
+	}
+	if l.Amount < 0 {
+		return Invalid("amount_minor", itoa(l.Amount), "0 or more minor units", "is negative")
 	}
 	return nil
 }

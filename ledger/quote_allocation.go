@@ -42,9 +42,7 @@ func Apportion(total int64, weights []int64) []int64 {
 	}
 
 	// The leftover units are fewer than the nonzero remainders, so no share that was exact is increased.
-	sorted := slices.Clone(remainders)
-	slices.Sort(sorted)
-	least := sorted[len(sorted)-int(leftover)]
+	least := selectNth(slices.Clone(remainders), len(remainders)-int(leftover))
 
 	for i, r := range remainders {
 		if r > least {
@@ -59,6 +57,35 @@ func Apportion(total int64, weights []int64) []int64 {
 		}
 	}
 	return shares
+}
+
+// selectNth returns the value that a sort would put at position n, and reorders the values. It is quickselect, which
+// usually takes linear time.
+func selectNth(values []uint64, n int) uint64 {
+	for low, high := 0, len(values)-1; low < high; {
+		pivot, i, j := values[n], low, high
+		for i <= j {
+			for values[i] < pivot {
+				i++
+			}
+			for values[j] > pivot {
+				j--
+			}
+			if i <= j {
+				values[i], values[j] = values[j], values[i]
+				i, j = i+1, j-1
+			}
+		}
+
+		// Nothing before i is above the pivot, and nothing after j is below it.
+		if j < n {
+			low = i
+		}
+		if n < i {
+			high = j
+		}
+	}
+	return values[n]
 }
 
 // Round returns a·n/d rounded to an integer. It requires 0 ≤ n ≤ d and d > 0.

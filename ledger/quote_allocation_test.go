@@ -56,6 +56,17 @@ func TestApportionIsFair(t *testing.T) {
 	})
 }
 
+func TestSelectionAgreesWithASort(t *testing.T) {
+	seeded.Check(t, func(t *rapid.T) {
+		values := rapid.SliceOfN(rapid.OneOf(rapid.Uint64Range(0, 3), rapid.Uint64()), 1, MaxQuoteLines).Draw(t, "values")
+		for n, want := range slices.Sorted(slices.Values(values)) {
+			if got := selectNth(slices.Clone(values), n); got != want {
+				t.Fatalf("position %d has %d, want %d", n, got, want)
+			}
+		}
+	})
+}
+
 func TestRounding(t *testing.T) {
 	for _, tc := range []struct {
 		mode    Rounding
