@@ -91,12 +91,22 @@ func CheckTagSizes(field string, tags []string) *ledger.Rejection {
 // FoldTag returns the form in which tags are compared, which ignores their case and Unicode form. A shop that splits
 // "shoes, sale" at the comma still excludes its sale goods, so surrounding spaces are ignored too.
 func FoldTag(tag string) string {
-	if isASCII := !strings.ContainsFunc(tag, func(r rune) bool { return r >= utf8.RuneSelf }); isASCII { // a cart has up to 3,200 tags
+	if IsASCII(tag) { // a cart has up to 3,200 tags
 		return strings.TrimSpace(strings.ToLower(tag))
 	}
 
 	folded := cases.Fold().String(norm.NFKD.String(tag))
 	return strings.TrimSpace(norm.NFKC.String(folded))
+}
+
+// IsASCII reports whether a tag is quick to fold.
+func IsASCII(tag string) bool {
+	for i := range len(tag) {
+		if tag[i] >= utf8.RuneSelf {
+			return false
+		}
+	}
+	return true
 }
 
 // Text returns a discount that has passed Check as the value of [ledger.Policy.Discount].

@@ -3,6 +3,7 @@ package convert
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -189,6 +190,7 @@ func quoteOf(m *cofferv1.Quote) *ledger.Quote {
 		return nil
 	}
 	q := &ledger.Quote{ID: m.GetQuoteId(), Rounding: roundings.From(m.GetRounding())}
+	q.Lines = slices.Grow(q.Lines, len(m.GetLines()))
 	for _, l := range m.GetLines() {
 		q.Lines = append(q.Lines, ledger.QuoteLine{ID: l.GetLineId(), Quantity: l.GetQuantity(), Amount: l.GetAmountMinor()})
 	}

@@ -50,6 +50,7 @@ func HoldOrderOf(tenant string, m *cofferv1.HoldOrderRequest) (ledger.Command, *
 	}
 	addLines(cart, m)
 
+	cart.Benefits = slices.Grow(cart.Benefits, len(m.GetBenefits()))
 	for _, b := range m.GetBenefits() {
 		benefit, r := cartBenefitOf(tenant, b, m.GetCurrency())
 		if r != nil {

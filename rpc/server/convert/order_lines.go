@@ -2,6 +2,7 @@ package convert
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/order"
@@ -10,6 +11,8 @@ import (
 
 // addLines gives a HoldOrder its priced lines, whose sum is the default of its total.
 func addLines(c *ledger.OrderCommand, m *cofferv1.HoldOrderRequest) {
+	c.Lines = slices.Grow(c.Lines, len(m.GetLines()))
+
 	var sum int64
 	for _, l := range m.GetLines() {
 		c.Lines = append(c.Lines, ledger.PricedLine{

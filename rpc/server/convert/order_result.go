@@ -1,6 +1,8 @@
 package convert
 
 import (
+	"slices"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -31,6 +33,7 @@ func OrderOf(r *ledger.Result) *cofferv1.Order {
 		DifferenceMinor: bill.Difference,
 	}
 
+	m.Benefits = slices.Grow(m.Benefits, len(o.Benefits))
 	for i := range o.Benefits {
 		m.Benefits = append(m.Benefits, benefitStateMessage(&o.Benefits[i]))
 	}

@@ -114,6 +114,7 @@ func (c *Cart) readLines() *ledger.Rejection {
 		return ledger.Invalid("lines", fmt.Sprint(len(c.lines)), fmt.Sprint(ledger.MaxQuoteLines), "exceeds the maximum count")
 	}
 
+	c.taxRates = make([]int64, len(c.lines))
 	for i, l := range c.lines {
 		if price := l.GetPriceMinor(); price < 0 || price > maxPrice {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].price_minor", i), fmt.Sprint(price), fmt.Sprint("0 to ", int64(maxPrice)), "is out of range")
@@ -123,7 +124,7 @@ func (c *Cart) readLines() *ledger.Rejection {
 		if !valid {
 			return ledger.Invalid(fmt.Sprintf("lines[%d].tax_percent", i), fmt.Sprint(l.GetTaxPercent()), "0 to 100, with up to four decimals", "is out of range")
 		}
-		c.taxRates, c.highestTax = append(c.taxRates, rate), max(c.highestTax, rate)
+		c.taxRates[i], c.highestTax = rate, max(c.highestTax, rate)
 
 		if r := discount.CheckTagSizes("tags", l.GetTags()); r != nil {
 			r.Field = fmt.Sprintf("lines[%d].tags", i)
@@ -245,7 +246,9 @@ func (c *Cart) Assume(checked Checked) (applies bool) {
 }
 
 // Admits reports whether the cart's tags let a discount apply, whatever the cart's prices are.
-func (c *Cart) Admits(terms *cofferv1.Discount) bool { return c.mismatch(terms) == "" }
+func (c *Cart) Admits(terms *cofferv1.Discount) bool {
+	return c.mismatch(terms, c.selectionOf(terms)) == ""
+}
 
 // Offer is an automatic campaign.
 type Offer struct {

@@ -3,6 +3,8 @@ package pricing
 import (
 	"cmp"
 	"slices"
+
+	"github.com/coffer-ledger/coffer/ledger"
 )
 
 // This file chooses among the plans of a cart. Trying every division of the lines would take too long, so it tries a few
@@ -11,11 +13,35 @@ import (
 // isExclusiveCode reports whether a cart can use a promotion only instead of its other such codes.
 func (p *promotion) isExclusiveCode() bool { return !p.automatic && !p.terms.GetCombines() }
 
-// choice is the best stack so far, and what it saves with tax.
+// choice is the best stack so far, and the plans that may still beat it.
 type choice struct {
 	*draft
-	best  stack
+	best stack
+	// score is that of best.
+	score score
+	// tries counts the plans so far.
+	tries   int
+	waiting []candidate
+}
+
+// score ranks a plan by what it saves with tax, and then by how early it was tried.
+type score struct {
 	saved int64
+	try   int
+}
+
+// compare puts the better score first.
+func (a score) compare(b score) int {
+	return cmp.Or(cmp.Compare(b.saved, a.saved), cmp.Compare(a.try, b.try))
+}
+
+func (a score) beats(b score) bool { return a.compare(b) < 0 }
+
+// candidate is a plan that is yet to be applied, with the best score that it can have.
+type candidate struct {
+	promotions []*promotion
+	order      []*part
+	atBest     score
 }
 
 // choose returns the stack with the lowest total. A tie keeps the earlier one, so a code is used only if it lowers the total.
@@ -23,6 +49,10 @@ type choice struct {
 // Goods of 100.00 have an automatic 20 %. A code for 10 % changes nothing, and one for 30 % replaces the 20 %.
 func (d *draft) choose(promotions []*promotion) stack {
 	fitting := filter(promotions, (*promotion).fits)
+	if len(fitting) == 0 {
+		return d.own
+	}
+
 	withCode := func(code *promotion) []*promotion {
 		return filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
 	}
@@ -30,9 +60,10 @@ func (d *draft) choose(promotions []*promotion) stack {
 	codes := filter(fitting, (*promotion).isExclusiveCode)
 	slices.SortStableFunc(codes, func(a, b *promotion) int { return cmp.Compare(a.budget, b.budget) })
 
-	c := choice{draft: d, best: d.own}
-	c.try(withCode(nil), nil)
-	c.tryOrders(withCode(nil))
+	c := choice{draft: d, best: d.own, waiting: make([]candidate, 0, 2*len(fitting)+1)}
+	withoutCode := withCode(nil)
+	c.try(withoutCode, nil)
+	c.tryOrders(withoutCode)
 	for _, code := range codes {
 		c.tryOrders(withCode(code))
 	}
@@ -42,6 +73,8 @@ func (d *draft) choose(promotions []*promotion) stack {
 	for i, p := range fitting {
 		c.try(fitting[i:i+1], p.parts)
 	}
+
+	c.applyWaiting()
 	return c.best
 }
 
@@ -58,23 +91,30 @@ func (c *choice) tryOrders(promotions []*promotion) {
 	sorted := c.try(promotions, order)
 
 	// A promotion that has all of its lines would only repeat that plan, unless it was made again.
-	var tried []*promotion
+	fronts := make([]*promotion, 0, ledger.MaxAutomatic)
 	for _, t := range order {
 		repeats := sorted != nil && sorted.satisfies(t.of)
-		if !repeats && !slices.Contains(tried, t.of) {
-			c.try(promotions, withFront(order, t.of))
-			tried = append(tried, t.of)
+		if !repeats && !slices.Contains(fronts, t.of) {
+			fronts = append(fronts, t.of)
 		}
+	}
+
+	for _, front := range fronts {
+		c.try(promotions, withFront(order, front))
 	}
 }
 
-// try makes the plan of an order, and keeps its stack if that is the best. It returns the plan, or nil if it was made again.
+// try makes the plan of an order, and enters it for the choice. It returns the plan, or nil if it was made again.
 //
 // A campaign for shoes cannot pay its 10.00. The plan is made again without it, so a sitewide sale gets the shoes.
 func (c *choice) try(promotions []*promotion, order []*part) plan {
-	claims := c.makePlan(oncePerCampaign(promotions), order)
+	c.tries++
+	kept := oncePerCampaign(promotions)
+	claims := c.makePlan(kept, order)
 
-	if c.cannotWin(claims) {
+	// Applying a plan divides each discount over its lines, which costs far more than making the plan.
+	if most, isKnown := c.mostSavedBy(claims); isKnown {
+		c.waiting = append(c.waiting, candidate{kept, order, score{most, c.tries}})
 		return claims
 	}
 
@@ -84,38 +124,76 @@ func (c *choice) try(promotions []*promotion, order []*part) plan {
 		return nil
 	}
 
-	if saved := c.savedBy(s); saved > c.saved {
-		c.best, c.saved = s, saved
-	}
+	c.keepIfBest(s, c.tries)
 	return claims
 }
 
-// cannotWin reports whether a plan is not worth applying, because it would not win even if none of its discounts lowered
-// another, and every line had the highest tax. That does not hold for a plan that may be made again.
-func (c *choice) cannotWin(claims plan) bool {
-	var most int64
-	stacks := false
-	for _, claim := range claims {
-		if claim.by.ceiling != 0 {
-			return false
+func (c *choice) keepIfBest(s stack, try int) {
+	if own := (score{c.savedBy(s), try}); own.beats(c.score) {
+		c.best, c.score = s, own
+	}
+}
+
+// applyWaiting applies the most promising plans first, so that most of the others turn out to have no chance.
+func (c *choice) applyWaiting() {
+	slices.SortFunc(c.waiting, func(a, b candidate) int { return a.atBest.compare(b.atBest) })
+
+	for _, next := range c.waiting {
+		if !next.atBest.beats(c.score) {
+			return
 		}
 
-		most = min(most+claim.most, maxPrice*int64(len(c.lines)))
+		claims := c.makePlan(next.promotions, next.order)
+		if c.repeatsBest(claims, next.atBest.try) {
+			continue
+		}
+		if s, unable := c.apply(claims); unable == nil {
+			c.keepIfBest(s, next.atBest.try)
+		}
+	}
+}
+
+// repeatsBest reports whether an earlier plan has given the same lines to the same promotions, and is the best.
+func (c *choice) repeatsBest(claims plan, try int) bool {
+	layers := c.best.layers[len(c.own.layers):]
+	for _, claim := range claims {
+		if claim.isEmpty() {
+			continue
+		}
+		if len(layers) == 0 || layers[0].claim != claim {
+			return false
+		}
+		layers = layers[1:]
+	}
+	return len(layers) == 0 && try > c.score.try
+}
+
+// mostSavedBy returns what a plan would save if none of its discounts lowered another, and every line had the highest tax.
+// That is not known of a plan that may be made again.
+func (d *draft) mostSavedBy(claims plan) (most int64, isKnown bool) {
+	stacks := false
+	for i := range claims {
+		claim := &claims[i]
+		if claim.by.ceiling != 0 {
+			return 0, false
+		}
+
+		most = min(most+claim.most, maxPrice*int64(len(d.lines)))
 		stacks = stacks || claim.most > 0 && claim.by.terms.GetCombines()
 	}
 
 	// Beside a discount that combines, another may be left with nothing, and free its lines.
 	if stacks && len(claims) > 1 {
-		return false
+		return 0, false
 	}
 
-	if c.highestTax == 0 {
-		return most <= c.saved
+	if d.highestTax == 0 {
+		return most, true
 	}
 
-	tax, _ := partOf(most, c.highestTax)
-	rounding := min(most, int64(len(c.lines)))
-	return most+tax+rounding <= c.saved
+	tax, _ := partOf(most, d.highestTax)
+	rounding := min(most, int64(len(d.lines)))
+	return most + tax + rounding, true
 }
 
 // oncePerCampaign keeps one promotion of each campaign, or two of its flyers would give 10 % each. That is the code which
@@ -123,7 +201,8 @@ func (c *choice) cannotWin(claims plan) bool {
 func oncePerCampaign(promotions []*promotion) []*promotion {
 	kept := promotions
 	for _, code := range promotions {
-		if code.automatic || !slices.Contains(kept, code) {
+		isTwin := func(p *promotion) bool { return p != code && p.budget == code.budget }
+		if code.automatic || !slices.Contains(kept, code) || !slices.ContainsFunc(kept, isTwin) {
 			continue
 		}
 
@@ -138,6 +217,16 @@ func without(promotions []*promotion, b *Benefit) []*promotion {
 	return filter(promotions, func(p *promotion) bool { return p.Benefit != b })
 }
 
-func filter[T any](all []T, keeps func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !keeps(item) })
+// filter returns a new slice, or nil if it keeps nothing.
+func filter[T any](all []T, keeps func(T) bool) (kept []T) {
+	for i, item := range all {
+		if !keeps(item) {
+			continue
+		}
+		if kept == nil {
+			kept = make([]T, 0, len(all)-i)
+		}
+		kept = append(kept, item)
+	}
+	return kept
 }

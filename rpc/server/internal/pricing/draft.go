@@ -2,7 +2,6 @@ package pricing
 
 import (
 	"slices"
-	"sync"
 
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
@@ -16,10 +15,15 @@ type draft struct {
 	basis []standing
 	own   stack
 	// promotions has those that are not refused, whether or not they fit, in the order in which they apply.
-	promotions  []*promotion
-	byUnitPrice func() []int
-	// best is the cache of [draft.chooseAmongAll].
-	best *stack
+	promotions []*promotion
+
+	// best and sortedUnits are the caches of [draft.chooseAmongAll] and [draft.byUnitPrice].
+	best        lazy[stack]
+	sortedUnits lazy[[]unitPrice]
+	// smaller is the draft to which a trial has added lines, or nil.
+	smaller *draft
+	// lastPlan is the memory that all plans share.
+	lastPlan plan
 }
 
 // standing is all of a discount or a code that can change after it was added to a cart, and that a draft depends on.
@@ -35,7 +39,7 @@ func (b *Benefit) standing() standing { return standing{b.budget, b.terms, b.ref
 // currentDraft returns the cart's last draft, unless a discount has changed since.
 func (c *Cart) currentDraft() *draft {
 	if c.drafted == nil || !c.drafted.isCurrent() {
-		c.drafted = c.newDraft()
+		c.drafted = c.newDraft(nil)
 	}
 	return c.drafted
 }
@@ -56,9 +60,9 @@ func (d *draft) isCurrent() bool {
 	return len(basis) == 0
 }
 
-func (c *Cart) newDraft() *draft {
-	d := &draft{Cart: c, basis: make([]standing, 0, len(c.benefits)), own: c.ownDiscounts()}
-	d.byUnitPrice = sync.OnceValue(d.sortByUnitPrice)
+func (c *Cart) newDraft(smaller *draft) *draft {
+	d := &draft{Cart: c, own: c.ownDiscounts(), smaller: smaller}
+	d.basis, d.promotions = make([]standing, 0, len(c.benefits)), make([]*promotion, 0, len(c.benefits))
 
 	for _, b := range c.benefits {
 		if !b.isTender() {
@@ -74,8 +78,5 @@ func (c *Cart) newDraft() *draft {
 
 // chooseAmongAll is choose for all promotions of the draft. Callers must not change the result.
 func (d *draft) chooseAmongAll() stack {
-	if d.best == nil {
-		d.best = new(d.choose(d.promotions))
-	}
-	return *d.best
+	return d.best.get(func() stack { return d.choose(d.promotions) })
 }

@@ -17,12 +17,12 @@ func assumingTen(t *testing.T) *Cart {
 
 func TestPriceKeepsTheChoiceOfAssume(t *testing.T) {
 	c := assumingTen(t)
-	chosen := c.drafted.best
+	chosen := c.drafted.chooseAmongAll()
 
 	c.AddWallet("ann", currency, 500)
 	p := c.Price()
 	expect(t, "the hold", held(p), "coupon:TEN 10, wallet up to 90")
-	expect(t, "the choice is reused", p.draft.best == chosen, true)
+	expect(t, "the choice is reused", &p.stack.layers[0] == &chosen.layers[0], true)
 }
 
 func TestPriceFollowsEachChangeOfADiscount(t *testing.T) {

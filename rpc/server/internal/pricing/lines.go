@@ -30,9 +30,10 @@ func (s lineSet) size() (n int) {
 // rank returns the number of the set's lines that come before a line.
 func (s lineSet) rank(line int) (n int) {
 	for other := range s.all() {
-		if other < line {
-			n++
+		if other >= line {
+			break
 		}
+		n++
 	}
 	return n
 }
@@ -121,14 +122,16 @@ func (s shares) divide(amount int64) shares {
 // lineIndex lists the lines of a cart that take discounts.
 type lineIndex struct {
 	goods, shipping lineSet
-	// tagged has the lines of each folded tag.
+	// tagged has the lines of each folded tag, except for those that smaller has.
 	tagged map[string]lineSet
+	// smaller is the index to which a trial has added lines, or nil.
+	smaller *lineIndex
 }
 
 // index reads the tags of the lines at its first call, so a cart without promotions never reads them.
 func (c *Cart) index() *lineIndex {
 	if c.indexed == nil {
-		c.indexed = &lineIndex{tagged: map[string]lineSet{}}
+		c.indexed = &lineIndex{}
 		c.addToIndex(0)
 	}
 	return c.indexed
@@ -149,6 +152,10 @@ func (c *Cart) addToIndex(first int) {
 		}
 
 		for _, tag := range l.GetTags() {
+			if x.tagged == nil {
+				x.tagged = make(map[string]lineSet, len(c.lines)-i)
+			}
+
 			folded := c.fold(tag)
 			lines := x.tagged[folded]
 			lines.add(i)
@@ -160,13 +167,20 @@ func (c *Cart) addToIndex(first int) {
 // taggedAny returns the lines that have one of the tags.
 func (c *Cart) taggedAny(tags []string) (lines lineSet) {
 	for _, tag := range tags {
-		lines = lines.union(c.index().tagged[c.fold(tag)])
+		folded := c.fold(tag)
+		for x := c.index(); x != nil; x = x.smaller {
+			lines = lines.union(x.tagged[folded])
+		}
 	}
 	return lines
 }
 
-// fold is [discount.FoldTag] with a cache, because many lines and campaigns have the same tags.
+// fold is [discount.FoldTag] with a cache for the tags that are slow to fold, because many lines and campaigns have the same.
 func (c *Cart) fold(tag string) string {
+	if discount.IsASCII(tag) {
+		return discount.FoldTag(tag)
+	}
+
 	folded, known := c.foldedTags[tag]
 	if !known {
 		folded = discount.FoldTag(tag)

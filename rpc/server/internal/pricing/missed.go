@@ -58,7 +58,7 @@ func (p *Priced) wouldGive(b *Benefit) int64 {
 func (p *Priced) Unmet() (clauses []string) {
 	for _, promo := range p.draft.promotions {
 		isRefused := slices.ContainsFunc(p.refusals(), func(r refusal) bool { return r.Benefit == promo.Benefit })
-		if !promo.automatic || isRefused || slices.Contains(p.applied, promo.Benefit) || !p.draft.Admits(promo.terms) {
+		if !promo.automatic || isRefused || slices.Contains(p.applied, promo.Benefit) || !promo.isAdmitted {
 			continue
 		}
 

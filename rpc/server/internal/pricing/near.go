@@ -2,7 +2,6 @@ package pricing
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/money"
@@ -29,9 +28,11 @@ type goal struct {
 }
 
 // goals returns the goals of the automatic campaigns, nearest first.
-func (p *Priced) goals() (goals []goal) {
+func (p *Priced) goals() []goal { return p.knownGoals.get(p.findGoals) }
+
+func (p *Priced) findGoals() (goals []goal) {
 	for _, promo := range p.draft.promotions {
-		if !promo.automatic || !p.draft.Admits(promo.terms) {
+		if !promo.automatic || !promo.isAdmitted {
 			continue
 		}
 
@@ -52,7 +53,7 @@ func (p *Priced) goals() (goals []goal) {
 		}
 	}
 
-	goals = filter(goals, func(g goal) bool { return g.missing <= maxPrice })
+	goals = slices.DeleteFunc(goals, func(g goal) bool { return g.missing > maxPrice })
 	slices.SortFunc(goals, func(a, b goal) int { return cmp.Or(cmp.Compare(a.missing, b.missing), cmp.Compare(a.budget, b.budget)) })
 	return goals
 }
@@ -94,12 +95,14 @@ func (p *Priced) untaken(promo *promotion) lineSet {
 		return goods
 	}
 
-	for _, l := range p.stack.layers {
-		if isOther := l.claim.by != nil && l.claim.by != promo; isOther && l.claim.excludes(&part{of: promo, lines: goods}) {
-			goods = goods.without(l.claim.goods)
+	left := newPart(promo, false, goods)
+	for i := range p.stack.layers {
+		c := &p.stack.layers[i].claim
+		if isOther := c.by != nil && c.by != promo; isOther && c.excludes(&left) {
+			left.lines = left.lines.without(c.goods)
 		}
 	}
-	return goods
+	return left.lines
 }
 
 // lacksLine reports whether a cart has nothing that a gift or free shipping could lower. A cart whose shipping is excluded
@@ -142,9 +145,9 @@ func (p *Priced) NearMisses(funds map[string]int64) (misses []*cofferv1.NearMiss
 }
 
 // trial prices the cart with what it lacks for a goal. It returns what the campaign then gives, or 0 if not at that tier.
-func (c *Cart) trial(g goal) int64 {
-	d := c.withLines(g.lackingLines()).newDraft()
-	s, _ := d.chooseWithinRoom()
+func (d *draft) trial(g goal) int64 {
+	larger := d.withLines(g.lackingLines()).newDraft(d)
+	s, _ := larger.chooseWithinRoom()
 
 	l := s.layerOf(g.Benefit)
 	if l == nil {
@@ -154,7 +157,7 @@ func (c *Cart) trial(g goal) int64 {
 		return l.amount()
 	}
 
-	reached := d.tierOn(l.claim.by, l.claim.goods)
+	reached := larger.tierOn(l.claim.by, l.claim.goods)
 	if l.claim.goods.isEmpty() || reached.GetMinimumMinor() != g.tier.GetMinimumMinor() {
 		return 0
 	}
@@ -175,8 +178,8 @@ func (g goal) lackingLines() (lines []*cofferv1.CartLine) {
 
 // withLines returns a cart with further lines. It shares the benefits of c, so it is only for pricing.
 func (c *Cart) withLines(further []*cofferv1.CartLine) *Cart {
-	index := *c.index()
-	index.tagged = maps.Clone(index.tagged)
+	smaller := c.index()
+	index := lineIndex{goods: smaller.goods, shipping: smaller.shipping, smaller: smaller}
 
 	larger := *c
 	larger.lines, larger.indexed, larger.drafted = slices.Concat(c.lines, further), &index, nil

@@ -15,16 +15,24 @@ import (
 type part struct {
 	of         *promotion
 	isShipping bool
+	// isExclusive is set if the promotion does not combine. isBundle is set for the goods of a bundle.
+	isExclusive, isBundle bool
 	// lines is what the part takes if it is alone, and rate is what it then gives of their price.
 	lines lineSet
 	rate  ratio
 }
 
+func newPart(of *promotion, isShipping bool, lines lineSet) part {
+	return part{of: of, isShipping: isShipping, isExclusive: !of.terms.GetCombines(), isBundle: !isShipping && discount.IsBundle(of.terms), lines: lines}
+}
+
 // partsOf returns the parts of a promotion that give something.
 func (d *draft) partsOf(p *promotion) (parts []*part) {
 	add := func(isShipping bool, r reduction) {
-		if lines := r.weights.lines; r.amount > 0 {
-			parts = append(parts, &part{p, isShipping, lines, ratio{r.amount, sumOf(lines, d.own.open)}})
+		if r.amount > 0 {
+			t := newPart(p, isShipping, r.lines)
+			t.rate = ratio{r.amount, sumOf(r.lines, d.own.open)}
+			parts = append(parts, &t)
 		}
 	}
 
@@ -33,17 +41,14 @@ func (d *draft) partsOf(p *promotion) (parts []*part) {
 	return parts
 }
 
-func (t *part) isExclusive() bool { return !t.of.terms.GetCombines() }
-
-func (t *part) isBundle() bool { return !t.isShipping && discount.IsBundle(t.of.terms) }
-
 // competes reports whether a part keeps its lines from others.
-func (t *part) competes() bool { return t.isExclusive() || t.isBundle() }
+func (t *part) competes() bool { return t.isExclusive || t.isBundle }
 
 func (p *promotion) competes() bool { return slices.ContainsFunc(p.parts, (*part).competes) }
 
 // competingParts returns the parts that a plan must order, the highest rate first.
-func competingParts(promotions []*promotion) (parts []*part) {
+func competingParts(promotions []*promotion) []*part {
+	parts := make([]*part, 0, len(promotions))
 	for _, p := range promotions {
 		for _, t := range p.parts {
 			if t.competes() {
@@ -77,6 +82,8 @@ type claim struct {
 	most int64
 }
 
+func (c *claim) isEmpty() bool { return c.goods.isEmpty() && c.shipping.isEmpty() }
+
 func (c *claim) linesOf(t *part) *lineSet {
 	if t.isShipping {
 		return &c.shipping
@@ -91,13 +98,23 @@ func (c *claim) take(t *part, lines lineSet, amount int64) {
 
 // excludes reports whether a claim has taken lines from the part of another promotion.
 func (c *claim) excludes(t *part) bool {
-	winner := &part{of: c.by, isShipping: t.isShipping}
-	compete := t.isExclusive() && winner.isExclusive() || t.isBundle() && winner.isBundle()
-	return compete && c.linesOf(t).overlaps(t.lines)
+	winner := newPart(c.by, t.isShipping, *c.linesOf(t))
+	compete := t.isExclusive && winner.isExclusive || t.isBundle && winner.isBundle
+	return compete && winner.lines.overlaps(t.lines)
 }
 
 // plan has a claim for each promotion, in the order in which they apply.
 type plan []claim
+
+// size counts the claims that have lines.
+func (p plan) size() (n int) {
+	for i := range p {
+		if !p[i].isEmpty() {
+			n++
+		}
+	}
+	return n
+}
 
 // claimOf returns nil if the plan leaves a promotion out.
 func (p plan) claimOf(by *promotion) *claim {
@@ -117,11 +134,15 @@ func (p plan) satisfies(by *promotion) bool {
 }
 
 // makePlan gives each part of an order those of its lines that are still free. A part that competes, and is not in the
-// order, gets none.
+// order, gets none. The next plan overwrites the result.
 func (d *draft) makePlan(promotions []*promotion, order []*part) plan {
-	claims := make(plan, len(promotions))
+	if cap(d.lastPlan) < len(promotions) {
+		d.lastPlan = make(plan, max(len(promotions), len(d.promotions)))
+	}
+
+	claims := d.lastPlan[:len(promotions)]
 	for i, p := range promotions {
-		claims[i].by = p
+		claims[i] = claim{by: p}
 		for _, t := range p.parts {
 			if !t.competes() {
 				claims[i].take(t, t.lines, t.rate.numerator)
@@ -137,20 +158,20 @@ func (d *draft) makePlan(promotions []*promotion, order []*part) plan {
 		}
 
 		var taken lineSet
-		if t.isExclusive() {
+		if t.isExclusive {
 			taken = exclusive
 		}
-		if t.isBundle() {
+		if t.isBundle {
 			taken = taken.union(bundled)
 		}
 
 		lines, amount := d.takenBy(t, taken)
 		c.take(t, lines, amount)
 
-		if t.isExclusive() {
+		if t.isExclusive {
 			exclusive = exclusive.union(lines)
 		}
-		if t.isBundle() {
+		if t.isBundle {
 			bundled = bundled.union(lines)
 		}
 	}
@@ -174,5 +195,5 @@ func (d *draft) takenBy(t *part, taken lineSet) (lineSet, int64) {
 	if r.amount == 0 {
 		return lineSet{}, 0
 	}
-	return r.weights.lines, r.amount
+	return r.lines, r.amount
 }

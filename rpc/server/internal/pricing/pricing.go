@@ -24,7 +24,6 @@ package pricing
 import (
 	"math/bits"
 	"slices"
-	"sync"
 
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -42,17 +41,41 @@ type Priced struct {
 
 	prices  []*cofferv1.CartLinePrice
 	applied []*Benefit
-	// refusals is computed at its first call, because only the last price of a cart needs it.
-	refusals func() []refusal
+
+	// Only the last price of a cart needs these.
+	knownRefusals lazy[[]refusal]
+	knownGoals    lazy[[]goal]
+}
+
+// lazy is a value that is computed at its first use. Unlike [sync.OnceValue], it allocates nothing.
+type lazy[T any] struct {
+	value   T
+	isKnown bool
+}
+
+func (l *lazy[T]) get(compute func() T) T {
+	if !l.isKnown {
+		l.value, l.isKnown = compute(), true
+	}
+	return l.value
+}
+
+// newMessages returns n empty messages, which share one allocation.
+func newMessages[M any](n int) []*M {
+	messages, pointers := make([]M, n), make([]*M, n)
+	for i := range messages {
+		pointers[i] = &messages[i]
+	}
+	return pointers
 }
 
 // Price prices the cart without the benefits that are refused.
 func (c *Cart) Price() *Priced {
-	p := &Priced{Hold: c.emptyHold(), draft: c.currentDraft()}
-	p.refusals = sync.OnceValue(p.findRefusals)
-	for _, l := range c.lines {
-		p.prices = append(p.prices, &cofferv1.CartLinePrice{LineId: l.GetLineId()})
+	p := &Priced{Hold: c.emptyHold(), draft: c.currentDraft(), prices: newMessages[cofferv1.CartLinePrice](len(c.lines))}
+	for i, l := range c.lines {
+		p.prices[i].LineId = l.GetLineId()
 	}
+	p.applied, p.Hold.Benefits = make([]*Benefit, 0, len(c.benefits)), make([]*cofferv1.CartBenefit, 0, len(c.benefits))
 
 	p.stack, p.crowdedOut = p.draft.chooseWithinRoom()
 	for i := range p.stack.layers {
@@ -96,31 +119,35 @@ func (c *Cart) linesOfOwn(b *Benefit) (lines lineSet) {
 // addDiscount gives the order the shares of a discount. The order's own division would follow the prices with tax, and a
 // return would then give back another discount than the line has had.
 func (p *Priced) addDiscount(d *layer) {
-	quote := &cofferv1.Quote{}
+	quoted, n := newMessages[cofferv1.QuoteLine](len(d.goods.amounts)+len(d.shipping.amounts)), 0
 	for i, share := range d.shares() {
 		l := p.draft.lines[i]
 		p.prices[i].DiscountMinor += share
-		quote.Lines = append(quote.Lines, &cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share})
+		*quoted[n] = cofferv1.QuoteLine{LineId: l.GetLineId(), Quantity: max(1, l.GetQuantity()), AmountMinor: share}
+		n++
 	}
 
 	held := d.message(d.amount())
-	held.Quote = quote
+	held.Quote = &cofferv1.Quote{Lines: quoted[:n]}
 	p.Hold.Benefits = append(p.Hold.Benefits, held)
 	p.applied = append(p.applied, d.Benefit)
 }
 
 // addLines adds the tax on each discounted line.
 func (p *Priced) addLines() {
+	p.Hold.Lines = newMessages[cofferv1.PricedLine](len(p.draft.lines))
+	withTax := make([]int64, len(p.draft.lines))
+
 	for i, l := range p.draft.lines {
 		tax := p.draft.taxOn(l.GetPriceMinor()-p.prices[i].GetDiscountMinor(), i)
 
-		price := l.GetPriceMinor() + tax
+		withTax[i] = l.GetPriceMinor() + tax
 		p.prices[i].TaxMinor = tax
-		*p.Hold.TotalMinor += price
-		p.Hold.Lines = append(p.Hold.Lines, &cofferv1.PricedLine{
-			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: new(price), Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
+		*p.Hold.TotalMinor += withTax[i]
+		*p.Hold.Lines[i] = cofferv1.PricedLine{
+			LineId: l.GetLineId(), Quantity: l.GetQuantity(), PriceMinor: &withTax[i], Shipping: l.GetShipping(), GiftCard: l.GetGiftCard(),
 			TaxMinor: tax,
-		})
+		}
 	}
 }
 

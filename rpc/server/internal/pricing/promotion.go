@@ -37,8 +37,8 @@ func (c *Cart) selectionOf(terms *cofferv1.Discount) (s selection) {
 	return s
 }
 
-// mismatch says why the cart's tags rule a discount out, or returns "".
-func (c *Cart) mismatch(terms *cofferv1.Discount) string {
+// mismatch says why the cart's tags rule out a discount with these lines, or returns "".
+func (c *Cart) mismatch(terms *cofferv1.Discount, s selection) string {
 	for _, tag := range terms.GetRequires() {
 		isSame := func(other string) bool { return c.fold(other) == c.fold(tag) }
 		if !slices.ContainsFunc(c.request.GetTags(), isSame) {
@@ -47,7 +47,7 @@ func (c *Cart) mismatch(terms *cofferv1.Discount) string {
 	}
 
 	// Free shipping only for books must not ship a cart without a book.
-	if len(terms.GetOnly()) > 0 && c.selectionOf(terms).goods.isEmpty() {
+	if len(terms.GetOnly()) > 0 && s.goods.isEmpty() {
 		return "the cart has no goods that it is for, which need the tag " + strings.Join(terms.GetOnly(), " or ")
 	}
 	return ""
@@ -63,13 +63,16 @@ type promotion struct {
 	price int64
 	// parts has what the promotion would take and give if it were alone.
 	parts []*part
+	// isAdmitted is as in [Cart.Admits].
+	isAdmitted bool
 }
 
 func (d *draft) promotionOf(b *Benefit) *promotion {
 	p := &promotion{Benefit: b, selection: d.selectionOf(b.terms), tiers: discount.Tiers(b.terms)}
 	p.price = sumOf(p.goods, d.own.open)
 
-	if d.Admits(b.terms) && p.price >= b.terms.GetMinimumMinor() {
+	p.isAdmitted = d.mismatch(b.terms, p.selection) == ""
+	if p.isAdmitted && p.price >= b.terms.GetMinimumMinor() {
 		p.parts = d.partsOf(p)
 	}
 	return p
@@ -103,7 +106,7 @@ func (p *promotion) tierAt(price int64) (reached *cofferv1.DiscountTier) {
 // A sale has taken shoes of 150.00, so only the coat of 100.00 counts for "30.00 off from 200.00". The shoes still earn a
 // gift from 75.00, because the gift does not lower them.
 func (d *draft) tierOn(p *promotion, lines lineSet) *cofferv1.DiscountTier {
-	if p.isGift() {
+	if p.isGift() || lines == p.goods {
 		return p.tierAt(p.price)
 	}
 	return p.tierAt(sumOf(lines, d.own.open))
@@ -112,11 +115,19 @@ func (d *draft) tierOn(p *promotion, lines lineSet) *cofferv1.DiscountTier {
 // reduction is an amount that is yet to be divided over its lines.
 type reduction struct {
 	amount int64
-	// weights is at least the amount in total. It has the lines that the promotion takes.
-	weights shares
+	// lines are those that the promotion takes.
+	lines lineSet
+	// weights has a weight for each of the lines, or is nil if that is what is open of each. Their sum is at least the amount.
+	weights []int64
 }
 
-func (r reduction) shares() shares { return r.weights.divide(r.amount) }
+// shares takes the same amounts as open that the reduction was computed from.
+func (r reduction) shares(open []int64) shares {
+	if r.weights != nil {
+		return shares{r.lines, r.weights}.divide(r.amount)
+	}
+	return sharesOf(r.lines, open).divide(r.amount)
+}
 
 // offGoods returns what a promotion takes off some of its goods, given what is open of each line of the cart.
 func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
@@ -132,27 +143,28 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 	// A bundle without a percentage gives its units away.
 	percent := cmp.Or(tier.GetPercent(), 100)
 
-	var r reduction
+	r := reduction{lines: lines}
 	switch {
 	case p.isGift():
-		r.weights = d.cheapestUnits(lines, d.giftsEarned(p))
-		r.amount = percentOf(r.weights.total(), percent)
+		gifts := d.cheapestUnits(lines, d.giftsEarned(p))
+		r.lines, r.weights = gifts.lines, gifts.amounts
+		r.amount = percentOf(gifts.total(), percent)
 
 	case discount.IsBundle(p.terms):
-		r.weights = sharesOf(lines, open)
 		r.amount = percentOf(d.cheapestUnits(lines, d.unitsEarned(p, lines)).total(), percent)
 
 	case p.terms.GetPerUnit():
-		r.weights = d.offEachUnit(tier.GetAmountMinor(), sharesOf(lines, open))
-		r.amount = r.weights.total()
+		r.weights = d.offEachUnit(tier.GetAmountMinor(), lines, open)
+		r.amount = sum(r.weights)
 
 	case tier.GetAmountMinor() > 0: // 5.00 off goods of 3.00 makes them free
-		r.weights = sharesOf(lines, open)
-		r.amount = min(tier.GetAmountMinor(), r.weights.total())
+		r.amount = min(tier.GetAmountMinor(), sumOf(lines, open))
 
 	case tier.GetPercent() > 0: // 10 % of 19.99 is 1.99
-		r.weights = sharesOf(lines, open)
-		r.amount = percentOf(r.weights.total(), percent)
+		r.amount = percentOf(sumOf(lines, open), percent)
+
+	default:
+		return reduction{}
 	}
 
 	r.amount = capped(p.terms, r.amount)
@@ -161,13 +173,13 @@ func (d *draft) offGoods(p *promotion, lines lineSet, open []int64) reduction {
 
 // offShipping is like offGoods for lines of shipping.
 func offShipping(p *promotion, lines lineSet, open []int64) reduction {
-	weights := sharesOf(lines, open)
+	price := sumOf(lines, open)
 
 	// 20 % up to 15.00 with free shipping takes 15.00 off goods of 100.00, and all of the 5.00 for shipping.
 	if discount.LowersGoods(p.terms) {
-		return reduction{weights.total(), weights}
+		return reduction{amount: price, lines: lines}
 	}
-	return reduction{capped(p.terms, weights.total()), weights}
+	return reduction{amount: capped(p.terms, price), lines: lines}
 }
 
 func capped(terms *cofferv1.Discount, amount int64) int64 {

@@ -384,7 +384,9 @@ func TestSkippedPlansChangeNoPrice(t *testing.T) {
 		}
 
 		p := c.Price()
-		expect(t, "what the lines cost", p.stack.open, everyPlan(p.draft).open)
+		want, keyOf := everyPlan(p.draft), func(l layer) string { return l.key }
+		expect(t, "what the lines cost", p.stack.open, want.open)
+		expect(t, "the discounts", each(p.stack.layers, keyOf), each(want.layers, keyOf))
 	})
 }
 

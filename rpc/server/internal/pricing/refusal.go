@@ -106,6 +106,8 @@ func reasonOf(r *ledger.Rejection) cofferv1.RefusalReason {
 	return 0
 }
 
+func (p *Priced) refusals() []refusal { return p.knownRefusals.get(p.findRefusals) }
+
 // findRefusals lists the benefits that the cart has asked for and that do not apply, and then the sales that it has lost.
 func (p *Priced) findRefusals() (all []refusal) {
 	for _, b := range p.draft.benefits {
@@ -133,7 +135,7 @@ func (p *Priced) whyRefused(b *Benefit) (_ cofferv1.RefusalReason, why string) {
 // whyLeftOut says why a promotion that nothing has rejected does not apply.
 func (p *Priced) whyLeftOut(promo *promotion) (_ cofferv1.RefusalReason, why string) {
 	b := promo.Benefit
-	mismatch, minimum := p.draft.mismatch(b.terms), b.terms.GetMinimumMinor()
+	mismatch, minimum := p.draft.mismatch(b.terms, promo.selection), b.terms.GetMinimumMinor()
 
 	switch {
 	case promo.fits():

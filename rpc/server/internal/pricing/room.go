@@ -37,8 +37,11 @@ func (d *draft) surplusOf(s stack) (surplus []*Benefit) {
 	for i := range s.layers {
 		sizes[i] = d.quoteBytes(&s.layers[i])
 	}
-	s.layers = slices.Clone(s.layers)
+	if d.hasRoomFor(sizes) {
+		return nil
+	}
 
+	s.layers = slices.Clone(s.layers)
 	for !d.hasRoomFor(sizes) {
 		smallest := s.smallestAutomatic()
 		if smallest == nil {
@@ -59,7 +62,8 @@ func (d *draft) surplusOf(s stack) (surplus []*Benefit) {
 // earlier ones keep their amounts.
 func (s *stack) smallestAutomatic() (smallest *Benefit) {
 	var least int64
-	for _, l := range s.layers {
+	for i := range s.layers {
+		l := &s.layers[i]
 		if amount := l.amount(); l.automatic && (smallest == nil || amount <= least) {
 			smallest, least = l.Benefit, amount
 		}

@@ -73,10 +73,10 @@ func (s *stack) layerOf(b *Benefit) *layer {
 //
 // One that has taken lines is returned first, because the others may be able to pay what the next plan asks of them.
 func (d *draft) apply(claims plan) (s stack, unable *promotion) {
-	s = stack{slices.Clone(d.own.layers), slices.Clone(d.own.open)}
+	s = stack{append(make([]layer, 0, len(d.own.layers)+claims.size()), d.own.layers...), slices.Clone(d.own.open)}
 
 	for _, c := range claims {
-		if c.goods.isEmpty() && c.shipping.isEmpty() {
+		if c.isEmpty() {
 			continue
 		}
 
@@ -85,7 +85,7 @@ func (d *draft) apply(claims plan) (s stack, unable *promotion) {
 
 		switch {
 		case c.by.affords(amount):
-			s.add(layer{c.by.Benefit, goods.shares(), shipping.shares(), c})
+			s.add(layer{c.by.Benefit, goods.shares(s.open), shipping.shares(s.open), c})
 		case c.by.competes():
 			return stack{}, c.by
 		case amount > 0: // another code of its campaign may still be able to

@@ -45,13 +45,13 @@ func (d *draft) cheapestUnits(lines lineSet, n int64) shares {
 	var cheapest lineSet
 	last, ofLast := 0, int64(0)
 
-	for _, line := range d.byUnitPrice() {
+	for _, unit := range d.byUnitPrice() {
 		if n == 0 {
 			break
 		}
-		if lines.has(line) {
-			cheapest.add(line)
-			last, ofLast = line, min(n, unitsOf(d.lines[line]))
+		if unit.numerator > 0 && lines.has(unit.line) {
+			cheapest.add(unit.line)
+			last, ofLast = unit.line, min(n, unit.denominator)
 			n -= ofLast
 		}
 	}
@@ -66,36 +66,45 @@ func (d *draft) cheapestUnits(lines lineSet, n int64) shares {
 	return prices
 }
 
-// sortByUnitPrice returns the lines that cost something, the cheapest unit first.
-func (d *draft) sortByUnitPrice() (sorted []int) {
-	unitPrices := make([]ratio, len(d.lines))
-	for line, price := range d.own.open {
-		if price > 0 {
-			sorted = append(sorted, line)
-			unitPrices[line] = ratio{price, unitsOf(d.lines[line])}
-		}
+// unitPrice is what is open of a line, divided by its units.
+type unitPrice struct {
+	ratio
+	line int
+}
+
+// byUnitPrice returns all lines, the cheapest unit first.
+func (d *draft) byUnitPrice() []unitPrice { return d.sortedUnits.get(d.sortByUnitPrice) }
+
+func (d *draft) sortByUnitPrice() []unitPrice {
+	// A trial begins with the order of its cart, which leaves the sort little to do.
+	units := make([]unitPrice, len(d.lines))
+	inherited := 0
+	if d.smaller != nil {
+		inherited = copy(units, d.smaller.byUnitPrice())
+	}
+	for line := inherited; line < len(units); line++ {
+		units[line].line = line
 	}
 
-	slices.SortFunc(sorted, func(a, b int) int {
-		if order := unitPrices[a].compare(unitPrices[b]); order != 0 {
-			return order
-		}
-		return a - b
-	})
-	return sorted
+	for i := range units {
+		line := units[i].line
+		units[i].ratio = ratio{d.own.open[line], unitsOf(d.lines[line])}
+	}
+	slices.SortFunc(units, func(a, b unitPrice) int { return cmp.Or(a.compare(b.ratio), a.line-b.line) })
+	return units
 }
 
 // offEachUnit returns what an amount for each unit takes off some lines. 100.00 off each unit takes 200.00 off two TVs, and
 // 30.00 off a cable of 30.00.
-func (d *draft) offEachUnit(amount int64, open shares) shares {
-	off := shares{open.lines, make([]int64, 0, len(open.amounts))}
-	for line, price := range open.all() {
-		units := unitsOf(d.lines[line])
+func (d *draft) offEachUnit(amount int64, lines lineSet, open []int64) []int64 {
+	off := make([]int64, 0, lines.size())
+	for line := range lines.all() {
+		price, units := open[line], unitsOf(d.lines[line])
 
 		if exceedsPrice := amount > price/units; exceedsPrice {
-			off.amounts = append(off.amounts, price)
+			off = append(off, price)
 		} else {
-			off.amounts = append(off.amounts, amount*units)
+			off = append(off, amount*units)
 		}
 	}
 	return off
