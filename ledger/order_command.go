@@ -338,7 +338,9 @@ func CodeTerms(payload, campaign string) string {
 	if payload == "" {
 		return "campaign " + campaign
 	}
-	return "code " + payload
+
+	// A payload says how much, and the campaign still says for what: {"percent":40} may be for books alone.
+	return "code " + payload + " of campaign " + campaign
 }
 
 // UnconfirmedTerms returns the rejection of a HoldOrder whose [CartBenefit.Terms] the store cannot confirm. The command has
