@@ -40,6 +40,8 @@ type View struct {
 	// Scratch, if not nil, is overwritten with the Attempt and Entry of an accepted command, which saves allocating
 	// them. The decision is then valid only until Scratch is used again.
 	Scratch *Scratch
+	// ChecksOnly asks only whether a reserve would be accepted. If so, the decision may have nothing but Outcome.Held.
+	ChecksOnly bool
 
 	// swap is copied from the command's Step.Swap.
 	swap bool

@@ -15,7 +15,12 @@ func reserve(v *View, c *Command) Decision {
 		return d
 	}
 
+	// A wallet can still refuse while it pays, because an amount may span too many grants.
 	amount := v.openingAmount(c)
+	if v.ChecksOnly && v.Wallets == nil {
+		return Decision{Result: Result{Outcome: Outcome{Held: amount}}}
+	}
+
 	next := newAttempt(v, c, a)
 	next.State = StateReserved
 	next.Leg.Amount, next.Leg.Held = amount, amount

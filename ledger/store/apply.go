@@ -56,7 +56,7 @@ func (s *Store) apply(ctx context.Context, w *workload) ([]Applied, error) {
 
 	for i := range t.results {
 		t.results[i].Attempts = t.attempts
-		s.automatic.count(w.cmds[i], t.results[i].Result.Definition)
+		s.tenantChanges.countCommand(w.cmds[i], t.results[i].Result.Definition)
 	}
 	return t.results, nil
 }

@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
@@ -16,15 +15,18 @@ import (
 // there is none.
 func (s *Store) AutomaticCampaigns(ctx context.Context, tenant string) (campaigns []*ledger.Budget, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		entries, err := s.automaticEntries(r, tenant, s.db.Now())
-		if err != nil {
-			return err
-		}
-
-		campaigns, err = db.Gather(r, entries, s.readAutomatic)
+		campaigns, err = s.readAutomaticCampaigns(r, tenant)
 		return err
 	})
 	return campaigns, err
+}
+
+func (s *Store) readAutomaticCampaigns(r kv.Reader, tenant string) ([]*ledger.Budget, error) {
+	entries, err := s.automaticEntries(r, tenant, s.db.Now())
+	if err != nil {
+		return nil, err
+	}
+	return db.Gather(r, entries, s.readAutomatic)
 }
 
 func (s *Store) automaticEntries(r kv.Reader, tenant string, now time.Time) ([]kv.KeyValue, error) {
@@ -69,36 +71,4 @@ func (b *batch) countsAsAutomatic(campaign *ledger.Budget) bool {
 		return false
 	}
 	return campaign.Policy.Ends.IsZero() || b.now.Before(campaign.Policy.Ends)
-}
-
-// automaticChanges counts, by tenant, the commands by which this process has changed what an automatic campaign offers.
-type automaticChanges struct {
-	mu     sync.RWMutex
-	counts map[string]uint64
-}
-
-// AutomaticChanges returns a number that grows whenever this Store has changed or funded one of a tenant's automatic
-// campaigns. It reads nothing, and so does not know the changes of other nodes.
-func (s *Store) AutomaticChanges(tenant string) uint64 {
-	s.automatic.mu.RLock()
-	defer s.automatic.mu.RUnlock()
-	return s.automatic.counts[tenant]
-}
-
-// count counts a command that has been committed. budget is nil unless the command has changed one.
-func (a *automaticChanges) count(c *ledger.Command, budget *ledger.Budget) {
-	if budget == nil || !budget.Policy.Automatic && !c.ChangesDiscount() {
-		return
-	}
-
-	switch c.Op {
-	case ledger.OpCreate, ledger.OpUpdate, ledger.OpFund, ledger.OpUnfreeze, ledger.OpClose:
-		a.mu.Lock()
-		defer a.mu.Unlock()
-
-		if a.counts == nil {
-			a.counts = map[string]uint64{}
-		}
-		a.counts[budget.ID.Tenant]++
-	}
 }

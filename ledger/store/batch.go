@@ -70,16 +70,23 @@ type batch struct {
 	scratch    ledger.Scratch
 	stepRow    ledger.Reservation
 	stepResult Applied
+	firstRow   rows.Row
 }
 
 func (s *Store) newBatch(tx kv.Tx, now time.Time) *batch {
-	b := &batch{s: s, tx: tx, now: now}
+	b := new(batch)
+	b.begin(s, tx, now)
+	return b
+}
+
+// begin makes b a new batch.
+func (b *batch) begin(s *Store, tx kv.Tx, now time.Time) {
+	*b = batch{s: s, tx: tx, now: now}
 	b.books = books.New(tx, s.keys, now, s.writer)
 	b.rows = rows.New(tx, s.keys, now)
 	b.usage = usage.New(tx, s.keys, now)
 	b.codes = redeem.New(tx, s.keys, now, &s.guesses, &b.usage)
 	b.review = review.New(tx, now, s.db, s.Approvals, s.Cases, &b.rows)
-	return b
 }
 
 // runAll loads and runs a workload, and returns a result for each of its commands.

@@ -52,8 +52,8 @@ func (b *batch) confirmsBenefit(c *ledger.Command, o *rows.Order, benefit *ledge
 		return slices.Equal(held.Attributes, c.Attributes), nil
 	}
 
-	accepted, err := b.decideFirst(benefit.Reserve(c))
-	return accepted != nil, err
+	_, accepted, err := b.checkFirst(new(benefit.Reserve(c)))
+	return accepted, err
 }
 
 // hasStatedTerms reports whether the code of a benefit of c has the terms that the benefit states.
@@ -64,47 +64,60 @@ func (b *batch) hasStatedTerms(c *ledger.Command, benefit *ledger.CartBenefit) (
 	if err != nil || code == nil {
 		return false, err
 	}
-	if code.Kind != coupon.Shared || code.Budget != benefit.Budget {
-		return false, nil
-	}
 
-	campaign, err := b.books.Budget(code.Budget)
+	campaign, err := b.books.Budget(benefit.Budget)
 	if campaign == nil {
 		return false, err
 	}
-	return ledger.CodeTerms(code.Payload, campaign.Policy.Discount) == benefit.Terms, nil
+	return termsOf(code, campaign) == benefit.Terms, nil
 }
 
-// decideFirst decides a reserve as the first of its benefit, and returns nil unless the batch would accept it. It records
-// nothing, but may move funds into the reserve's bucket.
-func (b *batch) decideFirst(reserve ledger.Command) (*ledger.Decision, error) {
-	reserve.Attempt, reserve.Quote = 1, nil
-	row := new(rows.Row)
-	row.Value.Key = reserve.Key
+// termsOf returns the terms that a hold must state for a code, or "" unless that is a shared code of the campaign.
+func termsOf(code *coupon.Code, campaign *ledger.Budget) string {
+	if code == nil || code.Kind != coupon.Shared || code.Budget != campaign.ID {
+		return ""
+	}
+	return ledger.CodeTerms(code.Payload, campaign.Policy.Discount)
+}
 
-	v, err := b.resetView(&reserve, row, 0)
+// checkFirst reports whether the batch would accept a reserve as the first of its benefit, and what that would hold. It
+// modifies reserve. It records nothing, but may move funds into the reserve's bucket.
+func (b *batch) checkFirst(reserve *ledger.Command) (held int64, accepted bool, err error) {
+	v, err := b.viewOfFirst(reserve)
 	if err != nil {
-		return nil, err
+		return 0, false, err
 	}
 
-	bucket, _, err := b.findBucket(&reserve, v)
+	bucket, _, err := b.findBucket(reserve, v)
 	if err != nil || bucket == nil {
-		return nil, err
+		return 0, false, err
 	}
-	target := benefitRows{reservation: row, bucket: bucket}
+	target := benefitRows{reservation: &b.firstRow, bucket: bucket}
 	if err := b.loadBucket(v, &target); err != nil {
-		return nil, err
+		return 0, false, err
 	}
+	return b.runChecks(reserve, v, &target)
+}
 
+// viewOfFirst makes reserve the first of its benefit, and returns a view with its empty row.
+func (b *batch) viewOfFirst(reserve *ledger.Command) (*ledger.View, error) {
+	reserve.Attempt, reserve.Quote = 1, nil
+	b.firstRow = rows.Row{}
+	b.firstRow.Value.Key = reserve.Key
+
+	return b.resetView(reserve, &b.firstRow, 0)
+}
+
+// runChecks is the rest of checkFirst, once v has a budget and a bucket.
+func (b *batch) runChecks(reserve *ledger.Command, v *ledger.View, target *benefitRows) (held int64, accepted bool, err error) {
 	if reserve.CodeID != "" {
-		if err := b.codes.Evaluate(&reserve, v); err != nil {
-			return nil, err
+		if err := b.codes.Evaluate(reserve, v); err != nil {
+			return 0, false, err
 		}
 	}
 
-	d := new(ledger.Decision)
-	if err := b.reachDecision(&reserve, v, &target, d); err != nil || d.Rejection != nil {
-		return nil, err
-	}
-	return d, nil
+	v.ChecksOnly = true
+	var d ledger.Decision
+	err = b.reachDecision(reserve, v, target, &d)
+	return d.Result.Outcome.Held, err == nil && d.Rejection == nil, err
 }

@@ -1,17 +1,43 @@
 package store
 
 import (
+	"errors"
+	"sync"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
-// quickTrial decides each benefit of a hold as the first reserve of a new order, with the campaigns and shared codes of
-// cartMemory. If all get their whole amounts, an earlier hold of the order could change nothing.
+// quickTrial checks each benefit of a hold as the first reserve of a new order, with the recalled campaigns and shared codes.
+// If all get their whole amounts, an earlier hold of the order could change nothing. It tries one hold.
 type quickTrial struct {
-	*batch
-	hold     *ledger.Command
-	reserves []*ledger.Command
+	batch
+	reads keptReads
+
+	reserves []ledger.Command
+	// assumed is the bucket of a recalled campaign.
+	assumed ledger.Bucket
+}
+
+// quickTrials spares each view the allocation of a batch.
+var quickTrials = sync.Pool{New: func() any { return new(quickTrial) }}
+
+func (s *Store) beginQuickTrial(tx kv.Tx) *quickTrial {
+	t, _ := quickTrials.Get().(*quickTrial) // the pool holds only this type
+	t.reads.begin(tx)
+	t.beginDry(s, &t.reads, s.db.Now())
+	t.books.Undated = true
+	return t
+}
+
+// end ends a trial, which may be nil. Nothing may use it afterwards.
+func (t *quickTrial) end() {
+	if t != nil {
+		quickTrials.Put(t)
+	}
 }
 
 // isPlain reports whether an order would ask each benefit of a priced cart for its whole amount.
@@ -44,53 +70,72 @@ func wholeDue(cart *ledger.OrderCommand) int64 {
 func wholeResult(hold *ledger.Command) ledger.Result {
 	cart := hold.Order
 	o := &ledger.Order{Bill: ledger.Bill{Total: cart.Total, Due: new(wholeDue(cart)), Currency: cart.Currency}}
+	o.Benefits = make([]ledger.OrderBenefit, 0, len(cart.Benefits))
 	for _, b := range cart.Benefits {
 		o.Benefits = append(o.Benefits, ledger.OrderBenefit{Key: b.Key, State: ledger.StateReserved, Leg: ledger.Leg{Held: b.Amount}})
 	}
 	return ledger.Result{Key: hold.Key, Order: o}
 }
 
-func (s *Store) newQuickTrial(tx sharingTx, hold *ledger.Command, shared *recalled) *quickTrial {
-	tx.reads.assumeAbsent(s.keys.TenantCutoff(hold.Key.Tenant)) // it only dates blocks
-	t := &quickTrial{batch: s.newDryBatch(tx, s.db.Now(), ""), hold: hold}
-	t.codes.Unlocked = !t.codes.MayBeLocked(hold, shared.locks)
-
-	for i, m := range shared.campaigns {
-		reserve := new(hold.Order.Benefits[i].Reserve(hold))
-		t.reserves = append(t.reserves, reserve)
-		if m == nil {
-			continue
-		}
-
-		funds := ledger.Balances{Funded: m.room, Available: m.room}
-		t.books.Assume(m.campaign, ledger.Bucket{ID: m.campaign.Route(reserve.Key), Balances: funds})
-		t.usage.Assume(m.campaign, m.limits, m.totals)
-		if m.code != nil {
-			t.codes.Assume(redeem.Key{Tenant: hold.Key.Tenant, ID: reserve.CodeID}, m.code)
-		}
+// readWallet is the [views.WalletRows] of a trial, which then need not decode them again.
+func (t *quickTrial) readWallet(id ledger.BudgetID) (*ledger.Budget, *ledger.Bucket, error) {
+	bucketID := ledger.BucketID{Budget: id}
+	if !t.reads.Synchronous() {
+		t.books.PrefetchBucket(bucketID)
 	}
-	return t
+
+	budget, err := t.books.Budget(id)
+	if err != nil {
+		return nil, nil, err
+	}
+	if r := views.CheckWallet(id, budget); r != nil {
+		return nil, nil, r
+	}
+
+	bucket, err := t.books.Bucket(bucketID)
+	if err != nil {
+		return nil, nil, err
+	}
+	if !bucket.Exists {
+		return nil, nil, schema.Corrupt("bucket "+bucketID.String(), errors.New("row is missing"))
+	}
+	return budget, &bucket.Value, nil
 }
 
-// prefetch issues the reads of the shopper's own rows. It waits only for a code that is not in memory.
-func (t *quickTrial) prefetch() error {
+// prefetchCounters issues the reads of a shopper's own counters in a recalled campaign.
+func (t *quickTrial) prefetchCounters(rows *CampaignRows, attributes []ledger.Attribute) {
+	if rows.campaign == nil {
+		return
+	}
+	tenant := rows.campaign.ID.Tenant
+
+	limits, _ := rows.limits.Views(attributes) // a rejected reserve has none
+	for i := range limits {
+		if limit := &limits[i]; !limit.Use.Pooled() {
+			t.usage.PrefetchSubject(tenant, limit, attributes)
+		}
+	}
+
+	if rows.code != nil {
+		code := redeem.Key{Tenant: tenant, ID: rows.codeID}
+		t.codes.Assume(code, rows.code)
+		t.codes.PrefetchAssumed(code, attributes)
+	}
+}
+
+// prefetch issues the reads of all the shopper's own rows. It waits only for a code that is not recalled.
+func (t *quickTrial) prefetch(h *plainHold) error {
 	var withCodes []*ledger.Command
-	for _, reserve := range t.reserves {
+	for i := range t.reserves {
+		reserve := &t.reserves[i]
 		if reserve.CodeID != "" {
 			withCodes = append(withCodes, reserve)
 		}
+
 		if reserve.Wallet {
 			t.books.PrefetchBucket(ledger.BucketID{Budget: reserve.Budget})
-			continue
-		}
-
-		campaign, _ := t.books.Cached(reserve.Budget)
-		limits, _ := t.usage.Active(campaign)
-		views, _ := limits.Views(reserve.Attributes) // a rejected reserve has no views
-		for i := range views {
-			if view := &views[i]; !view.Use.Pooled() {
-				t.usage.PrefetchSubject(reserve.Key.Tenant, view, reserve.Attributes)
-			}
+		} else {
+			t.prefetchCounters(h.campaigns[i], reserve.Attributes)
 		}
 	}
 
@@ -102,43 +147,55 @@ func (t *quickTrial) prefetch() error {
 }
 
 // passes reports whether each benefit gets its whole amount.
-func (t *quickTrial) passes(r kv.Reader) (bool, error) {
-	if !kv.IsSynchronous(r) {
-		if err := t.prefetch(); err != nil {
+func (t *quickTrial) passes(h *plainHold) (bool, error) {
+	t.codes.Unlocked = !t.codes.MayBeLocked(h.Command, h.locks)
+
+	t.reserves = t.reserves[:0]
+	for i := range h.Order.Benefits {
+		t.reserves = append(t.reserves, h.Order.Benefits[i].Reserve(h.Command))
+	}
+
+	if readsTakeTime := !t.reads.ended && !t.reads.Synchronous(); readsTakeTime {
+		if err := t.prefetch(h); err != nil {
 			return false, err
 		}
 	}
 
-	for i, reserve := range t.reserves {
-		passes, err := t.passesBenefit(&t.hold.Order.Benefits[i], reserve)
-		if !passes {
+	for i := range t.reserves {
+		reserve := &t.reserves[i]
+		held, accepted, err := t.check(reserve, h.campaigns[i])
+
+		// A wallet of 50.00 gives a new order only 20.00, because 30.00 are on hold. If they are this order's, it gives all 50.00.
+		if !accepted || held != reserve.Amount {
 			return false, err
 		}
+
+		// Two campaigns may list one limit, which allows a customer one of their discounts.
+		t.usage.AddOpening(reserve, t.decideView.Limits, held)
 	}
 	return true, nil
 }
 
-func (t *quickTrial) passesBenefit(benefit *ledger.CartBenefit, reserve *ledger.Command) (bool, error) {
-	if benefit.Terms != "" {
-		if has, err := t.hasStatedTerms(t.hold, benefit); !has {
-			return false, err
-		}
-	}
-
-	if reserve.Wallet {
+// check is like checkFirst. rows is nil for a gift card or a wallet.
+func (t *quickTrial) check(reserve *ledger.Command, rows *CampaignRows) (held int64, accepted bool, err error) {
+	if rows == nil {
 		if err := t.books.Own(ledger.BucketID{Budget: reserve.Budget}); err != nil {
-			return false, err
+			return 0, false, err
 		}
+		return t.checkFirst(reserve)
 	}
 
-	d, err := t.decideFirst(*reserve)
-	if d == nil {
-		return false, err
+	t.usage.Assume(rows.campaign, rows.limits, rows.totals)
+	if rows.code != nil {
+		t.codes.Assume(redeem.Key{Tenant: reserve.Key.Tenant, ID: rows.codeID}, rows.code)
 	}
 
-	// Two campaigns may list one limit, which allows a customer one of their discounts.
-	t.usage.Add(d.Attempt, d.Counts)
+	v, err := t.viewOfFirst(reserve)
+	if err != nil {
+		return 0, false, err
+	}
 
-	// A wallet of 50.00 gives a new order only 20.00, because 30.00 are on hold. If they are this order's, it gives all 50.00.
-	return d.Attempt.Leg.Held == reserve.Amount, nil
+	t.assumed = ledger.Bucket{ID: rows.campaign.Route(reserve.Key), Balances: ledger.Balances{Funded: rows.room, Available: rows.room}}
+	v.Budget, v.Bucket = rows.campaign, &t.assumed
+	return t.runChecks(reserve, v, &benefitRows{reservation: &t.firstRow})
 }

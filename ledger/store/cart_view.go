@@ -3,11 +3,11 @@ package store
 import (
 	"context"
 	"errors"
-	"maps"
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
+	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -16,53 +16,67 @@ import (
 // The quick trial of cart_quick.go reads only the shopper's counters and wallets, and says yes only if each benefit would get
 // its whole amount. The exact trial reads everything, and runs the whole command. It decides every refusal, and every
 // amount that the order's own hold could raise.
+//
+// A cart's price depends on its wallet, so the transaction that reads the wallet reads the counters too. The quick trial
+// then needs no second one, and no transaction stays open while the cart is priced.
 
 // CartView tries the holds of one view of a cart. It is not safe for concurrent use.
 type CartView struct {
 	s *Store
-	// expected is the argument of Expect, or nil.
-	expected *ledger.Command
-	// ownRows holds what CustomerWallet has read, by key.
-	ownRows map[string]kv.Value
+	// recalled is the argument of the last Expect.
+	recalled Recalled
+	// trial has what CustomerWallet has read, until TryHold takes it.
+	trial *quickTrial
 }
 
-// NewCartView begins the view of a cart. It reads nothing yet.
+// Recalled has the rows that a cart shares with those of other shoppers, as they were within the last second.
+type Recalled struct {
+	// Attributes are those of the cart, in the order of their names.
+	Attributes []ledger.Attribute
+	// Tenant is needed only if the cart has a code.
+	Tenant    *TenantRows
+	Campaigns []RecalledCampaign
+}
+
+// RecalledCampaign is a campaign whose discount a cart will probably get.
+type RecalledCampaign struct {
+	// SharedCode is the code with which Rows were read, as the hold will spell it. It may be empty.
+	SharedCode string
+	Rows       *CampaignRows
+}
+
+// NewCartView begins the view of a cart. It reads nothing yet. The caller must call Close.
 func (s *Store) NewCartView() *CartView { return &CartView{s: s} }
 
-// Expect lets CustomerWallet also read what a hold will need, which saves TryHold its round trips.
-func (v *CartView) Expect(ctx context.Context, hold ledger.Command) {
-	if err := v.prepare(ctx, &hold); err == nil { // TryHold reports an error
-		v.expected = &hold
-	}
+// Close ends the view.
+func (v *CartView) Close() {
+	v.trial.end()
+	v.trial = nil
 }
 
-// CustomerWallet is like [views.Views.CustomerWallet]. The quick trials of TryHold use the same rows.
+// Expect announces the campaigns of the next hold. A hold with any other campaign gets an exact trial.
+func (v *CartView) Expect(recalled Recalled) { v.recalled = recalled }
+
+// CustomerWallet is like [views.Views.CustomerWallet]. It also reads the shopper's counters in the expected campaigns.
 func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer, currency string) (wallet *views.Budget, err error) {
-	var shared *recalled
-	if v.expected != nil {
-		if shared, err = v.s.recallFor(ctx, v.expected); err != nil {
-			return nil, err
-		}
-	}
-
 	var rejection error
-	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		reads := newSharedReads(tx.Snapshot())
-		if shared != nil {
-			if err := v.s.newQuickTrial(sharingTx{tx, reads}, v.expected, shared).prefetch(); err != nil {
-				return err
-			}
+	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		v.trial.end()
+		t := v.s.beginQuickTrial(tx)
+		v.trial = t
+
+		for _, campaign := range v.recalled.Campaigns {
+			t.prefetchCounters(campaign.Rows, v.recalled.Attributes)
 		}
 
-		wallet, rejection = v.s.ReadCustomerWallet(reads, tenant, customer, currency)
+		wallet, rejection = v.s.ReadCustomerWallet(&t.reads, t.readWallet, tenant, customer, currency)
 		if _, rejected := errors.AsType[*ledger.Rejection](rejection); !rejected && rejection != nil {
 			return rejection
 		}
-
-		v.ownRows, err = reads.copyValues()
-		return err
+		return t.reads.keep()
 	})
 	if err != nil {
+		v.Close()
 		return nil, db.Rejection(err)
 	}
 	return wallet, rejection
@@ -72,17 +86,30 @@ func (v *CartView) CustomerWallet(ctx context.Context, tenant, customer, currenc
 //
 // It counts no guess. So each code of the hold must have passed [Store.CheckCodes], or state its terms.
 func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledger.Reply) {
-	if err := v.prepare(ctx, &hold); err != nil {
+	defer v.Close()
+
+	hold = hold.Normalize()
+	if r := hold.Validate(); r != nil {
+		return ledger.Reply{Err: r}
+	}
+
+	plain := v.asPlain(&hold)
+	if err := v.s.IdentifyCode(ctx, &hold); err != nil {
 		return ledger.Reply{Err: err}
 	}
 
-	shared, err := v.s.recallFor(ctx, &hold)
-	if err != nil {
-		return ledger.Reply{Err: err}
+	if plain != nil && v.trial != nil {
+		passes, err := v.trial.passes(plain)
+		if passes {
+			return ledger.Reply{Result: wholeResult(&hold)}
+		}
+		if lacksRow := errors.Is(err, errNotKept); !lacksRow {
+			plain = nil
+		}
 	}
 
-	err = v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
-		if shared != nil && v.passesQuickly(tx, &hold, shared) {
+	err := v.s.db.Run(ctx, func(tx kv.Tx, _ kv.Attempt) (err error) {
+		if plain != nil && v.passesQuickly(tx, plain) {
 			reply = ledger.Reply{Result: wholeResult(&hold)}
 			return nil
 		}
@@ -96,45 +123,70 @@ func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledg
 	return reply
 }
 
-// FundsForAnyone returns what each of some campaigns had within the last second, if it was open and no limit could keep its
-// funds from a shopper.
-func (v *CartView) FundsForAnyone(ctx context.Context, tenant string, campaigns []string) (map[string]int64, error) {
-	now := v.s.db.Now()
-
-	// The reads of all memories run at once.
-	memories := make([]*memory, len(campaigns))
-	for i, name := range campaigns {
-		memories[i] = v.s.recall(ctx, memoryKey{tenant: tenant, campaign: ledger.ParseBudget(tenant, name)}, now)
-	}
-
-	funds := map[string]int64{}
-	for i, m := range memories {
-		if err := m.await(ctx); err != nil {
-			return nil, err
-		}
-		if m.campaign != nil && m.campaign.State == ledger.BudgetOpen && len(m.limits) == 0 {
-			funds[campaigns[i]] = m.funds
-		}
-	}
-	return funds, nil
+// plainHold is a hold that a quick trial can accept.
+type plainHold struct {
+	*ledger.Command
+	locks redeem.Locks
+	// campaigns has an element for each benefit. That of a gift card or wallet is nil.
+	campaigns []*CampaignRows
 }
 
-// prepare does what the executors do with a command before its batch.
-func (v *CartView) prepare(ctx context.Context, hold *ledger.Command) error {
-	*hold = hold.Normalize()
-	if r := hold.Validate(); r != nil {
-		return r
+// asPlain returns nil if a hold needs an exact trial. Otherwise it gives the hold's recalled codes their IDs.
+func (v *CartView) asPlain(hold *ledger.Command) *plainHold {
+	if !isPlain(hold) {
+		return nil
 	}
-	return v.s.IdentifyCode(ctx, hold)
+
+	plain := &plainHold{Command: hold, campaigns: make([]*CampaignRows, len(hold.Order.Benefits))}
+	if v.recalled.Tenant != nil {
+		plain.locks = v.recalled.Tenant.locks
+	}
+
+	for i := range hold.Order.Benefits {
+		benefit := &hold.Order.Benefits[i]
+		if benefit.Wallet {
+			continue
+		}
+
+		rows := v.recalled.rowsOf(benefit)
+		if rows == nil || benefit.Amount > rows.room {
+			return nil
+		}
+		if hasOtherTerms := benefit.Terms != "" && benefit.Terms != rows.terms; hasOtherTerms {
+			return nil
+		}
+		plain.campaigns[i] = rows
+	}
+
+	for i, benefit := range cloneBenefits(hold) {
+		if rows := plain.campaigns[i]; rows != nil && rows.codeID != "" {
+			benefit.Code, benefit.CodeID = "", rows.codeID
+		}
+	}
+	return plain
 }
 
-// passesQuickly reports whether the quick trial says yes. After an error it says no, and the exact trial repeats the error.
-func (v *CartView) passesQuickly(tx kv.Tx, hold *ledger.Command, shared *recalled) bool {
-	reads := newSharedReads(tx.Snapshot())
-	maps.Copy(reads.values, v.ownRows)
+// rowsOf returns the rows of a benefit's campaign, with its code if that is recalled. It returns nil if there are none.
+func (r *Recalled) rowsOf(benefit *ledger.CartBenefit) (rows *CampaignRows) {
+	for _, c := range r.Campaigns {
+		switch {
+		case c.Rows.campaign == nil || c.Rows.campaign.ID != benefit.Budget:
+		case c.SharedCode == benefit.Code:
+			return c.Rows
+		case c.SharedCode == "":
+			rows = c.Rows
+		}
+	}
+	return rows
+}
 
-	passes, err := v.s.newQuickTrial(sharingTx{tx, reads}, hold, shared).passes(tx.Snapshot())
-	return passes && err == nil
+// passesQuickly reports whether a new quick trial says yes. After an error it says no, and the exact trial repeats the error.
+func (v *CartView) passesQuickly(tx kv.Tx, hold *plainHold) bool {
+	t := v.s.beginQuickTrial(tx)
+	defer t.end()
+
+	passes, _ := t.passes(hold)
+	return passes
 }
 
 func (v *CartView) tryExactly(tx kv.Tx, hold *ledger.Command) (ledger.Reply, error) {

@@ -59,7 +59,7 @@ func (s *Store) runChecks(ctx context.Context, checks []*check) {
 			s.codeResults.add(&c.reply, true)
 		}
 		if c.locks { // so that this node's views see the lock at once
-			s.carts.forget(memoryKey{tenant: c.trial.Key.Tenant})
+			s.tenantChanges.count(c.trial.Key.Tenant)
 		}
 	}
 }

@@ -26,7 +26,7 @@ func newSharedReads(source kv.Reader) *sharedReads {
 }
 
 // assumeAbsent saves the read of a key that is never stored, or cannot change the result.
-func (s *sharedReads) assumeAbsent(key []byte) { s.values[string(key)] = absent{} }
+func (s *sharedReads) assumeAbsent(key []byte) { s.values[string(key)] = kv.Absent{} }
 
 // cover reads a short range, so that later reads within it cost nothing.
 func (s *sharedReads) cover(r kv.Range) {
@@ -76,31 +76,6 @@ func (s *sharedReads) Range(r kv.Range, opt kv.RangeOptions) kv.Rows {
 	s.ranges[id] = rows
 	return rows
 }
-
-// copyValues waits for all point reads, and returns results that outlast the transaction.
-func (s *sharedReads) copyValues() (map[string]kv.Value, error) {
-	copies := make(map[string]kv.Value, len(s.values))
-	for key, read := range s.values {
-		value, exists, err := read.Wait()
-		switch {
-		case err != nil:
-			return nil, err
-		case exists:
-			copies[key] = present(bytes.Clone(value))
-		default:
-			copies[key] = absent{}
-		}
-	}
-	return copies, nil
-}
-
-type present []byte
-
-func (v present) Wait() ([]byte, bool, error) { return v, true, nil }
-
-type absent struct{}
-
-func (absent) Wait() ([]byte, bool, error) { return nil, false, nil }
 
 // partOfRows is a range read that a wider one answers.
 type partOfRows struct {

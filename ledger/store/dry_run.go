@@ -77,10 +77,16 @@ func (s *Store) probeDistance(ctx context.Context) {
 
 // newDryBatch returns a batch that writes nothing.
 func (s *Store) newDryBatch(tx kv.Tx, now time.Time, guesser string) *batch {
-	b := s.newBatch(dryTx{tx}, now)
-	b.dryRun, b.review.DryRun, b.usage.DryRun = true, true, s.hints.remote()
+	b := new(batch)
+	b.beginDry(s, tx, now)
 	b.codes.Guesser = guesser
 	return b
+}
+
+// beginDry makes b a new batch that writes nothing.
+func (b *batch) beginDry(s *Store, tx kv.Tx, now time.Time) {
+	b.begin(s, dryTx{tx}, now)
+	b.dryRun, b.review.DryRun, b.usage.DryRun = true, true, s.hints.remote()
 }
 
 // countGuess counts the codes that a dry run of c has refused. It replaces a reply that the caller must not learn.

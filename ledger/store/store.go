@@ -94,18 +94,17 @@ type Store struct {
 	vault *vault.Vault
 	keep  []string // see Options.KeepAttributes
 
-	db          *db.DB
-	keys        *schema.Keys
-	writer      string
-	retries     atomic.Uint64
-	hints       hints
-	guesses     coupon.GuessPolicy
-	sharedCodes redeem.SharedCodes
-	codeResults codeResults
-	codeLookups atomic.Uint64
-	checks      checkQueues
-	automatic   automaticChanges
-	carts       cartMemory
+	db            *db.DB
+	keys          *schema.Keys
+	writer        string
+	retries       atomic.Uint64
+	hints         hints
+	guesses       coupon.GuessPolicy
+	sharedCodes   redeem.SharedCodes
+	codeResults   codeResults
+	codeLookups   atomic.Uint64
+	checks        checkQueues
+	tenantChanges tenantChanges
 	// liveIncarnation is the last incarnation that a batch has found to be live.
 	liveIncarnation atomic.Uint64
 	// backup caches the result of batch.backupEnd.

@@ -10,6 +10,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/memory"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/shedding"
 )
@@ -24,8 +25,7 @@ type cartService struct {
 	store   *store.Store
 	wallets walletFinder
 	regions locator
-	terms   termsMemory
-	offers  offerMemory
+	memory  *memory.Memory
 	callLog CallLog
 }
 
@@ -37,7 +37,7 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 		store:   deps.Store,
 		wallets: walletFinder{deps.Store},
 		regions: locator{deps.Locator},
-		offers:  offerMemory{store: deps.Store},
+		memory:  memory.New(deps.Store),
 		callLog: deps.CallLog,
 	}
 }
@@ -46,8 +46,8 @@ func newCartService(deps *Deps, ungated Executor, gates *cartGates) *cartService
 type cartHolder interface {
 	customerWallets
 
-	// expect announces the hold of a cart whose wallet is still to be read.
-	expect(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart)
+	// expect announces the next hold of a cart, whose wallet may still be unread.
+	expect(ctx context.Context, cart *pricing.Cart) error
 	// hold runs a HoldOrder, or tries it.
 	hold(ctx context.Context, hold ledger.Command) (ledger.Result, error)
 	// noteSoldOut says that an automatic campaign has rejected an amount which it would reject in every cart.
@@ -95,12 +95,16 @@ func (s *cartService) serveCart(
 	wallet := sync.OnceValues(func() (*views.Budget, error) { return s.findWallet(ctx, m, holder) })
 
 	// A cart with one shared code that this node remembers needs no check. Its hold confirms the terms.
-	if remembered := s.priceFromMemory(ctx, m, cart, offers); remembered != nil {
-		res, err := s.holdWhatFits(ctx, m, remembered, holder, wallet)
-		if !ledger.IsUnconfirmed(err) {
-			return res, err
+	if terms, remembered := s.memory.Terms(tenantOf(ctx), cart); remembered {
+		addOffers(cart, offers)
+		if applies := cart.Assume(terms); applies {
+			res, err := s.holdWhatFits(ctx, m, cart, holder, wallet)
+			if !ledger.IsUnconfirmed(err) {
+				return res, err
+			}
+			s.memory.ForgetTerms(tenantOf(ctx), cart)
 		}
-		s.terms.forget(tenantOf(ctx), cart)
+		cart, _ = pricing.New(m) // it has accepted m before
 	}
 
 	// The codes are checked in a transaction of their own, which concurrent checks share and which records wrong guesses;
@@ -117,25 +121,10 @@ func (s *cartService) serveCart(
 
 	addOffers(cart, offers)
 	res, err := s.holdWhatFits(ctx, m, cart, holder, wallet)
-	if err == nil {
-		s.terms.remember(tenantOf(ctx), cart, checks)
+	if err == nil && len(checks) > 0 {
+		s.memory.RememberTerms(tenantOf(ctx), cart, checkedOf(&checks[0]))
 	}
 	return res, err
-}
-
-// priceFromMemory returns a copy of a new cart whose code has its remembered terms, or nil if the code needs a check.
-func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, offers []offer) *pricing.Cart {
-	terms, remembered := s.terms.of(tenantOf(ctx), cart)
-	if !remembered {
-		return nil
-	}
-
-	copied, _ := pricing.New(m) // it has accepted m before
-	addOffers(copied, offers)
-	if applies := copied.Assume(terms); !applies {
-		return nil
-	}
-	return copied
 }
 
 // holdWhatFits prices the cart and sends its HoldOrder, until the order accepts one. Each round uses up a benefit, one of
@@ -143,7 +132,10 @@ func (s *cartService) priceFromMemory(ctx context.Context, m *cofferv1.HoldCartR
 func (s *cartService) holdWhatFits(
 	ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart, holder cartHolder, findWallet func() (*views.Budget, error),
 ) (*cofferv1.HoldCartResponse, error) {
-	holder.expect(ctx, m, cart)
+	if err := holder.expect(ctx, cart); err != nil {
+		return nil, err
+	}
+
 	wallet, err := findWallet()
 	if err != nil {
 		return nil, err
@@ -188,6 +180,10 @@ func (s *cartService) holdWhatFits(
 			return nil, err
 		}
 		refusals.note(&hold, rejection)
+
+		if err := holder.expect(ctx, cart); err != nil {
+			return nil, err
+		}
 	}
 }
 

@@ -21,7 +21,7 @@ func (s *cartService) HoldCart(ctx context.Context, m *cofferv1.HoldCartRequest)
 // heldCart is the cartHolder of HoldCart.
 type heldCart struct{ s *cartService }
 
-func (heldCart) expect(context.Context, *cofferv1.HoldCartRequest, *pricing.Cart) {}
+func (heldCart) expect(context.Context, *pricing.Cart) error { return nil }
 
 func (c heldCart) CustomerWallet(ctx context.Context, tenant, customer, currency string) (*views.Budget, error) {
 	return c.s.store.CustomerWallet(ctx, tenant, customer, currency)
@@ -32,7 +32,7 @@ func (c heldCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result,
 }
 
 func (c heldCart) noteSoldOut(ctx context.Context, campaign string, shortage pricing.Shortage) {
-	c.s.offers.suspend(tenantOf(ctx), campaign, shortage)
+	c.s.memory.Suspend(tenantOf(ctx), campaign, shortage)
 }
 
 // nearMisses lists none, because the shopper has gone to pay.

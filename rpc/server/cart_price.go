@@ -17,6 +17,7 @@ import (
 func (s *cartService) PriceCart(ctx context.Context, m *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
 	orderID := m.GetOrderId()
 	view := triedCart{s: s, view: s.store.NewCartView(), namesOrder: orderID != ""}
+	defer view.view.Close()
 
 	// A cart without an order is like the first hold of a new one, also for the count of its guesses.
 	if !view.namesOrder {
@@ -39,15 +40,15 @@ type triedCart struct {
 	namesOrder bool
 }
 
-func (c triedCart) expect(ctx context.Context, m *cofferv1.HoldCartRequest, cart *pricing.Cart) {
-	savesRoundTrips := usesWallet(m) && c.s.store.RoundTrip() > 0
-	if !savesRoundTrips {
-		return
+func (c triedCart) expect(ctx context.Context, cart *pricing.Cart) error {
+	recalled, err := c.s.memory.Recall(ctx, tenantOf(ctx), cart)
+	if err != nil {
+		return err
 	}
 
-	if hold, r := convert.HoldOrderOf(tenantOf(ctx), cart.Price().Hold); r == nil {
-		c.view.Expect(ctx, hold)
-	}
+	recalled.Attributes = convert.AttributesOf(cart.Attributes)
+	c.view.Expect(recalled)
+	return nil
 }
 
 func (c triedCart) CustomerWallet(ctx context.Context, tenant, customer, currency string) (*views.Budget, error) {
@@ -64,7 +65,7 @@ func (c triedCart) hold(ctx context.Context, hold ledger.Command) (ledger.Result
 func (triedCart) noteSoldOut(context.Context, string, pricing.Shortage) {}
 
 func (c triedCart) nearMisses(ctx context.Context, priced *pricing.Priced) ([]*cofferv1.NearMiss, error) {
-	funds, err := c.view.FundsForAnyone(ctx, tenantOf(ctx), priced.NearCampaigns())
+	funds, err := c.s.memory.FundsForAnyone(ctx, tenantOf(ctx), priced.NearCampaigns())
 	if err != nil {
 		return nil, err
 	}

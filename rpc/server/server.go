@@ -39,7 +39,7 @@ type Server struct {
 	gate  *gate
 	carts *cartGates
 
-	offers *offerMemory // that of HoldCart
+	cartService *cartService
 
 	store    *store.Store
 	node     Node

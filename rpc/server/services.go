@@ -33,10 +33,9 @@ var services = []string{
 
 // registerCommandServices registers the services that send commands, each at its entrance of the chain.
 func (s *Server) registerCommandServices(deps *Deps, chain executorChain, m *metrics) {
-	carts := newCartService(deps, chain.ungated, s.carts)
-	s.offers = &carts.offers
+	s.cartService = newCartService(deps, chain.ungated, s.carts)
 
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, chain.gated, carts, m))
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, chain.gated, s.cartService, m))
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.gated, m))
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, newBudgetService(deps, chain.attributed))
 	cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{exec: chain.attributed, store: deps.Store})

@@ -15,41 +15,32 @@ import (
 // maxCardCodes is the most codes of a gift card that are searched for its holder.
 const maxCardCodes = 128
 
+// WalletRows reads the rows of a wallet. Its rejections are those of [CheckWallet].
+type WalletRows func(ledger.BudgetID) (*ledger.Budget, *ledger.Bucket, error)
+
 // CustomerWallet returns a customer's wallet in a currency, with the grants of [Views.Budget]. If there is none, or currency
 // is empty, it returns the customer's first wallet: the one that has the customer's ID as its name, or else the first with
 // a random name. Most customers have no wallet, which one round of reads shows.
 func (s *Views) CustomerWallet(ctx context.Context, tenant, customer, currency string) (wallet *Budget, err error) {
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		wallet, err = s.customerWallet(r, tenant, customer, currency, s.readLinks(r, tenant, customer))
+		rows := func(id ledger.BudgetID) (*ledger.Budget, *ledger.Bucket, error) { return s.readWallet(r, id) }
+		wallet, err = s.ReadCustomerWallet(r, rows, tenant, customer, currency)
 		return err
 	})
 	return wallet, err
 }
 
-// ReadCustomerWallet is like CustomerWallet within a transaction. It looks for random names only if the customer's ID names
-// no wallet in the currency, which saves a read or else costs a round trip.
-func (s *Views) ReadCustomerWallet(r kv.Reader, tenant, customer, currency string) (*Budget, error) {
-	return s.customerWallet(r, tenant, customer, currency, nil)
-}
-
-// readLinks starts reading the random names of a customer's wallets.
-func (s *Views) readLinks(r kv.Reader, tenant, customer string) kv.Rows {
-	return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{})
-}
-
-// customerWallet implements CustomerWallet. linksRead is the result of readLinks, or nil if that is not issued yet.
-func (s *Views) customerWallet(r kv.Reader, tenant, customer, currency string, linksRead kv.Rows) (*Budget, error) {
+// ReadCustomerWallet is like CustomerWallet within a transaction.
+func (s *Views) ReadCustomerWallet(r kv.Reader, rows WalletRows, tenant, customer, currency string) (*Budget, error) {
 	fits := func(w *Budget) bool { return currency == "" || w.Currency == currency }
+	linksRead := mayRead(r, func() kv.Rows { return r.Range(s.keys.GoodwillWallets(tenant, customer), kv.RangeOptions{}) })
 
-	first, noWallet := s.ownWallet(r, ledger.ParseBudget(tenant, customer), customer)
+	first, noWallet := s.ownWallet(r, rows, ledger.ParseBudget(tenant, customer), customer)
 	if noWallet == nil && fits(first) || noWallet != nil && !NamesNoWallet(noWallet) {
 		return first, noWallet
 	}
 
-	if linksRead == nil {
-		linksRead = s.readLinks(r, tenant, customer)
-	}
-	links, _, err := linksRead.Wait()
+	links, _, err := linksRead.wait()
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +52,7 @@ func (s *Views) customerWallet(r kv.Reader, tenant, customer, currency string, l
 			continue
 		}
 
-		switch linked, err := s.currentWallet(r, ledger.ParseBudget(tenant, string(links[i].Value))); {
+		switch linked, err := s.currentWallet(r, rows, ledger.ParseBudget(tenant, string(links[i].Value))); {
 		case NamesNoWallet(err): // its creation has not followed
 		case err != nil:
 			return nil, err
@@ -72,21 +63,56 @@ func (s *Views) customerWallet(r kv.Reader, tenant, customer, currency string, l
 	return first, noWallet
 }
 
+// possibleRead is a range read whose result may not be needed.
+type possibleRead struct {
+	issued kv.Rows
+	issue  func() kv.Rows
+}
+
+// mayRead issues a read at once if that can save a round trip, and otherwise when it is awaited.
+func mayRead(r kv.Reader, issue func() kv.Rows) possibleRead {
+	if kv.IsSynchronous(r) {
+		return possibleRead{issue: issue}
+	}
+	return possibleRead{issued: issue()}
+}
+
+func (p possibleRead) wait() ([]kv.KeyValue, bool, error) {
+	if p.issued != nil {
+		return p.issued.Wait()
+	}
+	return p.issue().Wait()
+}
+
+// CheckWallet rejects a budget that is nil, because it does not exist, or that is no wallet.
+func CheckWallet(id ledger.BudgetID, budget *ledger.Budget) *ledger.Rejection {
+	switch {
+	case budget == nil:
+		return ledger.BudgetMissing(id)
+	case budget.Kind != ledger.KindWallet:
+		return notAWallet(budget)
+	}
+	return nil
+}
+
 // NamesNoWallet reports whether err says that no budget has a name, or only a campaign.
 func NamesNoWallet(err error) bool {
-	return errors.Is(err, &ledger.Rejection{Code: ledger.BudgetNotFound}) || errors.Is(err, &ledger.Rejection{Code: ledger.BudgetKindMismatch})
+	r, rejected := errors.AsType[*ledger.Rejection](err)
+	return rejected && (r.Code == ledger.BudgetNotFound || r.Code == ledger.BudgetKindMismatch)
 }
 
 // ownWallet returns the wallet that has a customer's name, unless it is somebody else's gift card. A shop numbers both its
 // cards and its customers, and customer 17 must not spend card 17 without its code.
-func (s *Views) ownWallet(r kv.Reader, id ledger.BudgetID, customer string) (*Budget, error) {
-	codesRead := r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})
+func (s *Views) ownWallet(r kv.Reader, rows WalletRows, id ledger.BudgetID, customer string) (*Budget, error) {
+	codesRead := mayRead(r, func() kv.Rows {
+		return r.Range(s.keys.CodesOf(id, coupon.GiftCard).All(), kv.RangeOptions{Limit: maxCardCodes})
+	})
 
-	wallet, err := s.currentWallet(r, id)
+	wallet, err := s.currentWallet(r, rows, id)
 	if err != nil {
 		return nil, err
 	}
-	entries, _, err := codesRead.Wait()
+	entries, _, err := codesRead.wait()
 	if err != nil {
 		return nil, err
 	}
@@ -108,8 +134,8 @@ func (s *Views) ownWallet(r kv.Reader, id ledger.BudgetID, customer string) (*Bu
 	return wallet, nil
 }
 
-func (s *Views) currentWallet(r kv.Reader, id ledger.BudgetID) (*Budget, error) {
-	budget, bucket, err := s.readWallet(r, id)
+func (s *Views) currentWallet(r kv.Reader, rows WalletRows, id ledger.BudgetID) (*Budget, error) {
+	budget, bucket, err := rows(id)
 	if err != nil {
 		return nil, err
 	}

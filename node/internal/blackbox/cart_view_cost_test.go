@@ -38,7 +38,7 @@ func (s *farShop) launchOncePerCustomer(name string, funds int64) {
 
 func TestCostOfView(t *testing.T) {
 	// The limit for each customer is the code's, or the campaign's. That one has a row of its own.
-	for code, exactReads := range map[string]int{"SAVE10": 16, "WELCOME": 17} {
+	for code, exactReads := range map[string]int{"SAVE10": 17, "WELCOME": 18} {
 		t.Run(code, func(t *testing.T) {
 			inFarShop(t, func(s *farShop) {
 				s.must(s.budgets.FundBudget(s.Context(), &cofferv1.FundBudgetRequest{Budget: "TEN", Currency: "BRL", AmountMinor: ampleFunds, IdempotencyKey: "more"}))
@@ -47,9 +47,9 @@ func TestCostOfView(t *testing.T) {
 				s.giveCredit("ben")
 				s.view(900, shoesWithCode("passer-by", code))
 
-				s.wantCost("a view with store credit", s.view(700, shoesWithCode("ann", code)), cartCost{trips: 2, reads: 4})
-				s.wantCost("another shopper's view", s.view(700, shoesWithCode("ben", code)), cartCost{trips: 2, reads: 4})
-				s.wantCost("a view without store credit", s.view(900, shoesWithCode("cy", code)), cartCost{trips: 3, reads: 5})
+				s.wantCost("a view with store credit", s.view(700, shoesWithCode("ann", code)), cartCost{trips: 2, reads: 5})
+				s.wantCost("another shopper's view", s.view(700, shoesWithCode("ben", code)), cartCost{trips: 2, reads: 5})
+				s.wantCost("a view without store credit", s.view(900, shoesWithCode("cy", code)), cartCost{trips: 2, reads: 5})
 
 				withoutWallet := shoesWithCode("cy", code)
 				withoutWallet.UseWallet = false
@@ -67,7 +67,7 @@ func TestGuestsViewOfASaleReadsNothing(t *testing.T) {
 		s.launch("SALE", ampleFunds, &cofferv1.Discount{Percent: 20, Automatic: true})
 
 		product := shoes("", true)
-		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 5, reads: 4})
+		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 5, reads: 5})
 		s.wantCost("a product page", s.view(800, product), cartCost{})
 
 		cart := shoes("guest", true)

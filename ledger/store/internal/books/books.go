@@ -21,6 +21,8 @@ type Books struct {
 	Applying bool
 	// Resent is set while a resent command runs, and marks the entries that it causes.
 	Resent bool
+	// Undated saves the read of the tenants' cutoffs, which only date blocks. It is for a dry run.
+	Undated bool
 	// Before, if not nil, collects the buckets as they were before their first change, for a preview.
 	Before map[ledger.BucketID]ledger.Bucket
 
@@ -249,15 +251,6 @@ func (b *Books) Own(ids ...ledger.BucketID) error {
 		k.owned = true
 	}
 	return nil
-}
-
-// Assume is like Own for a budget and a bucket that are not read. It is for a dry run.
-func (b *Books) Assume(budget *ledger.Budget, bucket ledger.Bucket) {
-	b.budgetRow(budget.ID).Fill(budget, cell.Serializable)
-
-	k := b.bucketRow(bucket.ID)
-	k.Fill(bucket, cell.Serializable)
-	k.owned = true
 }
 
 // Owned returns a bucket that was passed to Own, or nil for any other bucket.

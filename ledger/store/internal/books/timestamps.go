@@ -22,6 +22,10 @@ func (b *Books) readCutoff(tenant string) kv.Value {
 		}
 	}
 
+	if b.Undated {
+		return kv.Absent{}
+	}
+
 	row := b.tx.Get(b.keys.TenantCutoff(tenant))
 	b.cutoffs = append(b.cutoffs, tenantCutoff{tenant, row})
 	return row

@@ -89,7 +89,21 @@ func (s *Codes) load(k Key) (*codeRow, error) {
 
 // Assume makes code the one that has the text which commands present as k, without a read. It is for a dry run.
 func (s *Codes) Assume(k Key, code *coupon.Code) {
-	s.codes.Get(k, func() *codeRow { return &codeRow{} }).Fill(code, cell.Serializable)
+	row := s.codes.Get(k, func() *codeRow { return &codeRow{} })
+	if row.Value != code {
+		row.uses = nil
+		row.Fill(code, cell.Serializable)
+	}
+}
+
+// PrefetchAssumed issues the reads of a shopper's own counters of a code that was passed to Assume.
+func (s *Codes) PrefetchAssumed(k Key, attributes []ledger.Attribute) {
+	uses := s.codes[k].counters(attributes)
+	for i := range uses {
+		if !uses[i].Pooled() {
+			s.usage.PrefetchCounter(k.Tenant, &uses[i], attributes)
+		}
+	}
 }
 
 // Code returns a code, or nil if it does not exist.

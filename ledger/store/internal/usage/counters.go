@@ -143,6 +143,15 @@ func (s *Counters) Add(a *ledger.Attempt, counts []int64) {
 	}
 }
 
+// AddOpening is like Add for a reserve that was only checked against the given limits. It skips pooled limits.
+func (s *Counters) AddOpening(reserve *ledger.Command, limits []ledger.LimitView, amount int64) {
+	for i := range limits {
+		if u := &limits[i].Use; !u.Pooled() {
+			s.counter(reserve.Key.Tenant, u, u.Subject(reserve.Attributes)).change += u.Opening(amount)
+		}
+	}
+}
+
 // TakeChange returns the transaction's change to the counter of an attempt's use, and discards the change.
 func (s *Counters) TakeChange(tenant string, u *ledger.Use, a *ledger.Attempt) int64 {
 	c := s.counter(tenant, u, schema.SubjectOf(u, a))

@@ -1,0 +1,59 @@
+package memory
+
+import (
+	"context"
+
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+)
+
+// Recall returns what the quick trial of a cart takes from memory, except for the cart's attributes.
+func (m *Memory) Recall(ctx context.Context, tenant string, cart *pricing.Cart) (recalled store.Recalled, _ error) {
+	now, payers := m.store.Now(), cart.Payers()
+
+	// All reads run at once.
+	reads := make([]*read, len(payers))
+	for i, payer := range payers {
+		reads[i] = m.recall(ctx, key{tenant, payer.Campaign, canonical(payer.SharedCode)}, now)
+	}
+
+	if len(cart.Codes) > 0 {
+		ofTenant := m.recall(ctx, key{tenant: tenant}, now)
+		if err := ofTenant.await(ctx); err != nil {
+			return recalled, err
+		}
+		recalled.Tenant = ofTenant.tenant
+	}
+
+	recalled.Campaigns = make([]store.RecalledCampaign, len(payers))
+	for i, r := range reads {
+		if err := r.await(ctx); err != nil {
+			return recalled, err
+		}
+		recalled.Campaigns[i] = store.RecalledCampaign{SharedCode: payers[i].SharedCode, Rows: r.campaign}
+	}
+	return recalled, nil
+}
+
+// FundsForAnyone returns [store.CampaignRows.FundsForAnyone] for each of some campaigns.
+func (m *Memory) FundsForAnyone(ctx context.Context, tenant string, campaigns []string) (map[string]int64, error) {
+	if len(campaigns) == 0 {
+		return nil, nil
+	}
+	now := m.store.Now()
+
+	// All reads run at once.
+	reads := make([]*read, len(campaigns))
+	for i, name := range campaigns {
+		reads[i] = m.recall(ctx, key{tenant: tenant, campaign: name}, now)
+	}
+
+	funds := make(map[string]int64, len(campaigns))
+	for i, r := range reads {
+		if err := r.await(ctx); err != nil {
+			return nil, err
+		}
+		funds[campaigns[i]] = r.campaign.FundsForAnyone()
+	}
+	return funds, nil
+}

@@ -1,0 +1,128 @@
+// Package memory keeps what the carts of all shoppers share, so that a cart reads only its shopper's own rows.
+//
+// A tenant's automatic campaigns, and a campaign's funds and limits, are read at most once a second. A hold decides with the
+// stored rows, so only a view can be that old. The terms of a shared code stay until a hold finds them changed.
+package memory
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/coffer-ledger/coffer/internal/capped"
+	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/pricing"
+)
+
+const (
+	// maxAge is how long a node uses what it has read, or that a campaign is sold out.
+	maxAge = time.Second
+	// maxEntries bounds each map of a Memory, which is cleared when it is full.
+	maxEntries = 4096
+)
+
+// Memory is safe for concurrent use.
+type Memory struct {
+	store *store.Store
+
+	mu    sync.Mutex
+	reads capped.Map[key, *read]
+	terms capped.Map[key, pricing.Checked]
+}
+
+// New returns an empty memory of a store.
+func New(s *store.Store) *Memory { return &Memory{store: s} }
+
+// key names a tenant, one of its campaigns or shared codes, or both. The text of a code is canonical.
+type key struct{ tenant, campaign, code string }
+
+// read is one read of a key's rows, which all carts of that second share.
+type read struct {
+	began time.Time
+	// changes is what [store.Store.TenantChanges] has returned before the read of a tenant.
+	changes uint64
+
+	// done is closed once the other fields are set.
+	done chan struct{}
+	err  error
+
+	tenant *store.TenantRows
+	// offers is for a tenant too. The memory's lock guards their shortages.
+	offers   []Offer
+	campaign *store.CampaignRows
+}
+
+// Forget drops all that was read.
+func (m *Memory) Forget() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.reads)
+}
+
+// isRecent reports whether something that was learned at the time then still counts. A clock may step back.
+func isRecent(then, now time.Time) bool { return now.Sub(then).Abs() < maxAge }
+
+// recall returns a read that has begun within the last second, and may still be running. That of a tenant has also begun
+// after this node's last change.
+func (m *Memory) recall(ctx context.Context, k key, now time.Time) *read {
+	var changes uint64
+	if k.campaign == "" {
+		changes = m.store.TenantChanges(k.tenant)
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	last := m.reads[k]
+	if last != nil && isRecent(last.began, now) && last.changes >= changes {
+		return last
+	}
+
+	r := &read{began: now, changes: changes, done: make(chan struct{})}
+	m.reads.Put(k, r, maxEntries)
+
+	// Other carts wait for this read, so it goes on if its own caller leaves. The store bounds its time.
+	go m.fill(context.WithoutCancel(ctx), k, r, last)
+	return r
+}
+
+// fill runs the read r, which replaces last. That may be nil.
+func (m *Memory) fill(ctx context.Context, k key, r, last *read) {
+	defer close(r.done)
+
+	var offers []Offer
+	if k.campaign != "" {
+		r.campaign, r.err = m.store.ReadCampaignRows(ctx, ledger.ParseBudget(k.tenant, k.campaign), k.code)
+	} else if r.tenant, r.err = m.store.ReadTenantRows(ctx, k.tenant); r.err == nil {
+		offers = offersOf(r.tenant.Automatic)
+	}
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	if r.err != nil && m.reads[k] == r {
+		delete(m.reads, k)
+	}
+
+	// New funds on this node end a suspension, but the passing of a read does not.
+	r.offers = offers
+	if last != nil && last.changes == r.changes {
+		keepShortages(r.offers, last.offers)
+	}
+}
+
+func (r *read) await(ctx context.Context) error {
+	select {
+	case <-r.done: // the usual case, which a lone channel decides faster
+		return r.err
+	default:
+	}
+
+	select {
+	case <-r.done:
+		return r.err
+	case <-ctx.Done():
+		return &ledger.Rejection{Code: ledger.Unavailable, Message: "the campaigns were not read in time", Cause: ctx.Err()}
+	}
+}
