@@ -8,20 +8,32 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/kv"
 )
 
-// readBlocks starts reading the blocks of consecutive pointers. Those of one bucket are neighbors in the store, so they
-// share a read. The result is nil for milestones, and for the buckets that are not wanted.
+// readBlocks starts reading the blocks of consecutive pointers. The result is nil for milestones, and for the buckets that
+// are not wanted.
 func (s *Outbox) readBlocks(r kv.Reader, pointers []pointer, wanted func(ledger.BucketID) bool) []kv.Value {
+	reads := make([]kv.Value, len(pointers))
+	s.startReads(r, pointers, reads, func(i int) bool { return wanted(pointers[i].bucket) })
+	return reads
+}
+
+// fewBlocks is the most blocks of a bucket that the embedded engine reads faster by key than as a range. The search for a
+// key ends in the newest part of the store that has it, while that for a range goes through all parts.
+const fewBlocks = 4
+
+// startReads sets the reads of the chosen pointers' blocks. Those of one bucket are neighbors in the store, so they share a
+// read. It calls isChosen once for each pointer, in order.
+func (s *Outbox) startReads(r kv.Reader, pointers []pointer, reads []kv.Value, isChosen func(i int) bool) {
 	byBucket := map[ledger.BucketID][]int{}
 	for i := range pointers {
-		if p := &pointers[i]; !p.hasMilestones() && wanted(p.bucket) {
+		if p := &pointers[i]; isChosen(i) && !p.hasMilestones() {
 			byBucket[p.bucket] = append(byBucket[p.bucket], i)
 		}
 	}
 
-	reads := make([]kv.Value, len(pointers))
+	isLocal := kv.IsSynchronous(r)
 	for bucket, run := range byBucket {
 		first, last := pointers[run[0]].first, pointers[run[len(run)-1]].first
-		if first >= last {
+		if first >= last || isLocal && len(run) <= fewBlocks {
 			for _, i := range run {
 				reads[i] = r.Get(s.keys.Block(bucket, pointers[i].first))
 			}
@@ -34,10 +46,7 @@ func (s *Outbox) readBlocks(r kv.Reader, pointers []pointer, wanted func(ledger.
 			reads[i] = &sharedRead{r, rowIn{rows, s.keys.Block(bucket, pointers[i].first)}}
 		}
 	}
-	return reads
 }
-
-func anyBucket(ledger.BucketID) bool { return true }
 
 // nearEntries is how far beyond a bucket's block readAhead also reads the next ones.
 const nearEntries = 16
@@ -45,25 +54,20 @@ const nearEntries = 16
 // readAhead fills in the missing reads of the first n pointers' blocks. It includes the blocks that closely follow those in
 // their buckets, so that a wallet's hold and settlement share a read however far apart their pointers are.
 func (s *Outbox) readAhead(r kv.Reader, pointers []pointer, reads []kv.Value, n int) {
-	var chosen []pointer
-	var indexes []int
 	reach := map[ledger.BucketID]uint64{}
-	for i, p := range pointers {
-		if reads[i] != nil {
-			continue
-		}
 
-		if i < n {
+	s.startReads(r, pointers, reads, func(i int) bool {
+		p := &pointers[i]
+		switch {
+		case reads[i] != nil:
+			return false
+		case i < n:
 			reach[p.bucket] = p.first + nearEntries
+			return true
+		default:
+			return p.first < reach[p.bucket]
 		}
-		if i < n || p.first < reach[p.bucket] {
-			chosen, indexes = append(chosen, p), append(indexes, i)
-		}
-	}
-
-	for i, read := range s.readBlocks(r, chosen, anyBucket) {
-		reads[indexes[i]] = read
-	}
+	})
 }
 
 // rowIn is the read of a key that a range read covers.
