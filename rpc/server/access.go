@@ -120,7 +120,7 @@ func (g *gate) serveChecked(
 		if err := reauthorize(nil); err != nil || c.Key == nil {
 			return err
 		}
-		return errorOf(c.Key.Use(time.Now(), max(1, batchSize(request))))
+		return errorOf(c.Key.Use(time.Now(), callsIn(request)))
 	}}
 	if spec.StreamType == connect.StreamTypeUnary {
 		return next(ctx, spec, checked)

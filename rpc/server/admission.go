@@ -88,7 +88,11 @@ func (d *callLimits) interceptor(next connect.ServerFunc) connect.ServerFunc {
 			return r
 		}
 		defer limit.Release(share, 1)
+
 		memory := codec.MemoryOf(ctx)
+		if isCombined(ctx) { // the shared request accounts for the message
+			memory = new(codec.CallMemory)
+		}
 		if r := memory.Begin(d.memory, tenant); r != nil {
 			return r
 		}

@@ -38,6 +38,8 @@
 //     It seldom reads the order, so it can price an order that is already paid, which HoldCart always rejects.
 //   - CommitOrder (order.go) converts its request to one command, which passes all wrappers and never waits at the gate.
 //     A client that combines calls sends the same command through Execute (execute.go).
+//   - Such a client also sends concurrent carts in an Execute. Each becomes a call of PriceCart or HoldCart again, which
+//     passes all interceptors (execute_carts.go).
 //   - A cart whose campaigns are on different nodes changes in steps. For those milliseconds, a read can show its old and
 //     new benefits together.
 //

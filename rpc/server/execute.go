@@ -30,12 +30,19 @@ func executeForOutcome(ctx context.Context, entrance Executor, m *metrics, c led
 }
 
 // Execute runs a batch of commands, and returns a separate result for each. A rejected command does not affect the
-// others. Clients that combine concurrent calls, such as those of CommitOrder, send them here.
+// others. Clients that combine concurrent calls, such as those of CommitOrder, send them here. They do the same with carts.
 func (s *reservationService) Execute(ctx context.Context, m *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) {
-	requests := m.GetCommands()
-	if len(requests) == 0 {
-		return nil, ledger.Invalid("commands", "0", "1 to 1000", "must not be empty")
+	if r := checkOneList(m); r != nil {
+		return nil, r
 	}
+
+	if procedure, carts := cartsOf(m); len(carts) > 0 {
+		return &cofferv1.ExecuteResponse{CartResults: executeCarts(ctx, s.api, procedure, carts)}, nil
+	}
+	return s.executeCommands(ctx, m.GetCommands())
+}
+
+func (s *reservationService) executeCommands(ctx context.Context, requests []*cofferv1.Command) (*cofferv1.ExecuteResponse, error) {
 	s.metrics.batch.Observe(float64(len(requests)))
 
 	results := make([]*cofferv1.CommandResult, len(requests))

@@ -136,6 +136,16 @@ func keyMessage(k *schema.APIKey) *cofferv1.ApiKey {
 	return m
 }
 
+// callsIn returns how many calls a request takes from its key's rate.
+func callsIn(request any) int {
+	// Each cart takes its own.
+	batch, _ := request.(*cofferv1.ExecuteRequest)
+	if _, carts := cartsOf(batch); len(carts) > 0 {
+		return 0
+	}
+	return max(1, batchSize(request))
+}
+
 // batchSize returns the number of items in a request that batches calls, or 0.
 func batchSize(request any) int {
 	switch m := request.(type) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"connectrpc.com/connect/v2"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/store"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
@@ -21,9 +23,11 @@ type reservationService struct {
 	store   *store.Store
 	metrics *metrics
 	regions locator
+	// api takes the carts of an Execute, as calls of their own.
+	api *connect.Server
 }
 
-func newReservationService(deps *Deps, gated Executor, carts *cartService, m *metrics) *reservationService {
+func newReservationService(deps *Deps, api *connect.Server, gated Executor, carts *cartService, m *metrics) *reservationService {
 	return &reservationService{
 		cartService: carts,
 
@@ -31,6 +35,7 @@ func newReservationService(deps *Deps, gated Executor, carts *cartService, m *me
 		store:   deps.Store,
 		metrics: m,
 		regions: locator{deps.Locator},
+		api:     api,
 	}
 }
 

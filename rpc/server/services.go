@@ -35,7 +35,7 @@ var services = []string{
 func (s *Server) registerCommandServices(deps *Deps, chain executorChain, m *metrics) {
 	s.cartService = newCartService(deps, chain.ungated, s.carts)
 
-	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, chain.gated, s.cartService, m))
+	cofferv1connect.RegisterReservationServiceHandler(s.rpc, newReservationService(deps, s.rpc, chain.gated, s.cartService, m))
 	cofferv1connect.RegisterCreditServiceHandler(s.rpc, newCreditService(deps, chain.gated, m))
 	cofferv1connect.RegisterBudgetServiceHandler(s.rpc, newBudgetService(deps, chain.attributed))
 	cofferv1connect.RegisterCaseServiceHandler(s.rpc, &caseService{exec: chain.attributed, store: deps.Store})

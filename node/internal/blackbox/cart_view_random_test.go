@@ -3,6 +3,7 @@ package blackbox
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -127,16 +128,21 @@ func (s *viewWalk) randomCart(order, shopper string) *cofferv1.HoldCartRequest {
 	return m
 }
 
-// viewAndHold requires the same response from both calls, and returns that of the hold.
+// viewAndHold requires the same response from both calls, alone and combined with other carts, and returns that of the hold.
 func (s *viewWalk) viewAndHold(m *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
 	// A wrong code may lock the shopper out, which the first view has not seen yet.
 	s.check(s.client.PriceCart(s.Context(), m))
 
 	view, err := s.client.PriceCart(s.Context(), m)
 	s.check(nil, err)
-	held, err := s.client.HoldCart(s.Context(), m)
-	s.check(nil, err)
 
+	for _, combined := range s.amongOthers(&cofferv1.ExecuteRequest{PriceCarts: []*cofferv1.HoldCartRequest{m, {}, m}}) {
+		if !proto.Equal(view, combined) {
+			s.Fatalf("the cart %v\nhas the view %v\nand among others %v", m, view, combined)
+		}
+	}
+
+	held := s.hold(m)
 	want := proto.CloneOf(held)
 	want.Revision, want.Hold, want.ExpireTime = 0, nil, nil
 	want.NearMisses = view.GetNearMisses() // only a view has them
@@ -151,4 +157,32 @@ func (s *viewWalk) viewAndHold(m *cofferv1.HoldCartRequest) *cofferv1.HoldCartRe
 		s.seen["no "+b.GetLabel()]++
 	}
 	return held
+}
+
+// hold sends half of the carts combined.
+func (s *viewWalk) hold(m *cofferv1.HoldCartRequest) *cofferv1.HoldCartResponse {
+	if s.random.IntN(2) == 0 {
+		return s.amongOthers(&cofferv1.ExecuteRequest{HoldCarts: []*cofferv1.HoldCartRequest{{}, m}})[0]
+	}
+
+	held, err := s.client.HoldCart(s.Context(), m)
+	s.check(nil, err)
+	return held
+}
+
+// amongOthers returns the responses of a request's carts. It requires that exactly the empty ones are rejected.
+func (s *viewWalk) amongOthers(req *cofferv1.ExecuteRequest) (accepted []*cofferv1.HoldCartResponse) {
+	res, err := s.client.Reservations().Execute(s.Context(), req)
+	s.check(nil, err)
+
+	for i, m := range slices.Concat(req.GetPriceCarts(), req.GetHoldCarts()) {
+		result, isEmpty := res.GetCartResults()[i], proto.Size(m) == 0
+		if isEmpty != (result.GetError() != nil) {
+			s.Fatalf("the cart {%v} gets %v", m, result)
+		}
+		if !isEmpty {
+			accepted = append(accepted, result.GetCart())
+		}
+	}
+	return accepted
 }

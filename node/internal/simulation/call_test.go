@@ -138,6 +138,13 @@ func execute(c *api, ctx context.Context, command *cofferv1.Command) (*cofferv1.
 	return results[0].GetOutcome(), refusal(results[0].GetError().GetDetail())
 }
 
+// executeCarts makes one attempt of an Execute with carts. The client itself sends none in a reproducible way.
+func executeCarts(c *api, ctx context.Context, request *cofferv1.ExecuteRequest) (*cofferv1.ExecuteResponse, error) { //nolint:revive // the shape of a method expression
+	ctx, cancel := context.WithTimeout(ctx, client.DefaultAttemptTimeout)
+	defer cancel()
+	return c.Reservations().Execute(ctx, request)
+}
+
 // refusal converts the rejection of one batch item to an error.
 func refusal(detail *cofferv1.ErrorDetail) error {
 	if detail == nil {

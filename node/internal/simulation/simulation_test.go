@@ -72,7 +72,7 @@ var exercised = []string{
 	"changes during a payment", "edits of several benefits", "declined cards",
 	"successes for an older revision", "successes repeated during an edit", "refunds to a gift card", "rivals for a gift card",
 	"wrong amounts", "duplicate payments", "whole reversals", "partial reversals", "undone reversals", "accepted differences",
-	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs",
+	"refunds with a payment's amount", "edits with a total", "codes in the wrong field", "paid tabs", "abandoned tabs", "combined carts",
 	"collections", "refused parcels", "disputed collections", "edits with a date", "overdue collections", "collections written off",
 	"undone collections",
 	"renewals", "voided grants", "bulk commits", "restores", "standbys", "rebuilt sums",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/client"
 )
 
 // tabShopper is a customer of a shop that uses HoldCart. The customer opens the cart in several tabs at once, and pays
@@ -131,16 +132,24 @@ func (s *tabShopper) dueOf(price int64) int64 {
 
 // openTabs shows and then holds a cart for each price, all at once.
 func (s *tabShopper) openTabs(prices ...int64) (pages []*cofferv1.HoldCartResponse) {
+	views, holds := s.sendTogether(prices)
+
 	priceOf := map[uint64]int64{}
-	for _, price := range prices {
+	for i, price := range prices {
 		s.fork(func(a *agent) {
 			a.pause(0, 60*time.Millisecond)
-			view := must(a, (*api).PriceCart, s.cartOf(price))
+			view := views[i]
+			if view == nil {
+				view = must(a, (*api).PriceCart, s.cartOf(price))
+			}
 			if view.GetDueMinor() != s.dueOf(price) {
 				a.fail(s.id, "goods of %d have the view %v, want %d due", price, view, s.dueOf(price))
 			}
 
-			page := must(a, (*api).HoldCart, s.cartOf(price))
+			page := holds[i]
+			if page == nil {
+				page = must(a, (*api).HoldCart, s.cartOf(price))
+			}
 			if page.GetDueMinor() != s.dueOf(price) {
 				a.fail(s.id, "goods of %d have the page %v, want %d due", price, page, s.dueOf(price))
 			}
@@ -155,6 +164,34 @@ func (s *tabShopper) openTabs(prices ...int64) (pages []*cofferv1.HoldCartRespon
 
 	s.until("all tabs", func() bool { return len(pages) == len(prices) })
 	return pages
+}
+
+// sendTogether sends the views of some shoppers' tabs in one request, and then their holds, as a busy client would. It
+// returns the responses by tab. A tab that has none sends its call alone.
+func (s *tabShopper) sendTogether(prices []int64) (views, holds map[int]*cofferv1.HoldCartResponse) {
+	if !s.may("combined carts", 60) {
+		return nil, nil
+	}
+
+	var carts []*cofferv1.HoldCartRequest
+	for _, price := range prices {
+		carts = append(carts, s.cartOf(price))
+	}
+	return s.acceptedCarts(&cofferv1.ExecuteRequest{PriceCarts: carts}), s.acceptedCarts(&cofferv1.ExecuteRequest{HoldCarts: carts})
+}
+
+func (s *tabShopper) acceptedCarts(request *cofferv1.ExecuteRequest) map[int]*cofferv1.HoldCartResponse {
+	accepted := map[int]*cofferv1.HoldCartResponse{}
+
+	for i, result := range must(s.agent, executeCarts, request).GetCartResults() {
+		if err := refusal(result.GetError().GetDetail()); err == nil {
+			accepted[i] = result.GetCart()
+			s.note("combined carts")
+		} else if !transient(client.ReasonOf(err)) {
+			s.abort("a combined cart was refused: %v", err)
+		}
+	}
+	return accepted
 }
 
 func paymentOf(page *cofferv1.HoldCartResponse) *cofferv1.CommitOrderRequest {
