@@ -62,7 +62,7 @@ var errNotSent = errors.New("the command was not sent")
 // Each caller keeps its own deadline, cancellation and results. Two calls for the same benefit never share a batch
 // and are sent in order. The commands of one call stay together and in order.
 //
-// R is the result of one command. A claim or check of a coupon code counts as a command without a benefit.
+// R is the result of one command. A cart, or a claim or check of a code, counts as a command without a benefit.
 type combiner[R result] struct {
 	limit   int                                                 // maximum batches in flight, excluding those older than slowAfter
 	timeout time.Duration                                       // per call, including queue time; 0 for none
@@ -86,27 +86,9 @@ type combiner[R result] struct {
 // batcher combines commands into Execute requests.
 type batcher = combiner[*cofferv1.CommandResult]
 
-// result is the result of one command in a shared request.
-type result interface {
-	*cofferv1.CommandResult | *cofferv1.ClaimResult | *cofferv1.CodeCheckResult
-	GetError() *cofferv1.CommandError
-}
-
-// isEmpty reports whether a result that is no rejection lacks its value.
-func isEmpty(r any) bool {
-	if claim, ok := r.(*cofferv1.ClaimResult); ok {
-		return claim.GetClaim() == nil
-	}
-	if check, ok := r.(*cofferv1.CodeCheckResult); ok {
-		return check.GetCheck() == nil
-	}
-	command, _ := r.(*cofferv1.CommandResult)
-	return command.GetOutcome() == nil && command.GetOrder() == nil
-}
-
 // newCombiner returns a combiner that sends requests of up to size commands through call.
-func newCombiner[Req proto.Message, Res interface{ GetResults() []R }, R result](
-	call func(context.Context, Req) (Res, error), size int, timeout time.Duration,
+func newCombiner[Req proto.Message, Res any, R result](
+	call func(context.Context, Req) (Res, error), resultsOf func(Res) []R, size int, timeout time.Duration,
 ) *combiner[R] {
 	execute := func(ctx context.Context, wire []byte) ([]R, error) {
 		if timeout > 0 {
@@ -119,7 +101,7 @@ func newCombiner[Req proto.Message, Res interface{ GetResults() []R }, R result]
 		m.SetUnknown(wire) // unknown fields are written verbatim
 		req, _ = m.Interface().(Req)
 		res, err := call(ctx, req)
-		return res.GetResults(), err
+		return resultsOf(res), err
 	}
 	return &combiner[R]{limit: maxBatches, timeout: timeout, distant: distantAfter, size: size, execute: execute}
 }
@@ -275,11 +257,35 @@ func (b *combiner[R]) run(linger time.Duration) {
 	if sent == nil {
 		return
 	}
+	defer b.watch(sent)()
+	b.deliverByDeadline(ctx, sent.calls)
+}
+
+// beginAlone reports whether a call would be sent at once, and has nobody to share with. If so, it counts as a batch in
+// flight until end is called, and its caller sends it without a goroutine or a copy.
+func (b *combiner[R]) beginAlone() (end func(), isDue bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	isBusy := b.waiting > 0 || b.batches >= b.limit || b.inFlight > flushDivisor
+	if isBusy || b.linger > 0 {
+		return nil, false
+	}
+
+	b.batches++
+	b.inFlight++
+	return b.watch(&batch[R]{commands: 1}), true
+}
+
+// watch releases a batch after slowAfter, or when end is called before that.
+func (b *combiner[R]) watch(sent *batch[R]) (end func()) {
 	began := time.Now()
 	slowTimer := time.AfterFunc(slowAfter, func() { b.release(sent, slowAfter) })
-	b.deliver(ctx, sent.calls)
-	if slowTimer.Stop() {
-		b.release(sent, time.Since(began))
+
+	return func() {
+		if slowTimer.Stop() {
+			b.release(sent, time.Since(began))
+		}
 	}
 }
 
@@ -341,51 +347,4 @@ func markSeen(seen map[ledger.OrderKey]bool, benefits []ledger.OrderKey) (duplic
 		seen[b] = true
 	}
 	return duplicate
-}
-
-// deliver sends calls in one request and distributes the results. If the whole request is rejected (for example,
-// because one command is too large), deliver retries each half, so that one bad call cannot fail the others.
-func (b *combiner[R]) deliver(ctx context.Context, calls []*sharedCall[R]) {
-	results, err := b.execute(ctx, mergeCalls(calls))
-	if err != nil && len(calls) > 1 && shouldSplit(err) {
-		b.deliver(ctx, calls[:len(calls)/2])
-		b.deliver(ctx, calls[len(calls)/2:])
-		return
-	}
-	commands := 0
-	for _, c := range calls {
-		commands += c.commands
-	}
-	if err == nil && len(results) != commands {
-		err = connect.NewError(connect.CodeInternal, "the number of results does not match the number of commands")
-	}
-	first := 0
-	for _, c := range calls {
-		invariant.Check(!c.finished(), "a call was completed twice")
-		if c.err = err; err == nil {
-			c.results = results[first : first+c.commands : first+c.commands]
-			for _, r := range c.results {
-				renumber(r.GetError().GetDetail(), func(i int) int {
-					if i < first || i >= first+c.commands {
-						return i
-					}
-					return i - first
-				})
-			}
-			first += c.commands
-		}
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, c := range calls {
-		close(c.done)
-	}
-	calls[0].batch.cancelIfAbandoned() // if the batch was split, its remaining callers may have stopped waiting
-}
-
-// shouldSplit reports whether err means that no command of the batch was applied and that a single command may be the
-// cause.
-func shouldSplit(err error) bool {
-	class := classify(err, true)
-	return !class.retry && !class.unknown && !class.accessErr
 }

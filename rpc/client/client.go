@@ -73,10 +73,13 @@ type Client struct {
 
 	claims  *combiner[*cofferv1.ClaimResult] // nil if batching is disabled
 	batcher *batcher                         // nil if batching is disabled
-	checks  *checker                         // nil if batching is disabled
 	lanes   [lanes]*batcher                  // the first is batcher
-	opt     clientOptions
-	base    string // the server's base URL
+
+	checks               *checkSharer
+	cartViews, cartHolds *cartSharer
+
+	opt  clientOptions
+	base string // the server's base URL
 }
 
 type clientOptions struct {
@@ -128,8 +131,8 @@ func WithAttemptTimeout(d time.Duration) Option {
 
 // WithoutBatching sends each call in its own request.
 //
-// By default, the client batches concurrent checks, commands and Execute calls of up to 16 commands; a command is sent
-// immediately if no batch is in flight. A batch does not use any caller's context, so context values such as trace
+// By default, the client batches concurrent carts, checks, commands and Execute calls of up to 16 commands; a call is
+// sent immediately if no batch is in flight. A batch does not use any caller's context, so context values such as trace
 // spans do not reach the HTTP client. Use this option if the HTTP client needs such values. Calls that set their own
 // headers (connect.NewClientContext) are never batched.
 func WithoutBatching() Option { return func(o *clientOptions) { o.noBatching = true } }
@@ -201,15 +204,20 @@ func newClient(baseURL string, o clientOptions) *Client {
 		reports:      cofferv1connect.NewReportServiceClient(c),
 		opt:          o, base: baseURL,
 	}
-	if !o.noBatching {
-		client.batcher = newCombiner(client.reservations.Execute, MaxBatch, o.attemptTimeout)
-		carts := newCombiner(client.reservations.Execute, maxCarts, o.attemptTimeout)
-		carts.eager = true
-		settling := newCombiner(client.reservations.Execute, MaxBatch, o.attemptTimeout)
-		client.lanes = [lanes]*batcher{laneOthers: client.batcher, laneCarts: carts, laneSettling: settling}
 
-		client.checks = newChecker(client.coupons, o.attemptTimeout)
-		client.claims = newCombiner(client.coupons.ClaimCodes, MaxClaims, o.attemptTimeout)
+	client.checks = newCheckSharer(client.coupons, &o)
+	client.cartViews, client.cartHolds = newCartSharers(client.reservations, &o)
+
+	if !o.noBatching {
+		newBatcher := func(size int) *batcher {
+			return newCombiner(client.reservations.Execute, (*cofferv1.ExecuteResponse).GetResults, size, o.attemptTimeout)
+		}
+		client.batcher = newBatcher(MaxBatch)
+		carts := newBatcher(maxCarts)
+		carts.eager = true
+		client.lanes = [lanes]*batcher{laneOthers: client.batcher, laneCarts: carts, laneSettling: newBatcher(MaxBatch)}
+
+		client.claims = newCombiner(client.coupons.ClaimCodes, (*cofferv1.ClaimCodesResponse).GetResults, MaxClaims, o.attemptTimeout)
 	}
 	return client
 }

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"strings"
+	"time"
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connectproto"
@@ -22,6 +23,8 @@ type encodedCommands struct {
 	lane     lane
 	// opensWork is set for the single command of a call that may be throttled.
 	opensWork bool
+	// deadline is that of a sharer's call, which the server must learn; see deliverByDeadline. It is zero for none.
+	deadline time.Time
 }
 
 // encodeCommands encodes commands for a shared batch. It returns nil if a command is empty or cannot be encoded (for example,
@@ -66,37 +69,57 @@ var commandOneof = (*cofferv1.Command)(nil).ProtoReflect().Descriptor().Oneofs()
 
 // commandOf wraps a request in a Command. The Command is empty if req is nil.
 func commandOf(req proto.Message) *cofferv1.Command {
-	// The most frequent commands skip reflection.
-	if r, ok := req.(*cofferv1.ReserveRequest); ok && r != nil {
-		return &cofferv1.Command{Command: &cofferv1.Command_Reserve{Reserve: r}}
-	}
-	if r, ok := req.(*cofferv1.HoldOrderRequest); ok && r != nil {
-		return &cofferv1.Command{Command: &cofferv1.Command_HoldOrder{HoldOrder: r}}
-	}
 	m, request := &cofferv1.Command{}, req.ProtoReflect()
-	for i := range commandOneof.Fields().Len() {
-		if field := commandOneof.Fields().Get(i); field.Message() == request.Descriptor() && request.IsValid() {
-			m.ProtoReflect().Set(field, protoreflect.ValueOfMessage(request))
+	if !request.IsValid() {
+		return m
+	}
+
+	// The most frequent commands skip reflection.
+	switch r := req.(type) {
+	case *cofferv1.ReserveRequest:
+		m.Command = &cofferv1.Command_Reserve{Reserve: r}
+	case *cofferv1.HoldOrderRequest:
+		m.Command = &cofferv1.Command_HoldOrder{HoldOrder: r}
+	case *cofferv1.HoldRequest:
+		m.Command = &cofferv1.Command_Hold{Hold: r}
+	case *cofferv1.SettleRequest:
+		m.Command = &cofferv1.Command_Settle{Settle: r}
+	default:
+		for i := range commandOneof.Fields().Len() {
+			if field := commandOneof.Fields().Get(i); field.Message() == request.Descriptor() {
+				m.ProtoReflect().Set(field, protoreflect.ValueOfMessage(request))
+			}
 		}
 	}
 	return m
 }
 
+// requestIn is the reverse of commandOf. It returns nil if m is empty.
+func requestIn(m *cofferv1.Command) proto.Message {
+	switch c := m.GetCommand().(type) {
+	case nil:
+		return nil
+	case *cofferv1.Command_Reserve:
+		return c.Reserve
+	case *cofferv1.Command_HoldOrder:
+		return c.HoldOrder
+	case *cofferv1.Command_Hold:
+		return c.Hold
+	case *cofferv1.Command_Settle:
+		return c.Settle
+	}
+
+	kind := m.ProtoReflect().WhichOneof(commandOneof)
+	if kind == nil {
+		return nil
+	}
+	return m.ProtoReflect().Get(kind).Message().Interface()
+}
+
 // benefitOf returns the key, without tenant, of the benefit, whole order or charge that m affects. It returns the zero
 // key if m is empty.
 func benefitOf(m *cofferv1.Command) ledger.OrderKey {
-	// The most frequent commands skip reflection.
-	if r := m.GetReserve(); r != nil {
-		return ledger.OrderKey{Order: r.GetOrderId(), Benefit: r.GetBenefitKey()}
-	}
-	if r := m.GetHoldOrder(); r != nil {
-		return ledger.OrderKey{Order: r.GetOrderId()}
-	}
-	kind := m.ProtoReflect().WhichOneof(commandOneof)
-	if kind == nil {
-		return ledger.OrderKey{}
-	}
-	switch c := m.ProtoReflect().Get(kind).Message().Interface().(type) {
+	switch c := requestIn(m).(type) {
 	case interface {
 		GetOrderId() string
 		GetBenefitKey() string

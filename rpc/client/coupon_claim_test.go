@@ -39,7 +39,7 @@ func TestClaimsShareRequests(t *testing.T) {
 			}
 			return res, nil
 		}
-		c := &Client{batcher: &batcher{}, claims: newCombiner(send, MaxClaims, time.Minute), opt: clientOptions{maxAttempts: 1}}
+		c := &Client{batcher: &batcher{}, claims: newCombiner(send, (*cofferv1.ClaimCodesResponse).GetResults, MaxClaims, time.Minute), opt: clientOptions{maxAttempts: 1}}
 		c.claims.batches = maxBatches // hold the claims back until all are queued
 		var running sync.WaitGroup
 		for i := range callers {

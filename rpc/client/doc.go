@@ -23,8 +23,8 @@
 //
 // # Batching
 //
-// Concurrent commands and checks of codes are combined into batches. Each caller keeps its own deadline and result. See
-// [WithoutBatching]. For bulk loads, use [Client.ExecuteBulk].
+// Concurrent carts, commands and checks of codes are combined into batches. Each caller keeps its own deadline and
+// result. See [WithoutBatching]. For bulk loads, use [Client.ExecuteBulk].
 //
 // # Dependencies
 //

@@ -8,7 +8,7 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// maxCarts is the maximum number of checks, or of holds of carts, that share a request. The server takes more holds for
+// maxCarts is the maximum number of checks, of carts, or of holds of orders that share a request. The server takes more holds for
 // a bulk load, which may wait until its timeout.
 const maxCarts = 64
 

@@ -9,23 +9,6 @@ import (
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
-// PriceCart returns what [Client.HoldCart] would charge for a cart, and holds nothing. The order's ID is optional.
-func (c *Client) PriceCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
-	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
-		return callInRegion(home, c, kindRead, c.reservations.PriceCart, req)
-	}
-	return call(ctx, c, kindRead, c.reservations.PriceCart, req)
-}
-
-// HoldCart prices a cart's codes, holds its discounts and gift cards, and returns the amount to charge. Keep the
-// response's Revision with the payment, and pass both to [Client.CommitOrder].
-func (c *Client) HoldCart(ctx context.Context, req *cofferv1.HoldCartRequest) (*cofferv1.HoldCartResponse, error) {
-	if home, elsewhere := c.toRegion(ctx, req.GetAttributes()[ledger.HomeAttribute]); elsewhere {
-		return callInRegion(home, c, kindCommand, c.reservations.HoldCart, req)
-	}
-	return call(ctx, c, kindCommand, c.reservations.HoldCart, req)
-}
-
 // HoldOrder replaces an order's holds with the given benefits, atomically: if any is rejected, the order is
 // unchanged. [Error.Detail] then lists the rejected benefits. Give each change of the cart a higher
 // revision. The revision is required, and so is the CodeType of a benefit with a code.
