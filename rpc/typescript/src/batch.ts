@@ -1,7 +1,8 @@
 import type { DescMethodUnary } from "@bufbuild/protobuf";
-import { Code, ConnectError, type Transport, type UnaryResponse } from "@connectrpc/connect";
+import { Code, ConnectError, createContextValues, type Transport, type UnaryResponse } from "@connectrpc/connect";
 
-import { type EncodedCommand, encodeCheck, encodeCommand, responseOf } from "./command.js";
+import { type EncodedCommand, encodeCommand, encodeUnordered, mergeCalls, responseOf } from "./command.js";
+import { isNewWork } from "./handshakes.js";
 import { type Lane, laneOf } from "./lanes.js";
 import { isInvalidRequest, NotSentError } from "./retry.js";
 
@@ -11,6 +12,13 @@ const maxBatches = 3;
 const maxWaiting = 1 << 14;
 /** The time after which a batch in flight counts as stuck and stops delaying queued commands. */
 const slowAfterMs = 100;
+/**
+ * How far the deadlines in a request may differ, as a share of the time that is left. The server's gate leaves a fifth of
+ * that time for the work, so its answer still reaches the first caller.
+ */
+const deadlineSlack = 0.1;
+
+const asNewWork = createContextValues().set(isNewWork, true);
 
 /** One attempt of a command. */
 interface Call extends EncodedCommand {
@@ -31,7 +39,7 @@ interface Batch {
 }
 
 /**
- * Returns a transport that combines concurrent commands and checks into batches, because HTTP costs many times more
+ * Returns a transport that combines concurrent commands, carts and checks into batches, because HTTP costs many times more
  * than a command. Each caller keeps its own timeout, cancellation and result. A call with its own headers is sent
  * alone, because they could carry a tenant or credentials.
  */
@@ -48,12 +56,14 @@ export function withBatching(base: Transport): Transport {
   return {
     stream: base.stream.bind(base),
     unary(method, signal, timeoutMs, header, input, contextValues) {
-      const command = header || contextValues || signal?.aborted ? undefined : (encodeCommand(method, input) ?? encodeCheck(method, input));
-      const batcher = command && batcherFor(laneOf(method, input), command);
-      if (command === undefined || batcher === undefined) {
+      const lane = laneOf(method, input);
+      const encode = lane.unordered ? encodeUnordered : encodeCommand;
+
+      const command = header || contextValues || signal?.aborted ? undefined : encode(method, input);
+      if (command === undefined) {
         return base.unary(method, signal, timeoutMs, header, input, contextValues);
       }
-      return batcher.send({ ...command, method, input }, signal, timeoutMs) as Promise<never>; // the response is of this method
+      return batcherFor(lane, command).send({ ...command, method, input }, signal, timeoutMs) as Promise<never>; // the response is of this method
     },
   };
 }
@@ -164,8 +174,12 @@ class Batcher {
     }
     this.batches++;
     this.inFlight += keys.size;
+
+    const requests = this.lane.unordered ? groupByDeadline([...batch.waiting]) : [[...batch.waiting]];
+    const delivered = Promise.all(requests.map((calls) => this.deliver(calls, batch)));
+
     let slow: NodeJS.Timeout | undefined;
-    await Promise.race([this.deliver([...batch.waiting], batch), new Promise((expire) => (slow = setTimeout(expire, slowAfterMs)))]);
+    await Promise.race([delivered, new Promise((expire) => (slow = setTimeout(expire, slowAfterMs)))]);
     clearTimeout(slow);
     this.batches--;
     this.inFlight -= keys.size;
@@ -185,15 +199,16 @@ class Batcher {
     }
     try {
       if (calls.length === 1) {
-        const timeoutMs = first.deadline && Math.max(1, first.deadline - Date.now());
-        return first.settle(await this.base.unary(first.method, batch.abort.signal, timeoutMs, undefined, first.input));
+        return first.settle(await this.base.unary(first.method, batch.abort.signal, timeLeft(first), undefined, first.input));
       }
-      const { header, trailer, message } = await this.lane.send(this.base, batch.abort.signal, calls);
-      if (message.results.length !== calls.length) {
-        throw new ConnectError(`${calls.length} commands returned ${message.results.length} results`, Code.Internal);
+
+      const { header, trailer, message } = await this.sendTogether(calls, batch.abort.signal);
+      const results = this.lane.resultsOf(message);
+      if (results.length !== calls.length) {
+        throw new ConnectError(`${calls.length} commands returned ${results.length} results`, Code.Internal);
       }
       for (const [i, { method, settle }] of calls.entries()) {
-        const response = responseOf(method, message.results[i]!);
+        const response = responseOf(method, results[i]!);
         settle(response instanceof ConnectError ? response : { stream: false, service: method.parent, method, header, trailer, message: response });
       }
     } catch (reason) {
@@ -207,4 +222,37 @@ class Batcher {
       }
     }
   }
+
+  private sendTogether(calls: Call[], signal: AbortSignal): Promise<UnaryResponse> {
+    const { method, list, unordered, isNewWork } = this.lane;
+
+    // The last call has the latest deadline, so no caller is cut short by another.
+    const timeoutMs = unordered ? timeLeft(calls.at(-1)!) : undefined;
+    return this.base.unary(method, signal, timeoutMs, undefined, mergeCalls(list, calls), isNewWork ? asNewWork : undefined);
+  }
+}
+
+/** Returns the timeout of a request that ends at a call's deadline. */
+function timeLeft({ deadline }: Call): number | undefined {
+  return deadline && Math.max(1, deadline - Date.now());
+}
+
+/**
+ * Sorts calls by deadline, and divides them into requests. A request has one timeout, which tells the server how long
+ * its carts and checks may wait. So a caller with 300 ms does not travel with one who waits for 5 seconds.
+ */
+function groupByDeadline(calls: Call[]): Call[][] {
+  const deadlineOf = (call: Call): number => call.deadline ?? Number.MAX_VALUE;
+  const groups: Call[][] = [];
+  let latest = 0;
+
+  for (const call of calls.sort((a, b) => deadlineOf(a) - deadlineOf(b))) {
+    const deadline = deadlineOf(call);
+    if (deadline > latest) {
+      groups.push([]);
+      latest = deadline + Math.max(0, deadline - Date.now()) * deadlineSlack;
+    }
+    groups.at(-1)!.push(call);
+  }
+  return groups;
 }

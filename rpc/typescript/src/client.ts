@@ -41,7 +41,7 @@ export interface Options extends Partial<RetryOptions> {
   tenant?: string;
   /** Marks every call as resent after a restore, so that a waiting store accepts it. The token needs the role `resender`. */
   resent?: boolean;
-  /** Whether concurrent commands and checks of codes share requests. Defaults to true. */
+  /** Whether concurrent carts, commands and checks of codes share requests. Defaults to true. */
   batching?: boolean;
   /** The other regions, by name. A call whose answer names one of them is sent there, with that region's token. */
   regions?: Record<string, { baseUrl: string; token?: string }>;

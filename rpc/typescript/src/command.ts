@@ -1,16 +1,19 @@
-import { create, type DescMethod, type Message, toBinary } from "@bufbuild/protobuf";
+import { create, type DescField, type DescMethod, type Message, toBinary } from "@bufbuild/protobuf";
 import { BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import { Code, ConnectError } from "@connectrpc/connect";
 
-import { CheckCodeRequestSchema, type CodeCheckResult, CouponService } from "../gen/coffer/v1/coupon_pb.js";
-import { type CommandError, type CommandResult, CommandSchema, type ExecuteRequest, ExecuteRequestSchema } from "../gen/coffer/v1/reservation_pb.js";
+import type { CodeCheckResult } from "../gen/coffer/v1/coupon_pb.js";
+import { type CartResult, type CommandError, type CommandResult, CommandSchema } from "../gen/coffer/v1/reservation_pb.js";
 import { ErrorDetailSchema } from "../gen/coffer/v1/types_pb.js";
 
-/** A command or check that can share a request with others. */
+/** The largest cart or check that shares a request, about 100 lines. A larger one costs far more than its HTTP request, and would delay the others. */
+const maxSharedBytes = 4096;
+
+/** A command, cart or check that can share a request with others. */
 export interface EncodedCommand {
   /** Identifies the benefit, whole order or charge that the command affects. */
   key: string | symbol;
-  /** The ID of the order or charge. A check has none. */
+  /** The ID of the order or charge. A cart or check has none. */
   order?: string | undefined;
   /** The encoded message, with its length prefix. */
   wire: Uint8Array;
@@ -39,32 +42,32 @@ export function encodeCommand(method: DescMethod, input: object): EncodedCommand
   }
 }
 
-/** Is like `encodeCommand` for `CheckCodes`. */
-export function encodeCheck(method: DescMethod, input: object): EncodedCommand | undefined {
-  if (method !== CouponService.method.checkCode) {
-    return undefined;
-  }
+/** Is like `encodeCommand` for a cart or a check, which has no order among the others of its request. */
+export function encodeUnordered(method: DescMethod, input: object): EncodedCommand | undefined {
   try {
-    const check = create(CheckCodeRequestSchema, input);
-    return { key: Symbol(), wire: new BinaryWriter().bytes(toBinary(CheckCodeRequestSchema, check)).finish() };
+    const wire = new BinaryWriter().bytes(toBinary(method.input, create(method.input, input as never))).finish();
+    return wire.length > maxSharedBytes ? undefined : { key: Symbol(), wire };
   } catch {
     return undefined;
   }
 }
 
-/** Combines commands into one request without encoding them again: unknown fields are written verbatim. */
-export function mergeCommands(commands: EncodedCommand[]): ExecuteRequest {
-  const request = create(ExecuteRequestSchema);
-  request.$unknown = commands.map(({ wire }) => ({ no: ExecuteRequestSchema.field.commands.number, wireType: WireType.LengthDelimited, data: wire }));
+/** Returns a request that has the calls in one of its lists. They are not encoded again: unknown fields are written verbatim. */
+export function mergeCalls(list: DescField, calls: EncodedCommand[]): Message {
+  const request = create(list.parent);
+  request.$unknown = calls.map(({ wire }) => ({ no: list.number, wireType: WireType.LengthDelimited, data: wire }));
   return request;
 }
 
+/** The result of one call in a shared request. */
+export type Result = CommandResult | CodeCheckResult | CartResult;
+
 /** Returns the response or the error that the command would have had as a single call. */
-export function responseOf(method: DescMethod, { result }: CommandResult | CodeCheckResult): Message | ConnectError {
+export function responseOf(method: DescMethod, { result }: Result): Message | ConnectError {
   if (result.case === "error") {
     return rejectionOf(result.value);
   }
-  if (result.case === "check") {
+  if (result.case === "check" || result.case === "cart") {
     return result.value;
   }
   if (result.case === undefined || result.case !== method.output.fields[0]?.name) {

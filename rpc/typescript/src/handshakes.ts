@@ -71,7 +71,7 @@ class Handshakes {
     this.waitingNewWork.set(request, options);
     this.advance();
 
-    // A batch has no timeout of its own.
+    // A batch of commands has no timeout of its own.
     const timeoutMs = Number(request.getHeader("Connect-Timeout-Ms"));
     if (this.waitingNewWork.has(request) && timeoutMs > 0) {
       setTimeout(() => this.giveUp(request), timeoutMs * patienceOfNewWork).unref();

@@ -23,6 +23,8 @@ const errors: Record<string, { code: string; detail: object }> = {
  */
 async function server(t: TestContext, options: Partial<Options> = {}) {
   const requests: string[][] = [];
+  /** Those of the requests with several carts. */
+  const timeouts: (number | undefined)[] = [];
   const events = new EventEmitter();
   let lose = (): void => {};
   const receive = async (ids: string[], signal: AbortSignal): Promise<void> => {
@@ -47,7 +49,25 @@ async function server(t: TestContext, options: Partial<Options> = {}) {
           await receive([orderId], signal);
           return { outcome: { orderId } };
         },
-        async execute({ commands }, { signal }) {
+        async priceCart({ orderId }, { signal }) {
+          await receive([`view ${orderId}`], signal);
+          return { orderId };
+        },
+        async holdCart({ orderId }, { signal }) {
+          await receive([orderId], signal);
+          return { orderId };
+        },
+        async execute({ commands, priceCarts, holdCarts }, { signal, timeoutMs }) {
+          if (commands.length === 0) {
+            timeouts.push(timeoutMs());
+            await receive([...priceCarts.map(({ orderId }) => `view ${orderId}`), ...holdCarts.map(({ orderId }) => orderId)], signal);
+            const cartResults = [...priceCarts, ...holdCarts].map(({ orderId }) => {
+              const error = errors[orderId];
+              return { result: error ? { case: "error" as const, value: error } : { case: "cart" as const, value: { orderId } } };
+            });
+            return { cartResults };
+          }
+
           const ids = commands.map(({ command: { value } }) => (value && "jobId" in value ? value.jobId : value!.orderId));
           await receive(ids, signal);
           const results = ids.filter((id) => id !== "short").map((orderId, i): MessageInitShape<typeof CommandResultSchema> => {
@@ -85,7 +105,7 @@ async function server(t: TestContext, options: Partial<Options> = {}) {
   const coffer = new Coffer({ baseUrl: `http://127.0.0.1:${(http.address() as AddressInfo).port}`, wait: async () => {}, ...options });
   const reserve = async (orderId: string, call?: { signal?: AbortSignal; timeoutMs?: number; headers?: Record<string, string> }) =>
     (await coffer.reservations.reserve({ orderId, benefitKey: "coupon" }, call)).outcome?.orderId;
-  return { coffer, reserve, requests, events };
+  return { coffer, reserve, requests, timeouts, events };
 }
 
 test("concurrent commands share a request and get their own results", async (t) => {
@@ -98,7 +118,7 @@ test("concurrent commands share a request and get their own results", async (t) 
 
 test("all commands on orders and charges can be batched, except resolve", () => {
   const batched = (service: typeof ReservationService | typeof CreditService) => service.methods.filter((m) => encodeCommand(m, {})).map((m) => m.name).join(" ");
-  assert.equal(batched(ReservationService), "HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment Reserve Commit Extend Release Reclaim Reverse Refund Reinstate");
+  assert.equal(batched(ReservationService), "HoldOrder CommitOrder ReleaseOrder RefundOrder ReversePayment Reserve Commit Extend Release Reclaim Reverse Reinstate");
   assert.equal(batched(CreditService), "Charge Refund Reclaim Hold Settle ReleaseHold");
 });
 
@@ -196,4 +216,43 @@ test("concurrent checks share a request and get their own results", async (t) =>
   const check = (code: string) => coffer.coupons.checkCode({ code }).then(({ codeId }) => codeId, (e: CofferError) => e.reason);
   assert.deepEqual(await Promise.all(["a", "a", "poor", "busy"].map(check)), ["a", "a", "INSUFFICIENT_BUDGET", "busy"]);
   assert.deepEqual(requests, [["a", "a", "poor", "busy"], ["busy"]]);
+});
+
+test("views, holds of carts and commits each share their own request", async (t) => {
+  const { coffer, requests, events } = await server(t);
+  const { priceCart, holdCart, commitOrder } = coffer.reservations;
+
+  const arrived = once(events, "held");
+  const holds = Promise.all(["held", "a"].map((orderId) => holdCart({ orderId })));
+  const views = await Promise.all(["a", "a", "b"].map((orderId) => priceCart({ orderId })));
+  await Promise.all([arrived, ...["a", "c"].map((orderId) => commitOrder({ orderId }))]);
+  events.emit("release");
+
+  assert.deepEqual([...views, ...(await holds)].map(({ orderId }) => orderId), ["a", "a", "b", "held", "a"]);
+  assert.deepEqual(requests.sort(), [["a", "c"], ["held", "a"], ["view a", "view a", "view b"]]);
+});
+
+test("a cart's rejection and its retry are only its own", async (t) => {
+  const { coffer, requests } = await server(t);
+  const hold = (orderId: string): Promise<string> => coffer.reservations.holdCart({ orderId }).then((cart) => cart.orderId, (error: CofferError) => error.reason);
+
+  assert.deepEqual(await Promise.all(["a", "poor", "busy", "b"].map(hold)), ["a", "INSUFFICIENT_BUDGET", "busy", "b"]);
+  assert.deepEqual(requests, [["a", "poor", "busy", "b"], ["busy"]]);
+});
+
+test("carts share a request only with those of about the same timeout, and the server learns it", async (t) => {
+  const { coffer, requests, timeouts } = await server(t, { attemptTimeoutMs: 0 });
+  const calls = { a: 100_000, b: 1_000_000, c: 105_000, d: 1_000_000, e: 0, f: 0 };
+  await Promise.all(Object.entries(calls).map(([orderId, timeoutMs]) => coffer.reservations.holdCart({ orderId }, { timeoutMs })));
+
+  assert.deepEqual(requests.sort(), [["a", "c"], ["b", "d"], ["e", "f"]]);
+  assert.deepEqual(timeouts.map((ms) => Math.round((ms ?? 0) / 100_000)).sort(), [0, 1, 10]);
+});
+
+test("a large cart is sent alone", async (t) => {
+  const { coffer, requests } = await server(t);
+  const lines = Array.from({ length: 200 }, (_, i) => ({ lineId: `a line with a long name ${i}` }));
+  await Promise.all([{ orderId: "a" }, { orderId: "large", lines }, { orderId: "b" }].map((cart) => coffer.reservations.holdCart(cart)));
+
+  assert.deepEqual(requests.sort(), [["a", "b"], ["large"]]);
 });
