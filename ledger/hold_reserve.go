@@ -15,9 +15,8 @@ func reserve(v *View, c *Command) Decision {
 		return d
 	}
 
-	// A wallet can still refuse while it pays, because an amount may span too many grants.
 	amount := v.openingAmount(c)
-	if v.ChecksOnly && v.Wallets == nil {
+	if v.ChecksOnly && !v.maySpanTooManyGrants() {
 		return Decision{Result: Result{Outcome: Outcome{Held: amount}}}
 	}
 

@@ -165,6 +165,18 @@ func (v *View) voidedWhileHeld(a *Attempt, amount int64) (voided int64) {
 	return voided
 }
 
+// maySpanTooManyGrants reports whether a new hold that has passed its checks could still get [tooManyGrants].
+func (v *View) maySpanTooManyGrants() bool {
+	// So many allocations are within both MaxGrantsPerCharge and maxChargeBytes, whatever their names.
+	const fewGrants = 16
+
+	if v.Wallets == nil {
+		return false
+	}
+	own := v.payer().Lots
+	return own == nil || len(own.Queue) > 0 || len(own.Lots) > fewGrants
+}
+
 func tooManyGrants(amount int64) *Rejection {
 	return &Rejection{
 		Code: OperationLimit, Field: "amount_minor", Value: itoa(amount), Limit: fmt.Sprintf("%d grants", MaxGrantsPerCharge),

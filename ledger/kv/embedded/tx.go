@@ -27,8 +27,9 @@ type tx struct {
 	reads  *readSet
 	writes *writeSet
 	// values holds copies of the values read. It is never reused, so values stay intact after the transaction ends.
-	values arena
-	slab   []value // preallocated results for newValue
+	values   arena
+	slab     []value // preallocated results for newValue
+	slabSize int
 	// err is the first write error, which Commit returns.
 	err error
 }
@@ -62,7 +63,8 @@ func (*tx) Synchronous() bool { return true }
 // newValue returns a point read result, allocated from a slab.
 func (t *tx) newValue(b []byte) *value {
 	if len(t.slab) == 0 {
-		t.slab = make([]value, 16)
+		t.slabSize = min(max(2*t.slabSize, 4), 16) // a view of a cart reads only three rows
+		t.slab = make([]value, t.slabSize)
 	}
 	v := &t.slab[0]
 	t.slab = t.slab[1:]

@@ -5,6 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/coffer-ledger/coffer/internal/long"
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 )
 
@@ -125,6 +129,31 @@ func TestLookersLeaveADoorbusterToItsBuyers(t *testing.T) {
 		s.must(nil, err)
 		if got := door.GetBudget().GetBalances(); got.GetCommittedMinor() != 300_000 || got.GetReservedMinor() != 0 {
 			t.Errorf("the campaign has %v, want 300000 spent and nothing held", got)
+		}
+	})
+}
+
+// A wallet has 0.01 from each of more grants than one hold may draw on.
+func TestViewOfAWalletWithTooManyGrants(t *testing.T) {
+	long.Test(t)
+	inFarShop(t, func(s *farShop) {
+		s.must(s.credits.CreateWallet(s.Context(), &cofferv1.CreateWalletRequest{Wallet: "ann", Currency: "BRL"}))
+		for i := range ledger.MaxGrantsPerCharge + 1 {
+			s.must(s.credits.Grant(s.Context(), &cofferv1.GrantRequest{
+				Wallet: "ann", Currency: "BRL", AmountMinor: 1, IdempotencyKey: fmt.Sprint("grant-", i), ExpiresIn: durationpb.New(time.Hour),
+			}))
+		}
+
+		cart := shoes("ann", true)
+		cart.UseWallet, cart.Lines[0].PriceMinor = true, new(int64(100_000))
+
+		view, viewErr := s.carts.PriceCart(s.Context(), cart)
+		held, holdErr := s.carts.HoldCart(s.Context(), cart)
+		if len(held.GetApplied()) > 0 {
+			t.Fatalf("the hold gets %v, want no store credit", held.GetApplied())
+		}
+		if view.GetDueMinor() != held.GetDueMinor() || fmt.Sprint(viewErr) != fmt.Sprint(holdErr) {
+			t.Errorf("the view has %d due, %v; the hold has %d due, %v", view.GetDueMinor(), viewErr, held.GetDueMinor(), holdErr)
 		}
 	})
 }
