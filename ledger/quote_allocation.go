@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// usualWeights is the number of weights for which Apportion allocates only its result. The largest cart has fewer lines.
+const usualWeights = 256
+
 // Apportion divides total in proportion to weights by the largest remainder method (Hamilton's method; M. L.
 // Balinski, H. P. Young, "Fair Representation", 1982). Each share is its exact quota rounded down. The leftover units
 // go to the largest remainders, one each, with ties going to the lower index.
@@ -29,12 +32,12 @@ func Apportion(total int64, weights []int64) []int64 {
 		return shares
 	}
 
-	remainders := make([]uint64, len(weights))
+	remainders := make([]uint64, 0, usualWeights)
 	leftover := total
 	for i, w := range weights {
 		hi, lo := bits.Mul64(uint64(total), uint64(w))
 		q, r := bits.Div64(hi, lo, uint64(sum)) // cannot overflow: hi < sum, because w ≤ sum and total < 2⁶³
-		shares[i], remainders[i] = int64(q), r
+		shares[i], remainders = int64(q), append(remainders, r)
 		leftover -= shares[i]
 	}
 	if leftover == 0 {
@@ -42,7 +45,7 @@ func Apportion(total int64, weights []int64) []int64 {
 	}
 
 	// The leftover units are fewer than the nonzero remainders, so no share that was exact is increased.
-	least := selectNth(slices.Clone(remainders), len(remainders)-int(leftover))
+	least := selectNth(append(make([]uint64, 0, usualWeights), remainders...), len(remainders)-int(leftover))
 
 	for i, r := range remainders {
 		if r > least {
