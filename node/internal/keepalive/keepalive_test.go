@@ -363,3 +363,15 @@ func TestAllocations(t *testing.T) {
 		t.Errorf("reading a known head and writing a response allocates %v times", got)
 	}
 }
+
+func TestDateFollowsTheClock(t *testing.T) {
+	var d dateText
+	start := time.Date(2027, time.January, 9, 23, 59, 59, 0, time.FixedZone("", 3600))
+
+	for _, after := range []time.Duration{0, time.Millisecond, time.Second, -time.Hour} {
+		now := start.Add(after)
+		if got, want := string(d.at(now)), now.UTC().Format(http.TimeFormat); got != want {
+			t.Errorf("the date is %s, want %s", got, want)
+		}
+	}
+}

@@ -18,6 +18,20 @@ type response struct {
 	status int // 0 until it is set
 	body   bytes.Buffer
 	wire   bytes.Buffer // the encoded response: status line, headers and body
+	date   dateText
+}
+
+// dateText is the value of the Date header, which the responses of one second share.
+type dateText struct {
+	second int64
+	text   []byte
+}
+
+func (d *dateText) at(now time.Time) []byte {
+	if d.text == nil || now.Unix() != d.second {
+		d.second, d.text = now.Unix(), now.UTC().AppendFormat(d.text[:0], http.TimeFormat)
+	}
+	return d.text
 }
 
 func (r *response) Header() http.Header { return r.header }
@@ -37,7 +51,7 @@ func (r *response) send(w io.Writer, closing bool) error {
 	r.wire.Write(append(append(append(b, ' '), http.StatusText(r.status)...), "\r\n"...))
 	delete(r.header, "Connection")
 	_ = r.header.Write(&r.wire) // a buffer does not fail
-	b = time.Now().UTC().AppendFormat(append(r.wire.AvailableBuffer(), "Date: "...), http.TimeFormat)
+	b = append(append(r.wire.AvailableBuffer(), "Date: "...), r.date.at(time.Now())...)
 	b = strconv.AppendInt(append(b, "\r\nContent-Length: "...), int64(r.body.Len()), 10)
 	if closing {
 		b = append(b, "\r\nConnection: close"...)

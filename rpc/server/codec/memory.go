@@ -66,7 +66,7 @@ func (m MemoryMux) Handle(pattern string, h http.Handler) {
 // isCompressed reports whether the headers of any supported protocol declare compression.
 func isCompressed(h http.Header) bool {
 	for _, name := range []string{"Content-Encoding", "Grpc-Encoding", "Connect-Content-Encoding"} {
-		if v := h.Get(name); v != "" && v != "identity" {
+		if v := h[name]; len(v) > 0 && v[0] != "" && v[0] != "identity" { // the names are canonical
 			return true
 		}
 	}
