@@ -22,6 +22,8 @@ const (
 	maxPrice = 1 << 53
 	// maxKeyName is the length up to which a budget's name is part of a benefit key.
 	maxKeyName = 100
+	// usualBenefits is the room with which a cart begins.
+	usualBenefits = 4
 )
 
 // Cart is the request of a PriceCart or a HoldCart, with what is known of its benefits.
@@ -83,6 +85,7 @@ type Benefit struct {
 // New checks what the HoldOrder of a request would not.
 func New(m *cofferv1.HoldCartRequest) (*Cart, *ledger.Rejection) {
 	c := &Cart{request: m, lines: m.GetLines(), Attributes: map[string]string{}, foldedTags: map[string]string{}}
+	c.benefits = make([]*Benefit, 0, usualBenefits)
 	maps.Copy(c.Attributes, m.GetAttributes())
 
 	r := cmp.Or(

@@ -32,7 +32,10 @@ type score struct {
 
 // compare puts the better score first.
 func (a score) compare(b score) int {
-	return cmp.Or(cmp.Compare(b.saved, a.saved), cmp.Compare(a.try, b.try))
+	if a.saved != b.saved {
+		return cmp.Compare(b.saved, a.saved)
+	}
+	return a.try - b.try
 }
 
 func (a score) beats(b score) bool { return a.compare(b) < 0 }
@@ -40,7 +43,7 @@ func (a score) beats(b score) bool { return a.compare(b) < 0 }
 // candidate is a plan that is yet to be applied, with the best score that it can have.
 type candidate struct {
 	promotions []*promotion
-	order      []*part
+	order      order
 	atBest     score
 }
 
@@ -62,7 +65,7 @@ func (d *draft) choose(promotions []*promotion) stack {
 
 	c := choice{draft: d, best: d.own, waiting: make([]candidate, 0, 2*len(fitting)+1)}
 	withoutCode := withCode(nil)
-	c.try(withoutCode, nil)
+	c.try(withoutCode, order{})
 	c.tryOrders(withoutCode)
 	for _, code := range codes {
 		c.tryOrders(withCode(code))
@@ -71,7 +74,7 @@ func (d *draft) choose(promotions []*promotion) stack {
 	// A further discount can move shares to a line with less tax, and so raise the total. A mug with 50 % tax is free by a
 	// code. As a gift too, it would keep only a part of its discount, and be taxed on the rest.
 	for i, p := range fitting {
-		c.try(fitting[i:i+1], p.parts)
+		c.try(fitting[i:i+1], order{parts: p.parts})
 	}
 
 	c.applyWaiting()
@@ -83,16 +86,16 @@ func (d *draft) choose(promotions []*promotion) stack {
 // Shoes of 50.00 have 20 % off, and a cart of 200.00 has 30.00 off. With a coat of 160.00, the shoes' sale has the higher
 // rate, but leaves too little for the 30.00. So the second plan wins.
 func (c *choice) tryOrders(promotions []*promotion) {
-	order := competingParts(promotions)
-	if len(order) == 0 {
+	parts := competingParts(promotions)
+	if len(parts) == 0 {
 		return
 	}
 
-	sorted := c.try(promotions, order)
+	sorted := c.try(promotions, order{parts: parts})
 
 	// A promotion that has all of its lines would only repeat that plan, unless it was made again.
 	fronts := make([]*promotion, 0, ledger.MaxAutomatic)
-	for _, t := range order {
+	for _, t := range parts {
 		repeats := sorted != nil && sorted.satisfies(t.of)
 		if !repeats && !slices.Contains(fronts, t.of) {
 			fronts = append(fronts, t.of)
@@ -100,27 +103,27 @@ func (c *choice) tryOrders(promotions []*promotion) {
 	}
 
 	for _, front := range fronts {
-		c.try(promotions, withFront(order, front))
+		c.try(promotions, order{parts, front})
 	}
 }
 
 // try makes the plan of an order, and enters it for the choice. It returns the plan, or nil if it was made again.
 //
 // A campaign for shoes cannot pay its 10.00. The plan is made again without it, so a sitewide sale gets the shoes.
-func (c *choice) try(promotions []*promotion, order []*part) plan {
+func (c *choice) try(promotions []*promotion, o order) plan {
 	c.tries++
 	kept := oncePerCampaign(promotions)
-	claims := c.makePlan(kept, order)
+	claims := c.makePlan(kept, o)
 
 	// Applying a plan divides each discount over its lines, which costs far more than making the plan.
 	if most, isKnown := c.mostSavedBy(claims); isKnown {
-		c.waiting = append(c.waiting, candidate{kept, order, score{most, c.tries}})
+		c.waiting = append(c.waiting, candidate{kept, o, score{most, c.tries}})
 		return claims
 	}
 
 	s, unable := c.apply(claims)
 	if unable != nil {
-		c.try(without(promotions, unable.Benefit), order)
+		c.try(without(promotions, unable.Benefit), o)
 		return nil
 	}
 

@@ -11,8 +11,11 @@ import (
 
 // This file has the sets of a cart's lines, and the amounts that belong to them.
 
-// lineSet has positions of lines. It has room for the largest cart, and for the two lines that a trial adds.
-type lineSet [(ledger.MaxQuoteLines + 2 + 63) / 64]uint64
+// maxLines is the size of the largest cart with the two lines that a trial adds.
+const maxLines = ledger.MaxQuoteLines + 2
+
+// lineSet has positions of lines.
+type lineSet [(maxLines + 63) / 64]uint64
 
 func (s *lineSet) add(line int) { s[line/64] |= 1 << (line % 64) }
 
@@ -84,11 +87,24 @@ type shares struct {
 
 // sharesOf picks some lines from a list that has an amount for each line of the cart.
 func sharesOf(lines lineSet, amounts []int64) shares {
-	picked := make([]int64, 0, lines.size())
+	return shares{lines, appendPicked(make([]int64, 0, lines.size()), lines, amounts)}
+}
+
+func appendPicked(picked []int64, lines lineSet, amounts []int64) []int64 {
 	for line := range lines.all() {
 		picked = append(picked, amounts[line])
 	}
-	return shares{lines, picked}
+	return picked
+}
+
+// divideOver divides an amount over some lines, in proportion to what is open of each line of the cart.
+func divideOver(amount int64, lines lineSet, open []int64) shares {
+	if lines.isEmpty() {
+		return shares{}
+	}
+
+	var weights [maxLines]int64
+	return shares{lines, ledger.Apportion(amount, appendPicked(weights[:0], lines, open))}
 }
 
 // sumOf is the total of sharesOf.
@@ -114,16 +130,12 @@ func (s shares) all() iter.Seq2[int, int64] {
 	}
 }
 
-// divide divides an amount over the same lines, in proportion to s.
-func (s shares) divide(amount int64) shares {
-	return shares{s.lines, ledger.Apportion(amount, s.amounts)}
-}
-
 // lineIndex lists the lines of a cart that take discounts.
 type lineIndex struct {
 	goods, shipping lineSet
-	// tagged has the lines of each folded tag, except for those that smaller has.
-	tagged map[string]lineSet
+	// tagged has the lines of each folded tag, except for those that smaller has. places has the positions in that list.
+	tagged []lineSet
+	places map[string]int
 	// smaller is the index to which a trial has added lines, or nil.
 	smaller *lineIndex
 }
@@ -152,16 +164,24 @@ func (c *Cart) addToIndex(first int) {
 		}
 
 		for _, tag := range l.GetTags() {
-			if x.tagged == nil {
-				x.tagged = make(map[string]lineSet, len(c.lines)-i)
-			}
-
-			folded := c.fold(tag)
-			lines := x.tagged[folded]
-			lines.add(i)
-			x.tagged[folded] = lines
+			x.linesOf(c.fold(tag), len(c.lines)-first).add(i)
 		}
 	}
+}
+
+// linesOf returns the lines of a folded tag, for the caller to add to. Each of the cart's lines may well have a tag of its own.
+func (x *lineIndex) linesOf(folded string, lines int) *lineSet {
+	if x.places == nil {
+		room := lines + lines/2
+		x.tagged, x.places = make([]lineSet, 0, room), make(map[string]int, room)
+	}
+
+	place, isKnown := x.places[folded]
+	if !isKnown {
+		place = len(x.tagged)
+		x.tagged, x.places[folded] = append(x.tagged, lineSet{}), place
+	}
+	return &x.tagged[place]
 }
 
 // taggedAny returns the lines that have one of the tags.
@@ -169,7 +189,9 @@ func (c *Cart) taggedAny(tags []string) (lines lineSet) {
 	for _, tag := range tags {
 		folded := c.fold(tag)
 		for x := c.index(); x != nil; x = x.smaller {
-			lines = lines.union(x.tagged[folded])
+			if place, isKnown := x.places[folded]; isKnown {
+				lines = lines.union(x.tagged[place])
+			}
 		}
 	}
 	return lines

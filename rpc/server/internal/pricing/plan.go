@@ -1,7 +1,6 @@
 package pricing
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/coffer-ledger/coffer/rpc/discount"
@@ -20,6 +19,14 @@ type part struct {
 	// lines is what the part takes if it is alone, and rate is what it then gives of their price.
 	lines lineSet
 	rate  ratio
+	// lastRest is the cache of [draft.takenBy]. Most plans of a draft leave a part the same lines.
+	lastRest rest
+}
+
+// rest is what a part takes and gives if only some of its promotion's lines are free.
+type rest struct {
+	free, lines lineSet
+	amount      int64
 }
 
 func newPart(of *promotion, isShipping bool, lines lineSet) part {
@@ -57,21 +64,29 @@ func competingParts(promotions []*promotion) []*part {
 		}
 	}
 
-	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Or(b.rate.compare(a.rate), compareInTie(a.of, b.of)) })
+	slices.SortStableFunc(parts, func(a, b *part) int {
+		if byRate := b.rate.compare(a.rate); byRate != 0 {
+			return byRate
+		}
+		return compareInTie(a.of, b.of)
+	})
 	return parts
 }
 
-// withFront returns an order in which the parts of one promotion come first.
-func withFront(order []*part, front *promotion) []*part {
-	moved := make([]*part, 0, len(order))
-	for _, isFront := range []bool{true, false} {
-		for _, t := range order {
-			if (t.of == front) == isFront {
-				moved = append(moved, t)
+// order is a sequence of parts. If front is set, the parts of that promotion come before all others.
+type order struct {
+	parts []*part
+	front *promotion
+}
+
+func (o order) all(yield func(*part) bool) {
+	for _, isFront := range [...]bool{true, false} {
+		for _, t := range o.parts {
+			if (t.of == o.front) == isFront && !yield(t) {
+				return
 			}
 		}
 	}
-	return moved
 }
 
 // claim has the lines that a plan gives to a promotion.
@@ -135,7 +150,7 @@ func (p plan) satisfies(by *promotion) bool {
 
 // makePlan gives each part of an order those of its lines that are still free. A part that competes, and is not in the
 // order, gets none. The next plan overwrites the result.
-func (d *draft) makePlan(promotions []*promotion, order []*part) plan {
+func (d *draft) makePlan(promotions []*promotion, o order) plan {
 	if cap(d.lastPlan) < len(promotions) {
 		d.lastPlan = make(plan, max(len(promotions), len(d.promotions)))
 	}
@@ -151,7 +166,7 @@ func (d *draft) makePlan(promotions []*promotion, order []*part) plan {
 	}
 
 	var exclusive, bundled lineSet
-	for _, t := range order {
+	for t := range o.all {
 		c := claims.claimOf(t.of)
 		if c == nil {
 			continue
@@ -185,15 +200,30 @@ func (d *draft) takenBy(t *part, taken lineSet) (lineSet, int64) {
 		return t.lines, t.rate.numerator
 	}
 
+	free := t.of.lowered().without(taken)
+	if t.isShipping {
+		free = t.of.shipping.without(taken)
+	}
+
+	if free.isEmpty() {
+		return lineSet{}, 0
+	}
+	if free != t.lastRest.free {
+		t.lastRest = d.restOf(t, free)
+	}
+	return t.lastRest.lines, t.lastRest.amount
+}
+
+func (d *draft) restOf(t *part, free lineSet) rest {
 	var r reduction
 	if t.isShipping {
-		r = offShipping(t.of, t.of.shipping.without(taken), d.own.open)
+		r = offShipping(t.of, free, d.own.open)
 	} else {
-		r = d.offGoods(t.of, t.of.lowered().without(taken), d.own.open)
+		r = d.offGoods(t.of, free, d.own.open)
 	}
 
 	if r.amount == 0 {
-		return lineSet{}, 0
+		return rest{free: free}
 	}
-	return r.lines, r.amount
+	return rest{free, r.lines, r.amount}
 }

@@ -97,9 +97,9 @@ func (c *Cart) ownDiscounts() stack {
 	}
 
 	for _, b := range c.benefits[:len(c.request.GetDiscounts())] {
-		open := sharesOf(c.linesOfOwn(b), s.open)
-		if b.refusal == 0 && b.amount > 0 && b.amount <= open.total() {
-			s.add(layer{Benefit: b, goods: open.divide(b.amount)})
+		lines := c.linesOfOwn(b)
+		if b.refusal == 0 && b.amount > 0 && b.amount <= sumOf(lines, s.open) {
+			s.add(layer{Benefit: b, goods: divideOver(b.amount, lines, s.open)})
 		}
 	}
 	return s

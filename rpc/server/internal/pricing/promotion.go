@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/discount"
 )
@@ -124,9 +125,9 @@ type reduction struct {
 // shares takes the same amounts as open that the reduction was computed from.
 func (r reduction) shares(open []int64) shares {
 	if r.weights != nil {
-		return shares{r.lines, r.weights}.divide(r.amount)
+		return shares{r.lines, ledger.Apportion(r.amount, r.weights)}
 	}
-	return sharesOf(r.lines, open).divide(r.amount)
+	return divideOver(r.amount, r.lines, open)
 }
 
 // offGoods returns what a promotion takes off some of its goods, given what is open of each line of the cart.

@@ -343,11 +343,11 @@ func TestOrderOfTypingChangesNoPrice(t *testing.T) {
 // everyPlan applies each plan that a choice is to try, and skips none. It returns the first stack that saves most.
 func everyPlan(d *draft) stack {
 	best := d.own
-	try := func(promotions []*promotion, order []*part) {
-		s, unable := d.apply(d.makePlan(oncePerCampaign(promotions), order))
+	try := func(promotions []*promotion, parts []*part) {
+		s, unable := d.apply(d.makePlan(oncePerCampaign(promotions), order{parts: parts}))
 		for unable != nil {
 			promotions = without(promotions, unable.Benefit)
-			s, unable = d.apply(d.makePlan(oncePerCampaign(promotions), order))
+			s, unable = d.apply(d.makePlan(oncePerCampaign(promotions), order{parts: parts}))
 		}
 		if d.savedBy(s) > d.savedBy(best) {
 			best = s
@@ -361,11 +361,12 @@ func everyPlan(d *draft) stack {
 	try(filter(fitting, func(p *promotion) bool { return !p.isExclusiveCode() }), nil)
 	for _, code := range slices.Concat([]*promotion{nil}, codes) {
 		promotions := filter(fitting, func(p *promotion) bool { return p == code || !p.isExclusiveCode() })
-		order := competingParts(promotions)
+		parts := competingParts(promotions)
 
-		try(promotions, order)
-		for _, t := range order {
-			try(promotions, withFront(order, t.of))
+		try(promotions, parts)
+		for _, t := range parts {
+			front, back := filter(parts, func(o *part) bool { return o.of == t.of }), filter(parts, func(o *part) bool { return o.of != t.of })
+			try(promotions, slices.Concat(front, back))
 		}
 	}
 	for _, p := range fitting {

@@ -100,11 +100,12 @@ func (p *Priced) Response(o *cofferv1.Order) *cofferv1.HoldCartResponse {
 		}
 	}
 
-	for _, b := range p.applied {
+	res.Applied = newMessages[cofferv1.AppliedBenefit](len(p.applied))
+	for i, b := range p.applied {
 		key := b.currentKey()
-		res.Applied = append(res.Applied, &cofferv1.AppliedBenefit{
+		*res.Applied[i] = cofferv1.AppliedBenefit{
 			Kind: b.kind, AmountMinor: held[key], HeldElsewhereMinor: b.heldElsewhere, CodeIndex: b.codeIndex, Label: b.label, BenefitKey: key,
-		})
+		}
 	}
 
 	// A gift card of 50.00 has paid 30.00, because another cart held the rest. After a restore, it must pay 30.00 again.

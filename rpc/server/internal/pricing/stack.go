@@ -118,7 +118,7 @@ func (s *stack) divideGifts() {
 			s.open[line] += amount
 		}
 
-		l.goods = sharesOf(l.claim.goods.union(l.claim.by.goods), s.open).divide(l.goods.total())
+		l.goods = divideOver(l.goods.total(), l.claim.goods.union(l.claim.by.goods), s.open)
 		s.lower(l.goods)
 	}
 }
