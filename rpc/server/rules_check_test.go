@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"buf.build/gen/go/bufbuild/protovalidate/protocolbuffers/go/buf/validate"
@@ -190,5 +191,23 @@ func TestRulesAgreeWithTheSchema(t *testing.T) {
 
 	if verdicts[true] < len(all) || verdicts[false] < len(all) {
 		t.Errorf("only %d messages were valid and %d invalid", verdicts[true], verdicts[false])
+	}
+}
+
+func TestValidCartIsCheckedWithoutAllocations(t *testing.T) {
+	all, err := requestRules()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cart := taxedCart()
+	cart.Ttl, cart.Codes, cart.Attributes = durationpb.New(time.Minute), []string{"TENTH"}, map[string]string{"channel": "web"}
+	got := testing.AllocsPerRun(10, func() {
+		if r := all.check(cart); r != nil {
+			t.Fatal(r)
+		}
+	})
+	if got > 0 {
+		t.Errorf("the rules allocate %v times", got)
 	}
 }

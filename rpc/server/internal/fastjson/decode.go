@@ -3,7 +3,6 @@ package fastjson
 import (
 	"bytes"
 	"reflect"
-	"slices"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -66,19 +65,18 @@ func (d *decoder) message(p *plan, msg reflect.Value) bool {
 		return false
 	}
 
-	// A field may be repeated under its other name.
-	var seen uint64
+	// seen has a bit for each field, because a field may be repeated under its other name.
+	seen, i := uint64(0), -1
 
 	d.depth++
 	ok := d.sequence('{', '}', func() bool {
 		name, ok := d.name()
-		f := p.byName[string(name)]
-		if !ok || f == nil || seen&f.bit != 0 {
+		if i = p.find(name, i); !ok || i < 0 || seen&(1<<i) != 0 {
 			return false
 		}
 
-		seen |= f.bit
-		return d.field(f, msg)
+		seen |= 1 << i
+		return d.field(&p.fields[i], msg)
 	})
 	d.depth--
 	return ok
@@ -116,7 +114,8 @@ func (d *decoder) strings(list reflect.Value) bool {
 	})
 
 	if target, _ := list.Addr().Interface().(*[]string); len(read) > 0 {
-		*target = slices.Concat(read)
+		*target = make([]string, len(read))
+		copy(*target, read)
 	}
 	return ok
 }

@@ -24,17 +24,15 @@ type Codec struct {
 // plan describes the JSON form of a message.
 type plan struct {
 	fields []field // in declaration order
-	// byName holds each field under its schema name and its camel-case name.
-	byName map[string]*field
 }
 
 // field describes the JSON form of a field.
 type field struct {
 	structs.Field
+	// name is that of the schema, and jsonName its camel-case form.
+	name, jsonName string
 	// label is the quoted name and a colon.
 	label string
-	// bit identifies the field among those of its message.
-	bit uint64
 	// kind, enum and message describe the value, or each value of a list or map.
 	kind    kind
 	enum    protoreflect.EnumValueDescriptors
@@ -69,7 +67,7 @@ var scalarKinds = map[protoreflect.Kind]kind{
 
 var timeKinds = map[protoreflect.FullName]kind{"google.protobuf.Duration": kindDuration, "google.protobuf.Timestamp": kindTimestamp}
 
-// maxFields is the number of fields that field.bit can distinguish.
+// maxFields is the number of fields of which the decoder can note that it has read them.
 const maxFields = 64
 
 // New returns a Codec for the requests and responses of proto3 services.
@@ -101,7 +99,7 @@ func (c *Codec) planOf(md protoreflect.MessageDescriptor) *plan {
 		return p
 	}
 
-	p := &plan{fields: make([]field, md.Fields().Len()), byName: map[string]*field{}}
+	p := &plan{fields: make([]field, md.Fields().Len())}
 	for i := range p.fields {
 		if p.fields[i].Field, err = structs.Find(md.Fields().Get(i)); err != nil {
 			return nil
@@ -111,8 +109,8 @@ func (c *Codec) planOf(md protoreflect.MessageDescriptor) *plan {
 	c.plans[pointer] = p // register first, because fields may refer to this message
 	for i := range p.fields {
 		fd, f := md.Fields().Get(i), &p.fields[i]
-		f.label, f.bit, f.isList, f.isMap = `"`+string(fd.Name())+`":`, 1<<i, fd.IsList(), fd.IsMap()
-		p.byName[string(fd.Name())], p.byName[fd.JSONName()] = f, f
+		f.name, f.jsonName, f.isList, f.isMap = string(fd.Name()), fd.JSONName(), fd.IsList(), fd.IsMap()
+		f.label = `"` + f.name + `":`
 		if !f.isMap {
 			c.describeValue(f, fd)
 		} else if fd.MapKey().Kind() == protoreflect.StringKind {
@@ -120,6 +118,21 @@ func (c *Codec) planOf(md protoreflect.MessageDescriptor) *plan {
 		}
 	}
 	return p
+}
+
+// find returns the position of the field with a name, or -1. Callers tend to keep the schema's order, so it begins after the
+// position of their previous field.
+func (p *plan) find(name []byte, previous int) int {
+	i := previous
+	for range p.fields {
+		if i++; i == len(p.fields) {
+			i = 0
+		}
+		if f := &p.fields[i]; f.name == string(name) || f.jsonName == string(name) {
+			return i
+		}
+	}
+	return -1
 }
 
 // describeValue sets the kind of f from the descriptor of its values.
