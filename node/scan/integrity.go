@@ -218,7 +218,10 @@ func (g *Integrity) walk(ctx context.Context, s *sweep, read pageReader) (more b
 		if err := s.throttle(ctx); err != nil {
 			return false, err
 		}
-		if s.next == nil {
+
+		// Full replays fall due in the order in which the last ones ran, so a page without one is no reason to hurry.
+		rests := s.round == schema.RoundAll && s.idle
+		if s.next == nil || rests {
 			break
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // findVerified sets s.verified to the buckets of a page that shared transactions show to be consistent. An unchanged one
 // counts as one entry against the rate limit. The others are verified individually, also after an error.
 func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.Budget) error {
-	s.verified = map[ledger.BucketID]bool{}
+	s.verified, s.idle = map[ledger.BucketID]bool{}, false
 
 	var buckets []ledger.Bucket
 	for i := range budgets {
@@ -35,6 +35,7 @@ func (g *Integrity) findVerified(ctx context.Context, s *sweep, budgets []views.
 		}
 	}
 
+	s.idle = len(changed) == 0
 	s.entries.Add(int64(len(s.verified)))
 	g.mu.Lock()
 	g.counters.Looks += uint64(len(s.verified))

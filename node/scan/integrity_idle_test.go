@@ -1,6 +1,7 @@
 package scan
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -58,5 +59,34 @@ func TestIdleBucketIsStillVerified(t *testing.T) {
 	}
 	if b.state(good) != ledger.BudgetOpen {
 		t.Error("the unchanged budget is frozen")
+	}
+}
+
+// The full replay takes a pass for each page of budgets in which nothing is due, and goes on at once after any other.
+func TestFullReplayRestsAfterAnIdlePage(t *testing.T) {
+	t.Parallel()
+	const budgets, buckets = 12, 256 // three pages
+	b := openTestLedger(t)
+	for i := range budgets {
+		b.must(ledger.Command{Op: ledger.OpCreate, Budget: bookID(fmt.Sprint("b", i)), Currency: "BRL", Buckets: buckets})
+	}
+
+	g := b.integrity(unhurried(), nil)
+	looksOfPass := func() uint64 {
+		before := g.Status().Looks
+		if err := g.fullReplay.once(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		return g.Status().Looks - before
+	}
+
+	// The first pass gives each bucket its checkpoint.
+	for pass, want := range []uint64{12 * buckets, 4 * buckets, 4 * buckets, 4 * buckets} {
+		if got := looksOfPass(); got != want {
+			t.Errorf("pass %d looks at %d buckets, want %d", pass+1, got, want)
+		}
+	}
+	if !g.fullReplay.betweenRounds() {
+		t.Error("three passes do not finish the round")
 	}
 }

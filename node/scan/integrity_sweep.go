@@ -27,6 +27,8 @@ type sweep struct {
 	entries atomic.Int64
 	// verified holds the buckets of the current page that have nothing left to replay.
 	verified map[ledger.BucketID]bool
+	// idle is set if no bucket of the current page had anything to replay.
+	idle bool
 }
 
 // walletCursor is a position among the changed wallets of a partition.

@@ -6,11 +6,12 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/db"
 	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Unverified reports, for each bucket row, whether VerifyNext has entries to replay or a problem to report. It checks
-// all buckets in one round trip, so unchanged buckets are cheap. buckets must be in key order. The parameters round and
+// all buckets in a few round trips, so unchanged buckets are cheap. buckets must be in key order. The parameters round and
 // interval are as for VerifyNext.
 func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round schema.Round, interval time.Duration) ([]bool, error) {
 	if len(buckets) == 0 {
@@ -18,10 +19,11 @@ func (s *Auditor) Unverified(ctx context.Context, buckets []ledger.Bucket, round
 	}
 	out := make([]bool, len(buckets))
 	err := s.db.Read(ctx, func(r kv.Reader) error {
-		pending := readRuns(r, buckets, func(id ledger.BucketID) schema.Key { return s.keys.VerifiedKey(round, id) })
+		verifiedKey := func(id ledger.BucketID) schema.Key { return s.keys.VerifiedKey(round, id) }
+		pending := []awaitRows{readRuns(r, buckets, verifiedKey)}
 		var extraBlockReads []kv.Rows // for each bucket, any block after the last entry that its row records
 		if round == schema.RoundNew {
-			pending = append(pending, readRuns(r, buckets, s.keys.Begin)...)
+			pending = append(pending, readRuns(r, buckets, s.keys.Begin))
 			for i := range buckets {
 				extraBlockReads = append(extraBlockReads, r.Range(s.keys.BlocksAfter(buckets[i].ID, buckets[i].Seq), kv.RangeOptions{Limit: 1}))
 			}
@@ -57,11 +59,14 @@ func atHead(v *schema.Verified, b *ledger.Bucket) bool {
 	return v.Seq == b.Seq && v.Hash == b.Hash && v.Sum == b.Balances && (b.Seq == 0 || v.Time == schema.UnixMilli(b.Time))
 }
 
+// awaitRows waits for the rows of range reads.
+type awaitRows = func() ([]kv.KeyValue, error)
+
 // valuesByKey waits for range reads and indexes their rows.
-func valuesByKey(pending []kv.Rows) (map[string][]byte, error) {
+func valuesByKey(pending []awaitRows) (map[string][]byte, error) {
 	values := map[string][]byte{}
-	for _, p := range pending {
-		rows, _, err := p.Wait()
+	for _, await := range pending {
+		rows, err := await()
 		if err != nil {
 			return nil, err
 		}
@@ -73,13 +78,14 @@ func valuesByKey(pending []kv.Rows) (map[string][]byte, error) {
 }
 
 // readRuns reads a row for each bucket, with one range for each budget. Any number of wallets may lie between two budgets.
-func readRuns(r kv.Reader, buckets []ledger.Bucket, key func(ledger.BucketID) schema.Key) (pending []kv.Rows) {
+func readRuns(r kv.Reader, buckets []ledger.Bucket, key func(ledger.BucketID) schema.Key) awaitRows {
+	var runs []kv.Range
 	first := 0
 	for i := range buckets {
 		if lastOfBudget := i+1 == len(buckets) || buckets[i+1].ID.Budget != buckets[i].ID.Budget; lastOfBudget {
-			run := kv.Range{Begin: key(buckets[first].ID), End: kv.After(key(buckets[i].ID))}
-			pending, first = append(pending, r.Range(run, kv.RangeOptions{})), i+1
+			runs = append(runs, kv.Range{Begin: key(buckets[first].ID), End: kv.After(key(buckets[i].ID))})
+			first = i + 1
 		}
 	}
-	return pending
+	return db.ReadNearby(r, runs, len(buckets))
 }

@@ -31,6 +31,9 @@ type List[T any] struct {
 	Group schema.Key
 	// Through, if not nil, returns the Reader with which Range is read.
 	Through func(kv.Reader) kv.Reader
+	// Omit, if set, reports whether a row has no item. Unlike Read, it costs no read and no memory, and Read is then called
+	// only for as many rows as the page lacks.
+	Omit func(row kv.KeyValue) bool
 	// Read returns the item for a row, or false to omit it. The reads of all calls overlap; see [Interleave].
 	Read func(r kv.Reader, row kv.KeyValue) (T, bool, error)
 	// Weight, if set, returns the size of an item in bytes, to limit the size of a page.
@@ -110,23 +113,25 @@ func (l List[T]) read(r kv.Reader, lastKey []byte, size int) (items []T, end []b
 		if err != nil {
 			return nil, nil, err
 		}
-		n = min(n, len(rows))
-		batch, keep := make([]T, n), make([]bool, n)
-		err = Interleave(r, n, func(r kv.Reader, i int) (err error) {
-			batch[i], keep[i], err = l.Read(r, rows[i])
+		n, candidates := l.candidates(rows[:min(n, len(rows))], size-len(items))
+		batch, keep := make([]T, len(candidates)), make([]bool, len(candidates))
+		err = Interleave(r, len(candidates), func(r kv.Reader, i int) (err error) {
+			batch[i], keep[i], err = l.Read(r, rows[candidates[i]])
 			return err
 		})
 		if err != nil {
 			return nil, nil, err
 		}
-		for i := range batch {
-			weight := 0
-			if l.Weight != nil {
-				weight = l.Weight(&batch[i])
-			}
-			lastKey, scanned, scannedBytes = rows[i].Key, scanned+1, scannedBytes+weight
-			if keep[i] {
-				items, pageBytes = append(items, batch[i]), pageBytes+weight
+
+		for i := range n {
+			lastKey, scanned = rows[i].Key, scanned+1
+			if len(candidates) > 0 && candidates[0] == i {
+				weight := l.weigh(&batch[0])
+				scannedBytes += weight
+				if keep[0] {
+					items, pageBytes = append(items, batch[0]), pageBytes+weight
+				}
+				candidates, batch, keep = candidates[1:], batch[1:], keep[1:]
 			}
 			if i+1 < len(rows) && (len(items) == size || pageBytes >= maxPageBytes || scanned == maxPageScan) {
 				return items, lastKey, nil
@@ -137,6 +142,27 @@ func (l List[T]) read(r kv.Reader, lastKey []byte, size int) (items []T, end []b
 		}
 	}
 	return items, lastKey, nil
+}
+
+// candidates returns the indexes of the rows to read for a page that lacks some items, and the number of rows that it has
+// examined.
+func (l List[T]) candidates(rows []kv.KeyValue, lacking int) (examined int, indexes []int) {
+	for i, row := range rows {
+		if l.Omit == nil || !l.Omit(row) {
+			indexes = append(indexes, i)
+		}
+		if l.Omit != nil && len(indexes) == lacking {
+			return i + 1, indexes
+		}
+	}
+	return len(rows), indexes
+}
+
+func (l List[T]) weigh(item *T) int {
+	if l.Weight == nil {
+		return 0
+	}
+	return l.Weight(item)
 }
 
 // rowsAfter reads, in one round trip, the first n rows after lastKey, or from the start if lastKey is nil.

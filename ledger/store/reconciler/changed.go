@@ -51,7 +51,9 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 				}
 			}
 			if len(rows) > 0 {
-				consumed, p.More = append(consumed, kv.Range{Begin: ranges[i].Begin, End: kv.After(rows[len(rows)-1].Key)}), p.More || more
+				// The range must not overlap those of earlier parts, which would take the embedded engine quadratic time.
+				consumed = append(consumed, kv.Range{Begin: slices.Clone(rows[0].Key), End: kv.After(rows[len(rows)-1].Key)})
+				p.More = p.More || more
 			}
 		}
 		p.Orders = slices.SortedFunc(maps.Keys(firstChange), func(a, b Key) int {
@@ -67,7 +69,8 @@ func (r *Reconciler) Changed(ctx context.Context, before time.Time) (p Part, err
 
 // Skip discards the change markers before the given time. It is used while reconciliation is disabled.
 func (r *Reconciler) Skip(ctx context.Context, before time.Time) error {
-	return r.Done(ctx, &Part{done: clearRanges(r.changedRanges(ctx, before))})
+	ranges := r.changedRanges(ctx, before)
+	return r.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error { return db.ClearOccupied(tx, ranges) })
 }
 
 func clearRanges(ranges []kv.Range) func(kv.Tx) error {

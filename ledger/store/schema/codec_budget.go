@@ -282,26 +282,10 @@ func EncodeBudget(b *ledger.Budget) []byte {
 // DecodeBudget decodes a budget's definition.
 func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 	d, version := newVersionedDec(v, budgetWithRegion)
-	b := &ledger.Budget{ID: id, Currency: d.str()}
-	b.State = ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed)))
-	if b.State == 0 {
-		d.fail(ErrValue)
-	}
+	b := &ledger.Budget{ID: id}
+	d.budgetHead(version, b)
+
 	p := &b.Policy
-	d.policy(id.Tenant, p)
-	b.Epoch.Number = uint32(d.bounded(1<<32 - 1))
-	b.Epoch.Buckets = uint16(d.bounded(ledger.MaxBuckets))
-	if b.Epoch.Buckets == 0 {
-		d.fail(ErrValue)
-	}
-	b.Created = d.time()
-	b.Definition = d.raw()
-	if version == budgetWithKind || version >= budgetWithFinal {
-		if b.Kind = ledger.BudgetKind(d.bounded(uint64(ledger.KindWallet))); b.Kind == ledger.KindPromotion && version == budgetWithKind {
-			d.fail(ErrValue) // EncodeBudget uses version 1 for such a budget
-		}
-		p.Overdraft, p.DebtCap = d.svarint(), d.svarint()
-	}
 	if version >= budgetWithRetired {
 		if b.Epoch.Retired = uint16(d.bounded(ledger.MaxBuckets - uint64(b.Epoch.Buckets))); b.Epoch.Retired == 0 && version == budgetWithRetired {
 			d.fail(ErrValue) // EncodeBudget uses version 1 for such a budget
@@ -339,4 +323,38 @@ func DecodeBudget(id ledger.BudgetID, v []byte) (*ledger.Budget, error) {
 		b.BecameCard = &ledger.CardStart{Time: d.time(), Seq: d.uvarint(), Balances: d.balances()}
 	})
 	return b, d.end()
+}
+
+// IsBudgetOfOtherKind reports whether a budget's row has another kind, at a fraction of the cost of [DecodeBudget]. It
+// returns false if the kind cannot be read.
+func IsBudgetOfOtherKind(v []byte, kind ledger.BudgetKind) bool {
+	d, version := newVersionedDec(v, budgetWithRegion)
+
+	var b ledger.Budget
+	d.budgetHead(version, &b)
+	return d.err == nil && b.Kind != kind
+}
+
+// budgetHead decodes the fields of a budget up to those that come with its kind.
+func (d *dec) budgetHead(version uint64, b *ledger.Budget) {
+	b.Currency = d.str()
+	b.State = ledger.BudgetState(d.bounded(uint64(ledger.BudgetClosed)))
+	if b.State == 0 {
+		d.fail(ErrValue)
+	}
+	p := &b.Policy
+	d.policy(b.ID.Tenant, p)
+	b.Epoch.Number = uint32(d.bounded(1<<32 - 1))
+	b.Epoch.Buckets = uint16(d.bounded(ledger.MaxBuckets))
+	if b.Epoch.Buckets == 0 {
+		d.fail(ErrValue)
+	}
+	b.Created = d.time()
+	b.Definition = d.raw()
+	if version == budgetWithKind || version >= budgetWithFinal {
+		if b.Kind = ledger.BudgetKind(d.bounded(uint64(ledger.KindWallet))); b.Kind == ledger.KindPromotion && version == budgetWithKind {
+			d.fail(ErrValue) // EncodeBudget uses version 1 for such a budget
+		}
+		p.Overdraft, p.DebtCap = d.svarint(), d.svarint()
+	}
 }

@@ -42,7 +42,7 @@ type UnreadableBudget struct {
 
 // AllBudgets scans up to limit budgets of all tenants from a cursor (nil for the start) and returns those that match
 // the filter, with their buckets. It is meant for scanners: an unreadable budget does not fail the page. It uses one
-// transaction with two rounds of reads.
+// transaction with two or three rounds of reads.
 func (s *Views) AllBudgets(ctx context.Context, from []byte, limit int, filter func(*ledger.Budget) bool) (BudgetPage, error) {
 	return s.budgetPage(ctx, nil, from, limit, filter)
 }
@@ -73,16 +73,12 @@ func (s *Views) budgetPage(
 		if page.Looked > 0 && (more || page.Looked < len(rows)) {
 			page.Next = kv.After(rows[page.Looked-1].Key)
 		}
-		pending := make([]kv.Rows, len(runs))
-		for i, run := range runs {
-			pending[i] = r.Range(kv.Range{Begin: s.keys.BucketsOf(run[0].ID).Begin, End: s.keys.BucketsOf(run[len(run)-1].ID).End}, kv.RangeOptions{})
+
+		buckets, err := s.bucketRows(r, runs)
+		if err != nil {
+			return err
 		}
-		for i, run := range runs {
-			if err := s.addViews(&page, run, pending[i]); err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.addViews(&page, slices.Concat(runs...), buckets)
 	})
 	return page, err
 }
@@ -113,17 +109,25 @@ func (s *Views) selectBudgets(page *BudgetPage, rows []kv.KeyValue, maxBuckets i
 	return runs
 }
 
-// addViews adds a run of budgets to page, given the read of all their buckets.
-func (s *Views) addViews(page *BudgetPage, run []*ledger.Budget, pending kv.Rows) error {
-	rows, _, err := pending.Wait()
-	if err != nil {
-		return err
+// bucketRows returns the rows of the budgets' buckets in key order, and possibly some others.
+func (s *Views) bucketRows(r kv.Reader, runs [][]*ledger.Budget) ([]kv.KeyValue, error) {
+	ranges, buckets := make([]kv.Range, len(runs)), 0
+	for i, run := range runs {
+		ranges[i] = kv.Range{Begin: s.keys.BucketsOf(run[0].ID).Begin, End: s.keys.BucketsOf(run[len(run)-1].ID).End}
+		for _, b := range run {
+			buckets += b.TotalBuckets()
+		}
 	}
+	return db.ReadNearby(r, ranges, buckets)()
+}
+
+// addViews adds budgets to page, given sorted rows that include all their buckets.
+func (s *Views) addViews(page *BudgetPage, budgets []*ledger.Budget, rows []kv.KeyValue) error {
 	position := func(key []byte) int {
 		i, _ := slices.BinarySearchFunc(rows, key, func(row kv.KeyValue, key []byte) int { return bytes.Compare(row.Key, key) })
 		return i
 	}
-	for _, b := range run {
+	for _, b := range budgets {
 		bucketRange := s.keys.BucketsOf(b.ID)
 		view, err := s.View(b, fetchedRows(rows[position(bucketRange.Begin):position(bucketRange.End)]))
 		switch {

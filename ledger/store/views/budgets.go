@@ -39,6 +39,7 @@ func (s *Views) budgetsIn(
 
 	return db.List[Budget]{
 		Name: listName, Range: rng, Through: through,
+		Omit: func(row kv.KeyValue) bool { return schema.IsBudgetOfOtherKind(row.Value, kind) },
 		Read: func(r kv.Reader, row kv.KeyValue) (none Budget, _ bool, _ error) {
 			k := s.keys.Read(row.Key, schema.TableBudget)
 			id := k.Budget()
@@ -46,8 +47,8 @@ func (s *Views) budgetsIn(
 				return none, false, schema.Corrupt("budget key", err)
 			}
 			b, err := schema.DecodeBudget(id, row.Value)
-			if err != nil || b.Kind != kind {
-				return none, false, schema.CorruptIf("budget "+id.String(), err)
+			if err != nil {
+				return none, false, schema.Corrupt("budget "+id.String(), err)
 			}
 			view, err := s.View(b, r.Range(s.keys.BucketsOf(id), kv.RangeOptions{}))
 			if err != nil {

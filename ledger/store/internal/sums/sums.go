@@ -2,6 +2,7 @@ package sums
 
 import (
 	"context"
+	"slices"
 
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
@@ -64,6 +65,9 @@ func (s *Store) pruneTime() int64 {
 	return floor(max(0, s.db.Now().Add(-FineRetention).UnixMilli()), day)
 }
 
+// prunedTenants is the number of tenants whose short spans one transaction deletes.
+const prunedTenants = 128
+
 // prune deletes the short spans that have passed FineRetention. If it is interrupted, the next day's call finishes.
 func (s *Store) prune(ctx context.Context) error {
 	until := s.pruneTime()
@@ -82,13 +86,24 @@ func (s *Store) prune(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return db.Overlap(ctx, len(tenants), db.ScanWidth(ctx), func(i int) error {
-		return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
-			st, err := awaitState(tx.Get(s.key(subState)))
-			for level := range quarterLevel {
-				tx.ClearRange(s.rowRange(tenants[i], level, 0, st.pruned))
-			}
+	groups := slices.Collect(slices.Chunk(tenants, db.BatchSize(ctx, prunedTenants)))
+	return db.Overlap(ctx, len(groups), db.ScanWidth(ctx), func(i int) error { return s.clearPruned(ctx, groups[i]) })
+}
+
+// clearPruned deletes the tenants' short spans before the time in the state, to which no writer adds any more.
+func (s *Store) clearPruned(ctx context.Context, tenants []string) error {
+	return s.db.Transact(ctx, func(tx kv.Tx, _ kv.Attempt) error {
+		st, err := awaitState(tx.Get(s.key(subState)))
+		if err != nil {
 			return err
-		})
+		}
+
+		var ranges []kv.Range
+		for _, tenant := range tenants {
+			for level := range quarterLevel {
+				ranges = append(ranges, s.rowRange(tenant, level, 0, st.pruned))
+			}
+		}
+		return db.ClearOccupied(tx, ranges)
 	})
 }
