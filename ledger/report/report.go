@@ -123,6 +123,8 @@ type Report struct {
 	Liabilities []Row
 	// ListWallets adds the rows of wallets to Budgets.
 	ListWallets bool
+	// OmitBudgets leaves Budgets empty.
+	OmitBudgets bool
 
 	funders, liabilities map[Group]int // indexes into Funders and Liabilities
 }
@@ -132,7 +134,9 @@ func (r *Report) Add(row *Row) error {
 	if r.funders == nil {
 		r.funders, r.liabilities = map[Group]int{}, map[Group]int{}
 	}
-	if row.Budget != "" && (row.Kind == Promotion || r.ListWallets) {
+
+	listed := row.Budget != "" && (row.Kind == Promotion || r.ListWallets)
+	if listed && !r.OmitBudgets {
 		r.Budgets = append(r.Budgets, *row)
 	}
 	total := *row

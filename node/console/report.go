@@ -84,9 +84,14 @@ func (d *reportData) load(v *visit, kind string) (*page, error) {
 	for _, t := range reportTabs {
 		d.Kinds = append(d.Kinds, link{v.WithParam("kind", t.Key), t.Name, t == tab})
 	}
+
+	budgetKind := reportKinds[d.Kind]
+	if ofWallets := d.Kind == "revenue" || d.Kind == "origins"; ofWallets {
+		budgetKind = cofferv1.BudgetKind_BUDGET_KIND_WALLET
+	}
 	res, err := v.reportUntilNow(&cofferv1.GetReportRequest{
-		Scope:  &cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: reportKinds[d.Kind]},
-		Shares: d.Kind == "shares", Origins: d.Kind == "origins", Revenue: d.Kind == "revenue",
+		Scope:  &cofferv1.ReportScope{PeriodStart: d.From, PeriodEnd: d.To, TimeZone: v.Zone(), Funder: d.Funder, Kind: budgetKind},
+		Shares: d.Kind == "shares", Origins: d.Kind == "origins", Revenue: d.Kind == "revenue", OmitBudgets: d.Dataset != "report",
 	})
 	if codeOf(err) == connect.CodeInvalidArgument || detailOf(err).GetField() == "key" { // keep the form, so that the user can correct it
 		d.Error = new(userErrorOf(err))

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -59,6 +60,25 @@ func TestReportsCloseTheLastMonth(t *testing.T) {
 	for _, row := range []string{"Credits sold,EUR,27.34", ",EUR,27.34,team,\n", "team,WALLET,pack,2,EUR,12.34", "team,2026-03,WALLET,EUR,0.00,27.34"} {
 		if !strings.Contains(files, row) {
 			t.Errorf("no download has %q", row)
+		}
+	}
+}
+
+// 90 campaigns have over 10,000 rows in 115 months. That limits only the tab that shows them.
+func TestReportTabsThatShowNoCampaignIgnoreTheirNumber(t *testing.T) {
+	t.Parallel()
+	w := &world{Store: storetest.New(t)}
+	for i := range 90 {
+		name := fmt.Sprint("c", i)
+		w.Must(storetest.Create(name, 1, ledger.Policy{}), storetest.OnBudget(ledger.OpFund, name, name, 1000))
+	}
+	w.Clock.Advance(3500 * 24 * time.Hour)
+	b := newBrowser(t, serve(t, w.node(t)))
+
+	for kind, refused := range map[string]bool{"campaigns": true, "revenue": false, "origins": false, "shares": false} {
+		page := b.open("report?from=2026-03&to=2035-08&kind=" + kind)
+		if got := strings.Contains(page.body, "too many rows"); got != refused {
+			t.Errorf("the tab %s is refused: %t, want %t", kind, got, refused)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (s *reportService) GetReport(ctx context.Context, m *cofferv1.GetReportRequ
 		return nil, err
 	}
 
-	sections := reports.Sections{Shares: m.GetShares(), Origins: m.GetOrigins()}
+	sections := reports.Sections{Shares: m.GetShares(), Origins: m.GetOrigins(), OmitBudgets: m.GetOmitBudgets()}
 	rep, err := s.reports.FromSums(ctx, q, sections)
 	if err == nil && rep == nil {
 		rep, err = s.reports.Replay(kv.WithPriority(ctx, kv.PriorityBatch), q, sections)

@@ -9,7 +9,7 @@ import (
 )
 
 // Sections selects the optional parts of a [Summary].
-type Sections struct{ Shares, Origins bool }
+type Sections struct{ Shares, Origins, OmitBudgets bool }
 
 // Summary is a report: the sorted totals of [Reports.RollForward], [Reports.ShareTotals] and [Reports.Origins].
 type Summary struct {
@@ -44,7 +44,7 @@ func (s *Reports) Replay(ctx context.Context, q Query, with Sections) (*Summary,
 func summarize(
 	q *Query, with Sections, rollForward func(func(*report.Row) error) error, shares, origins func() ([]report.Row, error),
 ) (_ *Summary, err error) {
-	rows := report.Report{ListWallets: !q.Budget.IsZero()}
+	rows := report.Report{ListWallets: !q.Budget.IsZero(), OmitBudgets: with.OmitBudgets}
 	if err := rollForward(rows.Add); err != nil {
 		return nil, err
 	}

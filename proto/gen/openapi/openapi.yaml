@@ -4360,6 +4360,9 @@ components:
         all_regions:
           description: If true, the server asks the other regions for their shares of its shared budgets at the same cutoffs. The response then has regions, all_regions and missing_regions.
           type: boolean
+        omit_budgets:
+          description: If true, the response has no budgets, so their number does not count towards the limit of 10,000 rows. The totals still include them.
+          type: boolean
         origins:
           description: If true, the response has origins.
           type: boolean

@@ -65,6 +65,12 @@ func (r *Report) Run(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// Only wallets have revenue and origins, so the server need not read the campaigns.
+	if ofWallets := r.Revenue || r.By == "origin"; ofWallets && r.Kind == "all" && !r.AllRegions {
+		scope.Kind = cofferv1.BudgetKind_BUDGET_KIND_WALLET
+	}
+
 	s, err := c.Dial(client.WithAttemptTimeout(c.Timeout))
 	if err != nil {
 		return err
@@ -77,6 +83,7 @@ func (r *Report) Run(c *cli.Context) error {
 	stopStatus := c.ShowStatus(func(context.Context) string { return "reading the report" })
 	res, err := s.GetReport(ctx, &cofferv1.GetReportRequest{
 		Scope: scope, Shares: r.By == "funder", Origins: r.By == "origin", AllRegions: r.AllRegions, Revenue: r.Revenue,
+		OmitBudgets: r.Revenue || r.By != "budget",
 	})
 	stopStatus()
 	if err != nil {

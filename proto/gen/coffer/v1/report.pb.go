@@ -358,7 +358,10 @@ type GetReportRequest struct {
 	// then has regions, all_regions and missing_regions.
 	AllRegions bool `protobuf:"varint,4,opt,name=all_regions,json=allRegions,proto3" json:"all_regions,omitempty"`
 	// If true, the response has revenue and unearned.
-	Revenue       bool `protobuf:"varint,5,opt,name=revenue,proto3" json:"revenue,omitempty"`
+	Revenue bool `protobuf:"varint,5,opt,name=revenue,proto3" json:"revenue,omitempty"`
+	// If true, the response has no budgets, so their number does not count towards the limit of 10,000 rows. The totals
+	// still include them.
+	OmitBudgets   bool `protobuf:"varint,6,opt,name=omit_budgets,json=omitBudgets,proto3" json:"omit_budgets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -424,6 +427,13 @@ func (x *GetReportRequest) GetAllRegions() bool {
 func (x *GetReportRequest) GetRevenue() bool {
 	if x != nil {
 		return x.Revenue
+	}
+	return false
+}
+
+func (x *GetReportRequest) GetOmitBudgets() bool {
+	if x != nil {
+		return x.OmitBudgets
 	}
 	return false
 }
@@ -1974,14 +1984,15 @@ const file_coffer_v1_report_proto_rawDesc = "" +
 	"\ttime_zone\x18\x03 \x01(\tB\a\xbaH\x04r\x02(@R\btimeZone\x12 \n" +
 	"\x06budget\x18\x04 \x01(\tB\b\xbaH\x05r\x03(\x81\x02R\x06budget\x12 \n" +
 	"\x06funder\x18\x05 \x01(\tB\b\xbaH\x05r\x03(\x80\x01R\x06funder\x123\n" +
-	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"\xad\x01\n" +
+	"\x04kind\x18\x06 \x01(\x0e2\x15.coffer.v1.BudgetKindB\b\xbaH\x05\x82\x01\x02\x10\x01R\x04kind\"\xd0\x01\n" +
 	"\x10GetReportRequest\x12,\n" +
 	"\x05scope\x18\x01 \x01(\v2\x16.coffer.v1.ReportScopeR\x05scope\x12\x16\n" +
 	"\x06shares\x18\x02 \x01(\bR\x06shares\x12\x18\n" +
 	"\aorigins\x18\x03 \x01(\bR\aorigins\x12\x1f\n" +
 	"\vall_regions\x18\x04 \x01(\bR\n" +
 	"allRegions\x12\x18\n" +
-	"\arevenue\x18\x05 \x01(\bR\arevenue\"\xf7\x05\n" +
+	"\arevenue\x18\x05 \x01(\bR\arevenue\x12!\n" +
+	"\fomit_budgets\x18\x06 \x01(\bR\vomitBudgets\"\xf7\x05\n" +
 	"\tReportRow\x12\x14\n" +
 	"\x05month\x18\x01 \x01(\tR\x05month\x127\n" +
 	"\tfrom_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\bfromTime\x12;\n" +

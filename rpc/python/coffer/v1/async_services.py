@@ -5099,6 +5099,7 @@ class ReportService(AsyncService):
         origins: bool | None = None,
         all_regions: bool | None = None,
         revenue: bool | None = None,
+        omit_budgets: bool | None = None,
     ) -> messages.GetReportResponse:
         """GetReport returns the monthly roll-forward of budgets and funders, and the liability of wallets and gift
         cards.
@@ -5111,6 +5112,9 @@ class ReportService(AsyncService):
         cutoffs. The response then has regions, all_regions and missing_regions.
 
         revenue: If true, the response has revenue and unearned.
+
+        omit_budgets: If true, the response has no budgets, so their number does not count towards the limit of
+        10,000 rows. The totals still include them.
         """
         return await self._unary("ReportService/GetReport", messages.GetReportResponse, {
             "scope": scope,
@@ -5118,6 +5122,7 @@ class ReportService(AsyncService):
             "origins": origins,
             "all_regions": all_regions,
             "revenue": revenue,
+            "omit_budgets": omit_budgets,
         })
 
     async def get_sales(
