@@ -3,6 +3,7 @@ package client
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -55,10 +56,10 @@ func withBodyInMemory(r *http.Request) (*http.Request, error) {
 	if r.ContentLength <= 0 || r.ContentLength > writeBufferBytes {
 		return r, nil
 	}
-	defer r.Body.Close()
 
 	body := make([]byte, r.ContentLength)
-	if _, err := io.ReadFull(r.Body, body); err != nil {
+	_, err := io.ReadFull(r.Body, body)
+	if err = errors.Join(err, r.Body.Close()); err != nil {
 		return nil, fmt.Errorf("read the request: %w", err)
 	}
 
