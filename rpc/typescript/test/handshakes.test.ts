@@ -87,7 +87,8 @@ async function server(t: TestContext) {
   };
 
   const coffer = new Coffer({ baseUrl: `https://127.0.0.1:${(tcp.address() as AddressInfo).port}`, maxAttempts: 1, attemptTimeoutMs: 60_000 });
-  const holds = (count: number, timeoutMs?: number) => Array.from({ length: count }, () => coffer.reservations.holdCart({}, { timeoutMs }));
+  // A call with its own headers shares no request, so each of these needs a connection.
+  const holds = (count: number, timeoutMs?: number) => Array.from({ length: count }, () => coffer.reservations.holdCart({}, { timeoutMs, headers: {} }));
   const commit = (orderId = "paid") => coffer.reservations.commitOrder({ orderId });
   return { coffer, holds, commit, sockets, accepted, allowHandshakes, answerHolds, letAllThrough };
 }
