@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -159,20 +160,23 @@ func (s *Spending) Status() SpendingStatus {
 	if !l.running {
 		return out
 	}
-	for _, b := range s.budgets {
+
+	all := slices.SortedFunc(maps.Values(s.budgets), byInterest)
+	for _, b := range all[:min(len(all), s.cfg.Metrics)] {
 		out.Budgets = append(out.Budgets, b.BudgetSpending)
 	}
-	slices.SortFunc(out.Budgets, func(a, b BudgetSpending) int {
-		if schema.HasAlerts(&a.Budget) != schema.HasAlerts(&b.Budget) {
-			if schema.HasAlerts(&a.Budget) {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(b.Rate, a.Rate), cmp.Compare(a.ID.Tenant, b.ID.Tenant), cmp.Compare(a.ID.String(), b.ID.String()))
-	})
-	out.Budgets = out.Budgets[:min(len(out.Budgets), s.cfg.Metrics)]
 	return out
+}
+
+// byInterest puts the budgets with alerts first, and then those that spend fastest.
+func byInterest(a, b *spendingState) int {
+	switch alertsA, alertsB := schema.HasAlerts(&a.Budget), schema.HasAlerts(&b.Budget); {
+	case alertsA && !alertsB:
+		return -1
+	case alertsB && !alertsA:
+		return 1
+	}
+	return cmp.Or(cmp.Compare(b.Rate, a.Rate), cmp.Compare(a.ID.Tenant, b.ID.Tenant), cmp.Compare(a.ID.Funder, b.ID.Funder), cmp.Compare(a.ID.Key, b.ID.Key))
 }
 
 // isMonitored reports whether the scanner tracks b. Wallets are tracked only if they have alerts, because there may

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
 // A constant spend rate is exact from the second sample, and a change is tracked within minutes.
@@ -112,5 +113,19 @@ func TestBudgetsWithMetrics(t *testing.T) {
 	}
 	if want := "[b2 0 100 b1 3 100 b3 2 100]"; fmt.Sprint(got) != want {
 		t.Errorf("metrics are of %s, want %s", got, want)
+	}
+}
+
+// A scrape copies only the budgets that it reports.
+func TestStatusOfManyBudgetsAllocatesLittle(t *testing.T) {
+	s := openTestLedger(t).spending()
+	s.loop.begin()
+	for i := range 5000 {
+		id := ledger.BudgetID{Tenant: "t", Funder: "visa", Key: fmt.Sprint("b", i)}
+		s.observe(&views.Budget{Budget: ledger.Budget{ID: id}}, time.Now())
+	}
+
+	if n := testing.AllocsPerRun(3, func() { s.Status() }); n > 100 {
+		t.Errorf("%.0f allocations for 5,000 budgets", n)
 	}
 }
