@@ -14,19 +14,18 @@ import (
 // AutomaticCampaigns returns a tenant's automatic campaigns that are not closed and have not ended. It takes one read if
 // there is none.
 func (s *Store) AutomaticCampaigns(ctx context.Context, tenant string) (campaigns []*ledger.Budget, err error) {
+	defer rejectPanic(&err)
+
 	err = s.db.Read(ctx, func(r kv.Reader) error {
-		campaigns, err = s.readAutomaticCampaigns(r, tenant)
+		entries, err := s.automaticEntries(r, tenant, s.db.Now())
+		if err != nil {
+			return err
+		}
+
+		campaigns, err = db.Gather(r, entries, s.readAutomatic)
 		return err
 	})
 	return campaigns, err
-}
-
-func (s *Store) readAutomaticCampaigns(r kv.Reader, tenant string) ([]*ledger.Budget, error) {
-	entries, err := s.automaticEntries(r, tenant, s.db.Now())
-	if err != nil {
-		return nil, err
-	}
-	return db.Gather(r, entries, s.readAutomatic)
 }
 
 func (s *Store) automaticEntries(r kv.Reader, tenant string, now time.Time) ([]kv.KeyValue, error) {

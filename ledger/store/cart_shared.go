@@ -20,31 +20,21 @@ import (
 // A campaign had 20,000.00 a moment ago, so it still has this cart's 10.00. With 500.00, the view is exact.
 const ampleCarts = 1000
 
-// TenantRows has what all carts of a tenant share.
-type TenantRows struct {
-	// Automatic is the result of [Store.AutomaticCampaigns].
-	Automatic []*ledger.Budget
-	locks     redeem.Locks
-}
+// GuessLocks says which shoppers of a tenant may have used up their wrong guesses.
+type GuessLocks = redeem.Locks
 
-// ReadTenantRows reads what all carts of a tenant share.
-func (s *Store) ReadTenantRows(ctx context.Context, tenant string) (_ *TenantRows, err error) {
+// ReadGuessLocks reads the locks of a tenant.
+func (s *Store) ReadGuessLocks(ctx context.Context, tenant string) (locks GuessLocks, err error) {
 	defer rejectPanic(&err)
 
-	rows := new(TenantRows)
 	err = s.db.Read(ctx, func(r kv.Reader) (err error) {
-		locksRead := r.Range(s.keys.GuessLocks(tenant).All(), kv.RangeOptions{})
-		if rows.Automatic, err = s.readAutomaticCampaigns(r, tenant); err != nil {
-			return err
-		}
-
-		rows.locks, err = redeem.AwaitLocks(locksRead)
+		locks, err = redeem.ReadLocks(r, s.keys, tenant)
 		return err
 	})
-	return rows, err
+	return locks, err
 }
 
-// tenantChanges counts, by tenant, how often this process has outdated the [TenantRows].
+// tenantChanges holds the results of [Store.TenantChanges].
 type tenantChanges struct {
 	mu     sync.RWMutex
 	counts map[string]uint64

@@ -7,7 +7,6 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/kv"
 	"github.com/coffer-ledger/coffer/ledger/store/db"
-	"github.com/coffer-ledger/coffer/ledger/store/internal/redeem"
 	"github.com/coffer-ledger/coffer/ledger/store/views"
 )
 
@@ -33,8 +32,8 @@ type CartView struct {
 type Recalled struct {
 	// Attributes are those of the cart, in the order of their names.
 	Attributes []ledger.Attribute
-	// Tenant is needed only if the cart has a code.
-	Tenant    *TenantRows
+	// Locks is needed only if the cart has a code.
+	Locks     GuessLocks
 	Campaigns []RecalledCampaign
 }
 
@@ -126,7 +125,7 @@ func (v *CartView) TryHold(ctx context.Context, hold ledger.Command) (reply ledg
 // plainHold is a hold that a quick trial can accept.
 type plainHold struct {
 	*ledger.Command
-	locks redeem.Locks
+	locks GuessLocks
 	// campaigns has an element for each benefit. That of a gift card or wallet is nil.
 	campaigns []*CampaignRows
 }
@@ -137,11 +136,7 @@ func (v *CartView) asPlain(hold *ledger.Command) *plainHold {
 		return nil
 	}
 
-	plain := &plainHold{Command: hold, campaigns: make([]*CampaignRows, len(hold.Order.Benefits))}
-	if v.recalled.Tenant != nil {
-		plain.locks = v.recalled.Tenant.locks
-	}
-
+	plain := &plainHold{Command: hold, locks: v.recalled.Locks, campaigns: make([]*CampaignRows, len(hold.Order.Benefits))}
 	for i := range hold.Order.Benefits {
 		benefit := &hold.Order.Benefits[i]
 		if benefit.Wallet {

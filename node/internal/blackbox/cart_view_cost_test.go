@@ -71,7 +71,7 @@ func TestGuestsViewOfASaleReadsNothing(t *testing.T) {
 		s.launch("SALE", ampleFunds, &cofferv1.Discount{Percent: 20, Automatic: true})
 
 		product := shoes("", true)
-		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 5, reads: 5})
+		s.wantCost("the first view of a second", s.view(800, product), cartCost{trips: 5, reads: 4})
 		s.wantCost("a product page", s.view(800, product), cartCost{})
 
 		cart := shoes("guest", true)

@@ -7,15 +7,16 @@ import (
 	"github.com/coffer-ledger/coffer/ledger"
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	"github.com/coffer-ledger/coffer/ledger/kv"
+	"github.com/coffer-ledger/coffer/ledger/store/schema"
 )
 
 // Locks says when a subject of each group has last used up its wrong guesses, by the key of the group's row. One read shows
 // for nearly all shoppers of a tenant that they are not locked out.
 type Locks map[string]time.Time
 
-// AwaitLocks waits for the read of a tenant's locks.
-func AwaitLocks(read kv.Rows) (Locks, error) {
-	rows, _, err := read.Wait()
+// ReadLocks returns the locks of a tenant.
+func ReadLocks(r kv.Reader, keys *schema.Keys, tenant string) (Locks, error) {
+	rows, _, err := r.Range(keys.GuessLocks(tenant).All(), kv.RangeOptions{}).Wait()
 	if err != nil {
 		return nil, err
 	}

@@ -14,15 +14,15 @@ func (m *Memory) Recall(ctx context.Context, tenant string, cart *pricing.Cart) 
 	// All reads run at once.
 	reads := make([]*read, len(payers))
 	for i, payer := range payers {
-		reads[i] = m.recall(ctx, key{tenant, payer.Campaign, canonical(payer.SharedCode)}, now)
+		reads[i] = m.recall(ctx, key{ofCampaign, tenant, payer.Campaign, canonical(payer.SharedCode)}, now)
 	}
 
 	if len(cart.Codes) > 0 {
-		ofTenant := m.recall(ctx, key{tenant: tenant}, now)
-		if err := ofTenant.await(ctx); err != nil {
+		locks := m.recall(ctx, key{subject: ofLocks, tenant: tenant}, now)
+		if err := locks.await(ctx); err != nil {
 			return recalled, err
 		}
-		recalled.Tenant = ofTenant.tenant
+		recalled.Locks = locks.locks
 	}
 
 	recalled.Campaigns = make([]store.RecalledCampaign, len(payers))
@@ -45,7 +45,7 @@ func (m *Memory) FundsForAnyone(ctx context.Context, tenant string, campaigns []
 	// All reads run at once.
 	reads := make([]*read, len(campaigns))
 	for i, name := range campaigns {
-		reads[i] = m.recall(ctx, key{tenant: tenant, campaign: name}, now)
+		reads[i] = m.recall(ctx, key{subject: ofCampaign, tenant: tenant, campaign: name}, now)
 	}
 
 	funds := make(map[string]int64, len(campaigns))

@@ -28,29 +28,45 @@ type Memory struct {
 
 	mu    sync.Mutex
 	reads capped.Map[key, *read]
-	terms capped.Map[key, pricing.Checked]
+	terms capped.Map[codeText, pricing.Checked]
 }
 
 // New returns an empty memory of a store.
 func New(s *store.Store) *Memory { return &Memory{store: s} }
 
-// key names a tenant, one of its campaigns or shared codes, or both. The text of a code is canonical.
-type key struct{ tenant, campaign, code string }
+// subject is what a read is about.
+type subject int
+
+const (
+	ofCampaign subject = iota
+	ofOffers
+	ofLocks
+)
+
+// key names a read. Only that of a campaign has the last two fields.
+type key struct {
+	subject subject
+	tenant  string
+
+	campaign string
+	// code is the canonical text of a shared code, or empty.
+	code string
+}
 
 // read is one read of a key's rows, which all carts of that second share.
 type read struct {
 	began time.Time
-	// changes is what [store.Store.TenantChanges] has returned before the read of a tenant.
+	// changes is what [store.Store.TenantChanges] has returned before a read of offers or locks.
 	changes uint64
 
 	// done is closed once the other fields are set.
 	done chan struct{}
 	err  error
 
-	tenant *store.TenantRows
-	// offers is for a tenant too. The memory's lock guards their shortages.
-	offers   []Offer
 	campaign *store.CampaignRows
+	locks    store.GuessLocks
+	// The memory's lock guards offers.
+	offers []Offer
 }
 
 // Forget drops all that was read.
@@ -63,11 +79,11 @@ func (m *Memory) Forget() {
 // isRecent reports whether something that was learned at the time then still counts. A clock may step back.
 func isRecent(then, now time.Time) bool { return now.Sub(then).Abs() < maxAge }
 
-// recall returns a read that has begun within the last second, and may still be running. That of a tenant has also begun
-// after this node's last change.
+// recall returns a read that has begun within the last second, and may still be running. That of offers or locks has also
+// begun after this node's last change.
 func (m *Memory) recall(ctx context.Context, k key, now time.Time) *read {
 	var changes uint64
-	if k.campaign == "" {
+	if k.subject != ofCampaign {
 		changes = m.store.TenantChanges(k.tenant)
 	}
 
@@ -91,12 +107,16 @@ func (m *Memory) recall(ctx context.Context, k key, now time.Time) *read {
 func (m *Memory) fill(ctx context.Context, k key, r, last *read) {
 	defer close(r.done)
 
-	var offers []Offer
-	if k.campaign != "" {
+	var automatic []*ledger.Budget
+	switch k.subject {
+	case ofCampaign:
 		r.campaign, r.err = m.store.ReadCampaignRows(ctx, ledger.ParseBudget(k.tenant, k.campaign), k.code)
-	} else if r.tenant, r.err = m.store.ReadTenantRows(ctx, k.tenant); r.err == nil {
-		offers = offersOf(r.tenant.Automatic)
+	case ofOffers:
+		automatic, r.err = m.store.AutomaticCampaigns(ctx, k.tenant)
+	case ofLocks:
+		r.locks, r.err = m.store.ReadGuessLocks(ctx, k.tenant)
 	}
+	offers := offersOf(automatic)
 
 	m.mu.Lock()
 	defer m.mu.Unlock()

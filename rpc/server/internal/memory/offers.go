@@ -30,7 +30,7 @@ func (o *Offer) runsAt(now time.Time) bool {
 // Offers returns copies of a tenant's offers in a currency that are within their schedule.
 func (m *Memory) Offers(ctx context.Context, tenant, currency string) ([]Offer, error) {
 	now := m.store.Now()
-	r := m.recall(ctx, key{tenant: tenant}, now)
+	r := m.recall(ctx, key{subject: ofOffers, tenant: tenant}, now)
 	if err := r.await(ctx); err != nil {
 		return nil, err
 	}
@@ -76,7 +76,7 @@ func (m *Memory) Suspend(tenant, campaign string, shortage pricing.Shortage) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
-	r := m.reads[key{tenant: tenant}]
+	r := m.reads[key{subject: ofOffers, tenant: tenant}]
 	if r == nil {
 		return
 	}

@@ -8,6 +8,9 @@ import (
 // This file remembers the terms of shared codes. It serves only carts that have one code: a second one needs a check, which
 // takes no longer for two. Results never depend on it, because each hold confirms the terms.
 
+// codeText is the canonical text of a tenant's code.
+type codeText struct{ tenant, text string }
+
 // canonical returns the text under which a well-formed code is remembered, or "" for "".
 func canonical(code string) string {
 	if code == "" {
@@ -19,11 +22,11 @@ func canonical(code string) string {
 }
 
 // onlyCode returns the code of a cart, or false unless the cart has exactly one.
-func onlyCode(tenant string, cart *pricing.Cart) (key, bool) {
+func onlyCode(tenant string, cart *pricing.Cart) (codeText, bool) {
 	if len(cart.Codes) != 1 {
-		return key{}, false
+		return codeText{}, false
 	}
-	return key{tenant: tenant, code: canonical(cart.Codes[0].Code)}, true
+	return codeText{tenant, canonical(cart.Codes[0].Code)}, true
 }
 
 // Terms returns the terms of a cart's only code.
