@@ -162,7 +162,7 @@ rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger/event ledger/payment rpc/inbox
 rpc/search: ledger ledger/coupon proto/gen
-rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding rpc/server/internal/structs shard shard/admission shard/payments
+rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/memory rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding rpc/server/internal/structs shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/server/auth: ledger ledger/coupon ledger/report ledger/store ledger/store/approvals ledger/store/cluster ledger/store/schema rpc/client rpc/server/access rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/procedures
 rpc/server/bare: ledger ledger/region ledger/store ledger/store/archiver proto/gen rpc/server shard
@@ -173,6 +173,7 @@ rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schem
 rpc/server/internal/exports: ledger ledger/coupon ledger/kv ledger/report ledger/store/... proto/gen rpc/discount rpc/files/tabular rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability
 rpc/server/internal/fastjson: rpc/server/internal/structs
 rpc/server/internal/availability: ledger ledger/coupon ledger/store ledger/store/coupons proto/gen rpc/discount
+rpc/server/internal/memory: ledger ledger/coupon ledger/store rpc/discount rpc/server/internal/pricing
 rpc/server/internal/pricing: ledger ledger/coupon ledger/money proto/gen rpc/discount
 rpc/server/internal/procedures: proto/gen rpc/server/access
 rpc/server/internal/shedding: ledger
