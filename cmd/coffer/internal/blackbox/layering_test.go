@@ -23,7 +23,7 @@ bench/internal/cputime:
 bench/internal/loopback:
 bench/internal/redisserver: bench/internal/loopback
 bench/internal/selfsigned:
-bench/pgserver: bench/internal/loopback
+bench/pgserver: bench/internal/cputime bench/internal/loopback
 bench/tigerbeetle: bench ledger
 cmd: cmd/coffer/internal/app
 cmd/coffer/internal: bench bench/fdbserver bench/pgserver cmd/coffer/internal/cli cmd/coffer/internal/commandline cmd/coffer/internal/demo cmd/coffer/internal/demo/history cmd/coffer/internal/display cmd/coffer/internal/evidence cmd/coffer/internal/heap cmd/coffer/internal/ingest cmd/coffer/internal/storage cmd/coffer/internal/storecopy cmd/coffer/internal/terminal ledger ledger/archive ledger/coupon ledger/event ledger/kv ledger/kv/embedded ledger/kv/embedded/folder ledger/payment ledger/queue ledger/region ledger/saga ledger/store/... node node/blobstore node/faults proto/gen rpc/client rpc/discount rpc/files/importer rpc/files/table rpc/files/tabular rpc/launch rpc/participant rpc/receiver rpc/search rpc/server/access rpc/server/convert shard
