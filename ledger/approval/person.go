@@ -47,10 +47,11 @@ func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(name string) bool { return slices.Contains(b, name) })
 }
 
-func folded(actor string, aliases []string) []string {
-	names := []string{FoldPerson(actor)}
-	for _, alias := range aliases {
-		names = append(names, FoldPerson(alias))
+// folded returns the names of an actor for comparison. IŞIK is the capital form of Işık, so a dotless ı counts as i. FoldPerson
+// cannot do that, because stored sums have its result as their key.
+func folded(actor string, aliases []string) (names []string) {
+	for _, name := range append([]string{actor}, aliases...) {
+		names = append(names, strings.ReplaceAll(FoldPerson(name), "ı", "i"))
 	}
 	return names
 }

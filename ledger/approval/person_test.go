@@ -36,6 +36,7 @@ func TestOnePersonUnderTwoNames(t *testing.T) {
 		{"Jos\u00e9", "jose\u0301", true},
 		{"José", "jose", true},
 		{"İpek", "ipek", true},
+		{"Işık", "IŞIK", true},
 		{"Weiß", "WEISS", true},
 		{"ａｎａ", "a\u200bna ", true},
 		{"a%25b", "a%b", true},

@@ -90,14 +90,19 @@ func CheckTagSizes(field string, tags []string) *ledger.Rejection {
 
 // FoldTag returns the form in which tags are compared, which ignores their case and Unicode form. A shop that splits
 // "shoes, sale" at the comma still excludes its sale goods, so surrounding spaces are ignored too.
+//
+// Turkish pairs İ with i and I with ı, and other languages pair I with i. A tag has no language, so all four are one letter.
 func FoldTag(tag string) string {
 	if IsASCII(tag) { // a cart has up to 3,200 tags
 		return strings.TrimSpace(strings.ToLower(tag))
 	}
 
 	folded := cases.Fold().String(norm.NFKD.String(tag))
-	return strings.TrimSpace(norm.NFKC.String(folded))
+	return strings.TrimSpace(norm.NFKC.String(turkishI.Replace(folded)))
 }
+
+// turkishI maps the folded İ, which is an i with a combining dot, and the dotless ı to a plain i.
+var turkishI = strings.NewReplacer("i\u0307", "i", "ı", "i")
 
 // IsASCII reports whether a tag is quick to fold.
 func IsASCII(tag string) bool {

@@ -16,6 +16,7 @@ import (
 	"github.com/coffer-ledger/coffer/ledger/coupon"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/proto/gen/coffer/v1/cofferv1connect"
+	"github.com/coffer-ledger/coffer/rpc/discount"
 )
 
 const (
@@ -180,16 +181,16 @@ func (s Services) campaigns(ctx context.Context, q string) (matches []Match, err
 	res, err := s.Budgets.ListBudgets(ctx, &cofferv1.ListBudgetsRequest{PageSize: maxCampaigns})
 	for _, b := range res.GetBudgets() {
 		id, name := b.GetBudget(), b.GetDisplayName()
-		if strings.EqualFold(id, q) || sought != "" && strings.Contains(wordsOf(name), sought) {
+		if discount.FoldTag(id) == discount.FoldTag(q) || sought != "" && strings.Contains(wordsOf(name), sought) {
 			matches = append(matches, Match{"budget", id, id, name})
 		}
 	}
 	return matches, err
 }
 
-// wordsOf returns the words of text in lower case and without punctuation, each between spaces, or "" if it has none.
+// wordsOf returns the words of text folded like tags and without punctuation, each between spaces, or "" if it has none.
 func wordsOf(text string) string {
-	words := strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsPunct(r) })
+	words := strings.FieldsFunc(discount.FoldTag(text), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsPunct(r) })
 	if len(words) == 0 {
 		return ""
 	}

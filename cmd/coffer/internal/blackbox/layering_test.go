@@ -161,12 +161,12 @@ rpc/launch: ledger ledger/coupon proto/gen rpc/discount
 rpc/participant: ledger/saga rpc/receiver
 rpc/participant/participanttest: ledger/saga rpc/receiver
 rpc/receiver: ledger/event ledger/payment rpc/inbox
-rpc/search: ledger ledger/coupon proto/gen
+rpc/search: ledger ledger/coupon proto/gen rpc/discount
 rpc/server: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/kv ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/bulk rpc/client rpc/discount rpc/internal/redial rpc/receiver rpc/server/access rpc/server/auth rpc/server/codec rpc/server/convert rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/availability rpc/server/internal/exports rpc/server/internal/memory rpc/server/internal/pricing rpc/server/internal/procedures rpc/server/internal/shedding rpc/server/internal/structs shard shard/admission shard/payments
 rpc/server/access: ledger
 rpc/server/auth: ledger ledger/coupon ledger/report ledger/store ledger/store/approvals ledger/store/cluster ledger/store/schema rpc/client rpc/server/access rpc/server/internal/activity rpc/server/internal/apikeys rpc/server/internal/procedures
 rpc/server/bare: ledger ledger/region ledger/store ledger/store/archiver proto/gen rpc/server shard
-rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson shard/admission
+rpc/server/codec: ledger proto/gen rpc/client rpc/server/internal/fastjson rpc/server/internal/structs shard/admission
 rpc/server/convert: ledger ledger/approval ledger/casefile ledger/coupon ledger/difference ledger/event ledger/fact ledger/order ledger/payment ledger/queue ledger/region ledger/report ledger/saga ledger/store/... proto/gen rpc/discount
 rpc/server/internal/activity: ledger ledger/report ledger/store ledger/store/reports rpc/server/access
 rpc/server/internal/apikeys: ledger ledger/kv ledger/store/db ledger/store/schema rpc/server/access
