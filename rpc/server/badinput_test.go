@@ -341,13 +341,14 @@ func TestUnknownFields(t *testing.T) {
 		`{"amount_in_minor":5}`:                         {"Reserve", "ReserveRequest", "amount_in_minor", reserve},
 		`{"quote":{"lines":[{},{"line":"A"}]}}`:         {"Reserve", "QuoteLine", "line", "line_id"},
 		`{"quote":{"lines":[{"lineId":"A"}]},"line":1}`: {"Reserve", "ReserveRequest", "line", "lines, line_id"},
-		`{"commands":[{"reserve":{"benefit":"c"}}]}`:    {"Execute", "ReserveRequest", "benefit", "benefit_key"},
-		`{"commands":[{"reserve":{"expires_in":"1"}}]}`: {"Execute", "ReserveRequest", "expires_in", reserve},
+		`{"commands":[{"reserve":{"benefit":"c"}}]}`:    {"Execute", "ReserveRequest", "commands[0].benefit", "benefit_key"},
+		`{"commands":[{"reserve":{"expires_in":"1"}}]}`: {"Execute", "ReserveRequest", "commands[0].expires_in", reserve},
 		`{"command":[]}`:                                {"Execute", "ExecuteRequest", "command", "commands"},
 	} {
 		e := rawPost(t, w, want.call, "application/json", []byte(body))
 		d := e.Detail
-		said := want.field + ` is not a field of coffer.v1.` + want.message + ", at line 1:" + strconv.Itoa(strings.LastIndex(body, `"`+want.field)+1) + " (allowed: " + want.limit + ")"
+		column := strings.LastIndex(body, `"`+strings.TrimPrefix(want.field, "commands[0].")) + 1
+		said := want.field + ` is not a field of coffer.v1.` + want.message + ", at line 1:" + strconv.Itoa(column) + " (allowed: " + want.limit + ")"
 		if e.Code != connect.CodeInvalidArgument || d.GetField() != want.field || d.GetValue() != "" || d.GetLimit() != want.limit || !strings.Contains(e.Error(), said) {
 			t.Errorf("%s: %v, detail %v", body, e, d)
 		}

@@ -189,21 +189,33 @@ func (s *couponService) ClaimCode(ctx context.Context, m *cofferv1.ClaimCodeRequ
 }
 
 func (s *couponService) ClaimCodes(ctx context.Context, m *cofferv1.ClaimCodesRequest) (*cofferv1.ClaimCodesResponse, error) {
-	tenant, reqs := tenantOf(ctx), make([]coupon.ClaimRequest, len(m.GetClaims()))
+	results := make([]*cofferv1.ClaimResult, len(m.GetClaims()))
+
+	var reqs []coupon.ClaimRequest
+	var indexes []int
 	for i, claim := range m.GetClaims() {
-		reqs[i] = convert.ClaimOf(tenant, claim)
-	}
-	results := make([]*cofferv1.ClaimResult, len(reqs))
-	for i, claimed := range s.codes.Claim(ctx, reqs...) {
-		res, err := claimResponse(claimed)
-		results[i] = &cofferv1.ClaimResult{Result: &cofferv1.ClaimResult_Claim{Claim: res}}
-		if err != nil {
-			r := convert.RejectionOf(err)
-			s.metrics.rejected(r)
-			results[i].Result = &cofferv1.ClaimResult_Error{Error: convert.CommandError(r)}
+		if r := checkKnownFields(claim); r != nil {
+			results[i] = s.claimResult(coupons.Claimed{Err: r})
+			continue
 		}
+		reqs, indexes = append(reqs, convert.ClaimOf(tenantOf(ctx), claim)), append(indexes, i)
+	}
+
+	for n, claimed := range s.codes.Claim(ctx, reqs...) {
+		results[indexes[n]] = s.claimResult(claimed)
 	}
 	return &cofferv1.ClaimCodesResponse{Results: results}, nil
+}
+
+func (s *couponService) claimResult(c coupons.Claimed) *cofferv1.ClaimResult {
+	res, err := claimResponse(c)
+	if err == nil {
+		return &cofferv1.ClaimResult{Result: &cofferv1.ClaimResult_Claim{Claim: res}}
+	}
+
+	r := convert.RejectionOf(err)
+	s.metrics.rejected(r)
+	return &cofferv1.ClaimResult{Result: &cofferv1.ClaimResult_Error{Error: convert.CommandError(r)}}
 }
 
 func claimResponse(c coupons.Claimed) (*cofferv1.ClaimCodeResponse, error) {

@@ -36,7 +36,7 @@ func (s *couponService) CheckCodes(ctx context.Context, m *cofferv1.CheckCodesRe
 	var indexes []int
 	for i, request := range m.GetChecks() {
 		q, r := codeQueryOf(ctx, request)
-		r = cmp.Or(s.rules.check(request), r)
+		r = cmp.Or(checkKnownFields(request), s.rules.check(request), r)
 		if r != nil {
 			results[i] = s.failedCheck(r)
 			continue

@@ -102,6 +102,9 @@ func (s *reservationService) acceptCommands(
 
 // readCommand converts one request of a batch into c, and checks that the caller may send it.
 func (by *caller) readCommand(request *cofferv1.Command, c *ledger.Command) (r *ledger.Rejection) {
+	if r := checkKnownFields(request); r != nil {
+		return r
+	}
 	if *c, r = convert.CommandOf(by.tenant, request); r != nil {
 		return r
 	}

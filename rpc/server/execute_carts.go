@@ -131,6 +131,7 @@ func (c *combinedCall) Receive(msg any) error {
 	for field, value := range c.request.ProtoReflect().Range {
 		fields.Set(field, value)
 	}
+	fields.SetUnknown(c.request.ProtoReflect().GetUnknown())
 	return nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/coffer-ledger/coffer/rpc/server/codec"
 	"github.com/coffer-ledger/coffer/rpc/server/internal/structs"
 )
 
@@ -53,19 +54,33 @@ var requestRules = sync.OnceValues(newRules)
 // of being ignored.
 func newRules() (rules, error) {
 	byName := rules{}
+	return byName, eachRequest(func(md protoreflect.MessageDescriptor) error {
+		_, err := byName.load(md)
+		return err
+	})
+}
+
+// requestShapes loads the shapes of all request messages once, for all servers of the process.
+var requestShapes = sync.OnceValues(func() (codec.Shapes, error) {
+	shapes := codec.Shapes{}
+	return shapes, eachRequest(shapes.Load)
+})
+
+// eachRequest visits the request message of each call.
+func eachRequest(visit func(protoreflect.MessageDescriptor) error) error {
 	for _, name := range services {
 		d, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(name))
 		if err != nil {
-			return nil, err
+			return err
 		}
 		service, _ := d.(protoreflect.ServiceDescriptor)
 		for i := range service.Methods().Len() {
-			if _, err := byName.load(service.Methods().Get(i).Input()); err != nil {
-				return nil, err
+			if err := visit(service.Methods().Get(i).Input()); err != nil {
+				return err
 			}
 		}
 	}
-	return byName, nil
+	return nil
 }
 
 // load reads the rules of a message and its nested messages from the schema, and caches them.

@@ -57,6 +57,9 @@ func NewServer(cfg Config, deps Deps) (*Server, error) {
 	}
 
 	rules, err := requestRules()
+	if err == nil {
+		_, err = requestShapes()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("rpc server: %w", err)
 	}

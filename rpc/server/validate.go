@@ -10,7 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/rpc/server/access"
 	"github.com/coffer-ledger/coffer/rpc/server/codec"
+	"github.com/coffer-ledger/coffer/rpc/server/internal/procedures"
 )
 
 // validateInterceptor checks each request against the schema's rules, and converts decoding and validation errors to
@@ -18,15 +20,16 @@ import (
 func validateInterceptor(r rules, maxBytes int) connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			return next(ctx, spec, &validatedStream{ServerStream: stream, rules: r, maxBytes: maxBytes})
+			return next(ctx, spec, &validatedStream{ServerStream: stream, procedure: spec.Procedure, rules: r, maxBytes: maxBytes})
 		}
 	}
 }
 
 type validatedStream struct {
 	connect.ServerStream
-	rules    rules
-	maxBytes int
+	procedure string
+	rules     rules
+	maxBytes  int
 }
 
 // Receive reads and validates one message.
@@ -34,12 +37,26 @@ func (s *validatedStream) Receive(msg any) error {
 	if err := s.ServerStream.Receive(msg); err != nil {
 		return s.decodeError(msg, err)
 	}
-	if m, ok := msg.(proto.Message); ok {
-		if r := s.rules.check(m); r != nil {
-			return r
-		}
+	m, ok := msg.(proto.Message)
+	if !ok {
+		return nil
+	}
+
+	// Regions are upgraded one after the other, and must keep exchanging what both understand.
+	if r := checkKnownFields(m); r != nil && procedures.Of(s.procedure).Roles&access.Region == 0 {
+		return r
+	}
+	if r := s.rules.check(m); r != nil {
+		return r
 	}
 	return nil
+}
+
+// checkKnownFields rejects a request, or an item of one, with a field that this server would ignore. A newer client's refund
+// with a cap of 10 must not become a refund of everything.
+func checkKnownFields(m proto.Message) *ledger.Rejection {
+	shapes, _ := requestShapes() // New has returned any error
+	return shapes.Check(m)
 }
 
 // decodeError converts a decoding error caused by the caller into a rejection. It returns other transport errors

@@ -78,3 +78,16 @@ func TestAllocations(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckOfKnownFieldsAllocatesNothing(t *testing.T) {
+	request, _ := cartOf(3, 8)
+	shapes := Shapes{}
+	if err := shapes.Load(request.ProtoReflect().Descriptor()); err != nil {
+		t.Fatal(err)
+	}
+
+	var r *ledger.Rejection
+	if n := testing.AllocsPerRun(10, func() { r = shapes.Check(request) }); r != nil || n > 0 {
+		t.Errorf("%v allocations, rejection %v", n, r)
+	}
+}

@@ -7,4 +7,6 @@
 //
 // JSON messages for orders, charges and codes are first passed to package rpc/server/internal/fastjson. Messages that fastjson cannot
 // handle, including every invalid message, go to protojson, so all decoding errors come from protojson.
+//
+// Decoding JSON fails on an unknown field. Decoding binary Protobuf does not, so the server calls [Shapes.Check] afterwards.
 package codec

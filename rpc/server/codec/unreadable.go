@@ -38,12 +38,14 @@ func cleanReason(reason string) string {
 func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *ledger.Rejection {
 	r := Unreadable(md, err.Error())
 	r.Cause = err
-	position, msg, _ := strings.Cut(strings.TrimPrefix(cleanReason(err.Error()), "(line "), "): ")
+	_, located, _ := strings.Cut(cleanReason(err.Error()), "(line ")
+	position, msg, _ := strings.Cut(located, "): ")
 	var line, column int
 	if _, err := fmt.Sscanf(position, "%d:%d", &line, &column); err != nil {
 		line, column = 1, 1
 	}
-	enclosing, fd := enclosingField(md, prefixBefore(b, line, column))
+	levels := openLevels(prefixBefore(b, line, column))
+	enclosing, fd := enclosingField(md, levels)
 	kind, value, found := strings.Cut(strings.TrimPrefix(msg, "invalid value for "), " field ")
 	if found {
 		_, value, _ = strings.Cut(value, ": ")
@@ -62,6 +64,14 @@ func unreadableJSON(md protoreflect.MessageDescriptor, b []byte, err error) *led
 		r.Limit = cmp.Or(suggestFields(enclosing, v), "a field of "+name)
 	} else if v, ok := strings.CutPrefix(msg, "unexpected token "); ok && strings.IndexAny(v, "-0123456789") == 0 {
 		r.Limit += `, in which durations are strings, such as "900s"`
+	}
+
+	switch item := enclosingItem(md, levels); {
+	case item == "":
+	case r.Field == "message":
+		r.Field = item
+	default:
+		return within(item, r)
 	}
 	return r
 }
