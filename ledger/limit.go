@@ -18,6 +18,12 @@ const (
 // Attribute is a label on a command, such as the customer ID.
 type Attribute struct{ Name, Value string }
 
+// IsAddress reports whether the attribute is an e-mail address, which people type in any case. A customer's ID never is one,
+// because each of its spellings has its own wallets and coupons.
+func (a Attribute) IsAddress() bool {
+	return a.Name != CustomerAttribute && strings.Contains(a.Value, "@")
+}
+
 // subjectSeparator joins the values of a subject. It is a control character, so no value contains it.
 const subjectSeparator = "\x1f"
 
@@ -33,6 +39,9 @@ type Limit struct {
 	By []string
 	// Fold compares attribute values without regard to case, surrounding white space or Unicode form.
 	Fold bool
+	// FoldAddresses does that only for e-mail addresses. The store sets it at creation, from format 11 on. An older limit
+	// keeps comparing exactly, because its counters are stored under each spelling.
+	FoldAddresses bool
 	// SkipMissing exempts a command from the limit if it lacks one of the attributes in By, as a guest's order might.
 	// Without SkipMissing, such a command is rejected.
 	SkipMissing bool
@@ -91,8 +100,8 @@ type Use struct {
 	Of uint8
 	// Money is set if the limit counts amounts rather than uses.
 	Money bool
-	// Fold is copied from Limit.Fold.
-	Fold bool
+	// Fold and FoldAddresses are copied from the limit.
+	Fold, FoldAddresses bool
 	// AlertOnSpend is set if the limit had such alerts at the hold. Other settlements need not read their limits.
 	AlertOnSpend bool
 }
@@ -113,7 +122,7 @@ func (u *Use) Subject(attributes []Attribute) string {
 	for i, a := range attributes {
 		switch {
 		case u.Of&(1<<i) == 0:
-		case u.Fold:
+		case u.Folds(a):
 			values = append(values, fold(a.Value))
 		default:
 			values = append(values, a.Value)
@@ -142,7 +151,7 @@ func ActiveAt(limits []*Limit, now time.Time) ActiveLimits {
 
 		start, _ := l.Window(now)
 		active = append(active, LimitView{Limit: l, Use: Use{
-			Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold,
+			Limit: l.Name, Created: l.Created, Window: start, Money: l.Currency != "", Fold: l.Fold, FoldAddresses: l.FoldAddresses,
 			AlertOnSpend: !l.AlertOnHold && len(l.AlertPercents) > 0,
 		}})
 	}

@@ -141,20 +141,20 @@ func subjectExcerpt(subject []Attribute) string {
 	return Excerpt(strings.ReplaceAll(canonicalAttributes(subject), subjectSeparator, ", "))
 }
 
-// Folded returns a copy of the exceptions in the form in which l stores them: their ends are whole milliseconds, and if
-// l.Fold is set, their attribute values are folded.
+// Folded returns a copy of the exceptions in the form in which l stores them: their ends are whole milliseconds, and their
+// attribute values are folded as those of a use.
 func (l *Limit) Folded(exceptions []Exception) []Exception {
+	use := Use{Fold: l.Fold, FoldAddresses: l.FoldAddresses}
 	out := slices.Clone(exceptions)
 	for i := range out {
 		e := &out[i]
 		e.Ends = e.Ends.Truncate(time.Millisecond)
-		if !l.Fold {
-			continue
-		}
 
 		e.Subject = slices.Clone(e.Subject)
 		for j, a := range e.Subject {
-			e.Subject[j].Value = fold(a.Value)
+			if use.Folds(a) {
+				e.Subject[j].Value = fold(a.Value)
+			}
 		}
 	}
 	return out

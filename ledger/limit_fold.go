@@ -12,7 +12,16 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// fold normalizes an attribute value for a limit with Limit.Fold set. The result is in Unicode normalization form KC,
+// Folds reports whether the use counts all spellings of an attribute's value as one.
+func (u *Use) Folds(a Attribute) bool { return u.Fold || u.FoldAddresses && a.IsAddress() }
+
+// MayCountAddresses reports whether [Limit.FoldAddresses] would make a difference to the limit.
+func (l *Limit) MayCountAddresses() bool {
+	mayBeAddress := func(name string) bool { return name != CustomerAttribute }
+	return !l.Fold && slices.ContainsFunc(l.By, mayBeAddress)
+}
+
+// fold normalizes an attribute value for a limit that folds it. The result is in Unicode normalization form KC,
 // case folded, and without invisible format characters or surrounding white space. A result that is longer than
 // MaxIDBytes is replaced by its digest.
 //

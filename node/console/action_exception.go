@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/server/convert"
@@ -154,6 +156,9 @@ func (v *visit) setException() (string, error) {
 	e, err := v.exceptionArg(l)
 	if err != nil {
 		return "", err
+	}
+	if e.GetEndTime() == nil {
+		e.EndTime = timestamppb.New(time.Unix(0, 0)) // the form says "never", so an earlier end must not stay
 	}
 	return v.updateLimit(&cofferv1.UpdateLimitRequest{Exceptions: []*cofferv1.LimitException{e}}, "limit", l.GetLimit())
 }

@@ -280,7 +280,7 @@ func (v *visit) allowanceOf(id, customer string) (a allowance, err error) {
 	return a, v.checkMaximumLasts(a, customer)
 }
 
-// checkMaximumLasts returns an error if the customer has an exception that ends, which one more use would make permanent.
+// checkMaximumLasts returns an error if the customer has an exception that ends, with which one more use would end too.
 // A limit need not list that exception, so it compares the maximum with that of a much later time.
 func (v *visit) checkMaximumLasts(a allowance, customer string) error {
 	later, err := v.limits.GetLimitUsage(v.ctx, &cofferv1.GetLimitUsageRequest{

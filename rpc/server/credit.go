@@ -41,6 +41,11 @@ func (s *creditService) runWalletCommand(ctx context.Context, c ledger.Command) 
 	if err := s.regions.CheckFunding(ctx, &c); err != nil {
 		return nil, ledger.Result{}, err
 	}
+	if !callerFrom(ctx).Resent {
+		if err := s.store.Limits.CheckMembers(ctx, c.Budget, c.Limits); err != nil {
+			return nil, ledger.Result{}, err
+		}
+	}
 
 	res, err := execute(ctx, s.exec, c)
 	if err != nil {

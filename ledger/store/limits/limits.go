@@ -67,23 +67,24 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 	if r := ledger.CheckTenant("tenant", l.Tenant); r != nil {
 		return nil, false, r
 	}
-	normalized := *l
-	normalized.Exceptions, normalized.Anchor = l.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
-	normalized.ExceptionRows, normalized.MoreExceptions = false, false // the caller may have read the limit elsewhere
-	normalized.ExceptionRows = normalized.NeedsExceptionRows()
-	l = &normalized
-	if r := l.Check(); r != nil {
+	if r := normalized(l, false).Check(); r != nil {
 		return nil, false, r
 	}
 	k := s.keys.Limit(l.Tenant, l.Name)
 	wrote := false // an earlier attempt of the transaction created the limit
 	err = s.approvals.Change(ctx, func(tx kv.Tx, a kv.Attempt) (*approval.Request, func() error, error) {
 		limitRead, deletedRead := tx.Get(k), tx.Get(s.keys.Deleted(l.Tenant, l.Name))
-		if err := check(l, l.Exceptions); err != nil {
-			return nil, nil, err
-		}
+		gate := s.db.AtLeast(tx, schema.Format11)
 		raw, ok, err := limitRead.Wait()
 		if err != nil {
+			return nil, nil, err
+		}
+		foldAddresses, err := foldsAddresses(l, raw, gate)
+		if err != nil {
+			return nil, nil, err
+		}
+		l := normalized(l, foldAddresses)
+		if err := check(l, l.Exceptions); err != nil {
 			return nil, nil, err
 		}
 		deletedCreatedAt, _, err := deletedRead.Wait()
@@ -131,6 +132,31 @@ func (s *Limits) Create(ctx context.Context, l *ledger.Limit, by ledger.Caller) 
 		created, err = s.withFirstExceptions(ctx, created)
 	}
 	return created, replayed, err
+}
+
+// normalized returns a new limit in the form in which it is stored.
+func normalized(l *ledger.Limit, foldAddresses bool) *ledger.Limit {
+	n := *l
+	n.FoldAddresses = foldAddresses
+	n.Exceptions, n.Anchor = n.Folded(l.Exceptions), l.Anchor.Truncate(time.Millisecond)
+	n.ExceptionRows, n.MoreExceptions = false, false // the caller may have read the limit elsewhere
+	n.ExceptionRows = n.NeedsExceptionRows()
+	return &n
+}
+
+// foldsAddresses chooses [ledger.Limit.FoldAddresses] for the creation of l. stored is the row with its name, or empty.
+func foldsAddresses(l *ledger.Limit, stored []byte, gate db.Gate) (bool, error) {
+	// A script that creates its limits again after an upgrade gets no conflict.
+	if len(stored) > 0 {
+		existing, err := schema.DecodeLimit(l.Tenant, l.Name, stored)
+		return err == nil && existing.FoldAddresses, err
+	}
+
+	raised, err := gate.Wait()
+	if l.Copied { // a copy follows its original
+		return raised && l.FoldAddresses, err
+	}
+	return raised && l.MayCountAddresses(), err
 }
 
 // Delete removes a limit, unless a budget or wallet that is not closed lists it. A tenant may have more budgets than

@@ -17,14 +17,41 @@ type Change struct {
 	Max          *int64
 	Paused       *bool
 	Starts, Ends *time.Time
-	// Exceptions replace existing exceptions with the same subjects. A negative maximum removes the exception.
+	// Exceptions change those with the same subjects. A negative maximum removes the exception. One without an end keeps
+	// the end that it has, and [NoEnd] removes that.
 	Exceptions []ledger.Exception
 	// AlertPercents replaces all alerts.
 	AlertPercents *[]int
 	AlertOnSpend  *bool
 }
 
-func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
+// NoEnd is the end with which a [Change] makes an exception permanent.
+var NoEnd = time.Unix(0, 0)
+
+// completeEnds gives each of the folded changes the end that its exception is to have.
+//
+// Ann has 900 until March, and support raises that to 1,000. She must not keep 1,000 for ever. An end that has passed does
+// not stay, because the change would then have no effect.
+func completeEnds(l *ledger.Limit, changes []ledger.Exception, now time.Time) {
+	ends := map[string]time.Time{}
+	for _, e := range l.Exceptions {
+		if e.Active(now) {
+			ends[e.EncodedSubject()] = e.Ends
+		}
+	}
+
+	for i := range changes {
+		switch e := &changes[i]; {
+		case e.Ends.Equal(NoEnd):
+			e.Ends = time.Time{}
+		case e.Ends.IsZero() && e.Max >= 0:
+			e.Ends = ends[e.EncodedSubject()]
+		}
+	}
+}
+
+// apply changes l. exceptions holds c.Exceptions, as they are to be stored.
+func (c *Change) apply(l *ledger.Limit, exceptions []ledger.Exception) *ledger.Rejection {
 	if c.Max != nil {
 		l.Max = *c.Max
 	}
@@ -43,7 +70,7 @@ func (c *Change) apply(l *ledger.Limit) *ledger.Rejection {
 	if c.AlertOnSpend != nil {
 		l.AlertOnSpend, l.AlertOnHold = *c.AlertOnSpend, !*c.AlertOnSpend
 	}
-	return l.ChangeExceptions(c.Exceptions)
+	return l.ChangeExceptions(exceptions)
 }
 
 // Update modifies a limit. Existing holds are kept even if they exceed a lowered maximum. If a shared budget lists
@@ -52,12 +79,17 @@ func (s *Limits) Update(ctx context.Context, tenant, name string, c Change, by l
 	if len(c.Exceptions) > ledger.MaxExceptionChanges { // before they are read
 		return nil, ledger.CheckExceptionChanges(c.Exceptions)
 	}
-	return s.update(ctx, tenant, name, by, c.Exceptions, c.apply)
+	return s.update(ctx, tenant, name, by, c.Exceptions, func(l *ledger.Limit, folded []ledger.Exception) *ledger.Rejection {
+		completeEnds(l, folded, s.db.Now())
+		return c.apply(l, folded)
+	})
 }
 
-// update applies the function change to a limit. changes holds the exceptions that it sets.
+// update applies the function change to a limit. changes holds the exceptions that it sets. It gets a folded copy
+// of those, which it may complete.
 func (s *Limits) update(
-	ctx context.Context, tenant, name string, by ledger.Caller, changes []ledger.Exception, change func(*ledger.Limit) *ledger.Rejection,
+	ctx context.Context, tenant, name string, by ledger.Caller, changes []ledger.Exception,
+	change func(l *ledger.Limit, folded []ledger.Exception) *ledger.Rejection,
 ) (l *ledger.Limit, err error) {
 	sharedBudget, err := s.sharedBudget(ctx, tenant, name)
 	if err != nil {
@@ -79,7 +111,7 @@ func (s *Limits) update(
 		}
 
 		old := *l
-		if r := change(l); r != nil {
+		if r := change(l, folded); r != nil {
 			return nil, nil, r
 		}
 		if err := check(l, folded); err != nil {
@@ -144,7 +176,9 @@ func (s *Limits) Redo(ctx context.Context, r *approval.Request) error {
 		_, _, err = s.Create(ctx, next, by)
 		return err
 	}
-	_, err = s.update(ctx, r.Tenant, name, by, next.Exceptions, func(l *ledger.Limit) *ledger.Rejection { return applyProposal(l, next) })
+	_, err = s.update(ctx, r.Tenant, name, by, next.Exceptions, func(l *ledger.Limit, _ []ledger.Exception) *ledger.Rejection {
+		return applyProposal(l, next)
+	})
 	return err
 }
 

@@ -122,7 +122,7 @@ func (r *run) subjectIn(a *ledger.Attempt) ledger.Attribute {
 		return a.Attributes[index]
 	}
 
-	isFolded := slices.ContainsFunc(a.Uses, func(u ledger.Use) bool { return u.Fold && u.Of&(1<<index) != 0 })
+	isFolded := slices.ContainsFunc(a.Uses, func(u ledger.Use) bool { return u.Folds(a.Attributes[index]) && u.Of&(1<<index) != 0 })
 	if isFolded && schema.Folded(a.Attributes[index].Value) == schema.Folded(subject.Value) {
 		return a.Attributes[index]
 	}

@@ -22,11 +22,9 @@ const (
 
 func (r *run) subject() ledger.Attribute { return r.task.Values[0].Attribute }
 
-// NamesSame reports whether two attributes name the same person. People type an e-mail address in any case, but a
-// customer's ID is exact even if it is an address, because each spelling has its own wallets and coupons.
+// NamesSame reports whether two attributes name the same person.
 func NamesSame(a, b ledger.Attribute) bool {
-	ignoresCase := a.Name != ledger.CustomerAttribute && strings.Contains(a.Value, "@")
-	if ignoresCase {
+	if a.IsAddress() {
 		return a.Name == b.Name && strings.EqualFold(a.Value, b.Value)
 	}
 	return a == b

@@ -21,11 +21,12 @@ func (d *dec) strs(limit uint64) []string {
 	return out
 }
 
-// Flags of an encoded ledger.Use. useFold requires format 3, and useAlertOnSpend format 9.
+// Flags of an encoded ledger.Use. useFold requires format 3, useAlertOnSpend format 9, and useFoldAddresses format 11.
 const (
 	useMoney = 1 << iota
 	useFold
 	useAlertOnSpend
+	useFoldAddresses
 )
 
 func useFlags(u *ledger.Use) (flags uint64) {
@@ -37,6 +38,9 @@ func useFlags(u *ledger.Use) (flags uint64) {
 	}
 	if u.AlertOnSpend {
 		flags |= useAlertOnSpend
+	}
+	if u.FoldAddresses {
+		flags |= useFoldAddresses
 	}
 	return flags
 }
@@ -60,9 +64,9 @@ func (d *dec) uses(a *ledger.Attempt) {
 	a.Uses = make([]ledger.Use, d.bounded(ledger.MaxUses))
 	for i := range a.Uses {
 		a.Uses[i] = ledger.Use{Limit: d.internedStr(), Created: d.timeFrom(a.Created), Window: d.timeFrom(a.Created), Of: uint8(d.bounded(255))}
-		flags := d.bounded(useMoney | useFold | useAlertOnSpend)
+		flags := d.bounded(useMoney | useFold | useAlertOnSpend | useFoldAddresses)
 		a.Uses[i].Money, a.Uses[i].Fold = flags&useMoney != 0, flags&useFold != 0
-		a.Uses[i].AlertOnSpend = flags&useAlertOnSpend != 0
+		a.Uses[i].AlertOnSpend, a.Uses[i].FoldAddresses = flags&useAlertOnSpend != 0, flags&useFoldAddresses != 0
 	}
 }
 
@@ -116,7 +120,8 @@ func (d *dec) limitsReached() []ledger.LimitReached {
 // limitWithOptions is the encoding version of a limit that sets Fold, SkipMissing or Anchor (format 3).
 const limitWithOptions = 2
 
-// Tags of a limit. All require format 6, limitAlertOnSpend format 9, and limitAlertOnHold format 10.
+// Tags of a limit. All require format 6, limitAlertOnSpend format 9, limitAlertOnHold format 10, and
+// limitFoldAddresses format 11.
 const (
 	limitPerCount tag = iota + 1
 	limitAlerts
@@ -126,6 +131,7 @@ const (
 	limitCopied
 	limitAlertOnSpend
 	limitAlertOnHold
+	limitFoldAddresses
 )
 
 func (e *enc) exception(x *ledger.Exception) {
@@ -163,6 +169,7 @@ func (e *enc) limitTags(l *ledger.Limit) {
 	e.mark(limitCopied, l.Copied)
 	e.mark(limitAlertOnSpend, l.AlertOnSpend)
 	e.mark(limitAlertOnHold, l.AlertOnHold)
+	e.mark(limitFoldAddresses, l.FoldAddresses)
 }
 
 func (d *dec) limitTags(l *ledger.Limit) {
@@ -182,6 +189,7 @@ func (d *dec) limitTags(l *ledger.Limit) {
 	})
 	l.AllRegions, l.Copied = d.mark(limitAllRegions), d.mark(limitCopied)
 	l.AlertOnSpend, l.AlertOnHold = d.mark(limitAlertOnSpend), d.mark(limitAlertOnHold)
+	l.FoldAddresses = d.mark(limitFoldAddresses)
 }
 
 // hasLimitOptions reports whether a limit needs the encoding limitWithOptions.

@@ -103,3 +103,26 @@ func fundInParts(s *solo) {
 		s.abort("the second part was approved: %t, want %t", wasApproved, !wasApproved)
 	}
 }
+
+// spellAddress types a guest's address in several ways. The limit gives one use, which a release returns.
+func spellAddress(s *solo) {
+	created := must(s.operator, (*api).CreateLimit, &cofferv1.Limit{Limit: s.topic, By: []string{"email"}, Max: new(int64(1))})
+	budget := s.ownBudget("once", plenty, &cofferv1.CreateBudgetRequest{Limits: []string{s.topic}})
+	reserve := func(order *solo, address string) *cofferv1.ReserveRequest {
+		m := order.reserveRequest(budget, 100)
+		m.Attributes["email"] = address
+		return m
+	}
+
+	first := s.another("first")
+	must(s.agent, (*api).Reserve, reserve(first, "Ann@example.com"))
+	if created.GetLimit().GetFoldAddresses() { // the store's format may not be raised yet
+		mustFail(s.agent, (*api).Reserve, reserve(s.another("second"), "ANN@example.com"), ledger.LimitReachedCode)
+	}
+
+	must(s.agent, (*api).Release, &cofferv1.ReleaseRequest{OrderId: first.id, BenefitKey: first.benefit})
+	must(s.agent, (*api).Reserve, reserve(s, "ann@example.com"))
+	must(s.agent, (*api).Commit, s.commitRequest("", 0))
+	s.received[budget] = 100
+	s.expectFunds(budget, plenty-100, 0)
+}

@@ -49,6 +49,7 @@ var solos = map[string]func(*solo){
 	"reclaims by hand":       reclaimByHand,
 	"registered duplicates":  returnRegisteredPayments,
 	"limits on money":        spendUpToLimit,
+	"spelled addresses":      spellAddress,
 	"members with caps":      capMembers,
 	"codes taken again":      takeCodeAgain,
 	"fundings in parts":      fundInParts,

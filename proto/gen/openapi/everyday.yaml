@@ -1648,7 +1648,7 @@ components:
           type: object
         end_time:
           description: |-
-            When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+            When the limit's own maximum applies again. If unset, a new exception does not end. A code's exceptions have no end.
 
             An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a time zone.
           example: "2026-05-31T12:00:00Z"

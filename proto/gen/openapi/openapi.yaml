@@ -5536,7 +5536,10 @@ components:
           description: If true, the limit has more exceptions than this response. ListLimitExceptions returns them all.
           type: boolean
         fold:
-          description: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+          description: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same subject, and exceptions are stored in that folded form. Otherwise only e-mail addresses are compared so; see fold_addresses.
+          type: boolean
+        fold_addresses:
+          description: True if values with an "@" are compared as with fold, except those of the attribute "customer". The server sets it for each new limit that could count such values, and CreateLimit ignores it.
           type: boolean
         limit:
           type: string
@@ -5637,7 +5640,7 @@ components:
           type: object
         end_time:
           description: |-
-            When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+            When the limit's own maximum applies again. If unset, a new exception does not end. A code's exceptions have no end.
 
             An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a time zone.
           example: "2026-05-31T12:00:00Z"
@@ -11320,7 +11323,7 @@ components:
           format: date-time
           type: string
         exceptions:
-          description: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
+          description: Exceptions to add or change. A max of -1 removes the exception. Without end_time, an exception that has not ended keeps its end, and 1970-01-01T00:00:00Z removes the end.
           items:
             $ref: '#/components/schemas/LimitException'
           type: array
@@ -12100,7 +12103,10 @@ paths:
         - ApprovalService
   /coffer.v1.ApprovalService/Reject:
     post:
-      description: Reject rejects a request. Proposers may reject their own request.
+      description: |-
+        Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+
+        A proposer who rejects their own request withdraws it, also after its rejection, and can then send the command again.
       operationId: ApprovalReject
       parameters:
         - $ref: '#/components/parameters/tenant'

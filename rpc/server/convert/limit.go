@@ -81,7 +81,7 @@ func ExceptionsOf(all []*cofferv1.LimitException) []ledger.Exception {
 
 		var r *ledger.Rejection
 		if out[i].Ends, r = TimeOf("end_time", m.GetEndTime()); r != nil {
-			out[i].Ends = time.Unix(0, 0) // an invalid end, which the ledger rejects
+			out[i].Ends = time.Unix(-1, 0) // an invalid end, which the ledger rejects
 		}
 	}
 	return out
@@ -103,6 +103,7 @@ func LimitMessage(l *ledger.Limit) *cofferv1.Limit {
 		StartTime: Timestamp(l.Starts), EndTime: Timestamp(l.Ends), Paused: l.Paused, CreateTime: Timestamp(l.Created), Version: l.Version,
 		Fold: l.Fold, SkipMissing: l.SkipMissing, AnchorTime: Timestamp(l.Anchor), PerCount: uint32(l.PerCount),
 		Exceptions: ExceptionMessages(l.Exceptions), ExceptionsTruncated: l.MoreExceptions, AllRegions: l.AllRegions, Copied: l.Copied,
+		FoldAddresses: l.FoldAddresses,
 	}
 	if l.AlertOnSpend || l.AlertOnHold {
 		m.AlertOnSpend = new(l.AlertOnSpend)

@@ -69,7 +69,7 @@ func definitionsFrom(m *cofferv1.ShareDefinitions) *region.Definitions {
 
 	for _, v := range m.GetLimits() {
 		if l, rejection := LimitOf("", v); rejection == nil {
-			l.Copied = v.GetCopied()
+			l.Copied, l.FoldAddresses = v.GetCopied(), v.GetFoldAddresses()
 			d.Limits = append(d.Limits, l)
 		}
 	}

@@ -74,7 +74,11 @@ effect.
 
 After an update, creating it again is a conflict. --fold, --skip-missing and the period
 cannot be changed later. --fold ignores case, surrounding white space, invisible characters and
-Unicode form; order lists and the attribute "home" always compare exactly.
+Unicode form; order lists and the attribute "home" always compare exactly. E-mail addresses are
+compared so without --fold, except in the attribute "customer".
+
+All campaigns and wallets with a limit share its counters. A limit by member alone is therefore
+for one wallet; for several teams, count --by team,member.
 
 Periods follow the calendar, or repeat from --anchor: 31 January is followed by 28 February
 and 31 March.
@@ -82,9 +86,9 @@ and 31 March.
 Examples:
   coffer limit create once --by customer --uses 1
   coffer limit create monthly --by customer --amount 100.00 --currency BRL --per month --time-zone America/Sao_Paulo
-  coffer limit create welcome --by email --uses 1 --fold --skip-missing
+  coffer limit create welcome --by email --uses 1 --skip-missing
   coffer limit create plan --by customer --uses 100 --per month --anchor 2026-01-03 --time-zone Asia/Seoul
-  coffer limit create burst --by member --uses 200 --per hour --every 5 --anchor 2026-01-01 --alert-at 80,100
+  coffer limit create burst --by team,member --uses 200 --per hour --every 5 --anchor 2026-01-01 --alert-at 80,100
   coffer limit create first-10000 --uses 10000`
 }
 

@@ -112,7 +112,8 @@ type Limit struct {
 	// Increases with every change.
 	Version uint64 `protobuf:"varint,12,opt,name=version,proto3" json:"version,omitempty"`
 	// If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
-	// subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+	// subject, and exceptions are stored in that folded form. Otherwise only e-mail addresses are compared so; see
+	// fold_addresses.
 	Fold bool `protobuf:"varint,13,opt,name=fold,proto3" json:"fold,omitempty"`
 	// If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests. Otherwise such
 	// orders are rejected.
@@ -139,7 +140,10 @@ type Limit struct {
 	Copied bool `protobuf:"varint,20,opt,name=copied,proto3" json:"copied,omitempty"`
 	// If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still count
 	// toward the percentage. Defaults to true.
-	AlertOnSpend  *bool `protobuf:"varint,21,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
+	AlertOnSpend *bool `protobuf:"varint,21,opt,name=alert_on_spend,json=alertOnSpend,proto3,oneof" json:"alert_on_spend,omitempty"`
+	// True if values with an "@" are compared as with fold, except those of the attribute "customer". The server sets it
+	// for each new limit that could count such values, and CreateLimit ignores it.
+	FoldAddresses bool `protobuf:"varint,22,opt,name=fold_addresses,json=foldAddresses,proto3" json:"fold_addresses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -321,6 +325,13 @@ func (x *Limit) GetAlertOnSpend() bool {
 	return false
 }
 
+func (x *Limit) GetFoldAddresses() bool {
+	if x != nil {
+		return x.FoldAddresses
+	}
+	return false
+}
+
 // LimitException overrides the maximum for one subject.
 type LimitException struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -331,7 +342,7 @@ type LimitException struct {
 	Attributes map[string]string `protobuf:"bytes,1,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The subject's maximum. Required. A maximum of 0 blocks the subject.
 	Max *int64 `protobuf:"varint,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
-	// When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no end.
+	// When the limit's own maximum applies again. If unset, a new exception does not end. A code's exceptions have no end.
 	//
 	// An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime with a
 	// time zone.
@@ -541,7 +552,8 @@ type UpdateLimitRequest struct {
 	Paused    *bool                  `protobuf:"varint,3,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// Exceptions to add. Each replaces any existing exception for the same subject. A max of -1 removes the exception.
+	// Exceptions to add or change. A max of -1 removes the exception. Without end_time, an exception that has not ended
+	// keeps its end, and 1970-01-01T00:00:00Z removes the end.
 	Exceptions []*LimitException `protobuf:"bytes,6,rep,name=exceptions,proto3" json:"exceptions,omitempty"`
 	// Replaces the limit's alerts in this region. An empty list removes them.
 	Alerts *LimitAlerts `protobuf:"bytes,7,opt,name=alerts,proto3" json:"alerts,omitempty"`
@@ -1188,7 +1200,7 @@ var File_coffer_v1_limit_proto protoreflect.FileDescriptor
 
 const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\n" +
-	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xad\x06\n" +
+	"\x15coffer/v1/limit.proto\x12\tcoffer.v1\x1a\x1bbuf/validate/validate.proto\x1a\x15coffer/v1/types.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd4\x06\n" +
 	"\x05Limit\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\tR\x05limit\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x0e\n" +
@@ -1217,7 +1229,8 @@ const file_coffer_v1_limit_proto_rawDesc = "" +
 	"\vall_regions\x18\x13 \x01(\bR\n" +
 	"allRegions\x12\x16\n" +
 	"\x06copied\x18\x14 \x01(\bR\x06copied\x12)\n" +
-	"\x0ealert_on_spend\x18\x15 \x01(\bH\x01R\falertOnSpend\x88\x01\x01B\x06\n" +
+	"\x0ealert_on_spend\x18\x15 \x01(\bH\x01R\falertOnSpend\x88\x01\x01\x12%\n" +
+	"\x0efold_addresses\x18\x16 \x01(\bR\rfoldAddressesB\x06\n" +
 	"\x04_maxB\x11\n" +
 	"\x0f_alert_on_spend\"\xf0\x01\n" +
 	"\x0eLimitException\x12I\n" +

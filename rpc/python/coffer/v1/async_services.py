@@ -51,8 +51,8 @@ class LimitService(AsyncService):
 
         max: The new maximum. Like all fields of this request, it is left unchanged if unset.
 
-        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
-        removes the exception.
+        exceptions: Exceptions to add or change. A max of -1 removes the exception. Without end_time, an exception
+        that has not ended keeps its end, and 1970-01-01T00:00:00Z removes the end.
 
         alerts: Replaces the limit's alerts in this region. An empty list removes them.
 
@@ -3172,7 +3172,10 @@ class ApprovalService(AsyncService):
         version: int | None = None,
         reason: str,
     ) -> messages.RejectResponse:
-        """Reject rejects a request. Proposers may reject their own request.
+        """Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+
+        A proposer who rejects their own request withdraws it, also after its rejection, and can then send the
+        command again.
         """
         return await self._unary("ApprovalService/Reject", messages.RejectResponse, {
             "approval_id": approval_id,

@@ -21,8 +21,8 @@ class LimitException(TypedDict, total=False):
     attributes: Dict[str, str]
     #: The subject's maximum. Required. A maximum of 0 blocks the subject.
     max: int
-    #: When the limit's own maximum applies again. If unset, the exception does not end. A code's exceptions have no
-    #: end.
+    #: When the limit's own maximum applies again. If unset, a new exception does not end. A code's exceptions have
+    #: no end.
     #:
     #: An ended exception stays listed until you remove it, or attribute retention does. In Python, pass a datetime
     #: with a time zone.
@@ -69,7 +69,8 @@ class Limit(TypedDict, total=False):
     #: Increases with every change.
     version: int
     #: If true, attribute values that differ only in case, surrounding white space or Unicode form identify the same
-    #: subject, and exceptions are stored in that folded form. Otherwise values are compared exactly.
+    #: subject, and exceptions are stored in that folded form. Otherwise only e-mail addresses are compared so; see
+    #: fold_addresses.
     fold: bool
     #: If true, the limit does not apply to orders that lack an attribute in "by", such as those of guests.
     #: Otherwise such orders are rejected.
@@ -97,6 +98,9 @@ class Limit(TypedDict, total=False):
     #: If true, a hold causes no alert; a settlement, a charge or a commit does. The open holds of other calls still
     #: count toward the percentage. Defaults to true.
     alert_on_spend: bool
+    #: True if values with an "@" are compared as with fold, except those of the attribute "customer". The server
+    #: sets it for each new limit that could count such values, and CreateLimit ignores it.
+    fold_addresses: bool
 
 
 class CreateLimitResponse(TypedDict):

@@ -240,8 +240,8 @@ class LimitService(Service):
 
         max: The new maximum. Like all fields of this request, it is left unchanged if unset.
 
-        exceptions: Exceptions to add. Each replaces any existing exception for the same subject. A max of -1
-        removes the exception.
+        exceptions: Exceptions to add or change. A max of -1 removes the exception. Without end_time, an exception
+        that has not ended keeps its end, and 1970-01-01T00:00:00Z removes the end.
 
         alerts: Replaces the limit's alerts in this region. An empty list removes them.
 
@@ -3361,7 +3361,10 @@ class ApprovalService(Service):
         version: int | None = None,
         reason: str,
     ) -> messages.RejectResponse:
-        """Reject rejects a request. Proposers may reject their own request.
+        """Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+
+        A proposer who rejects their own request withdraws it, also after its rejection, and can then send the
+        command again.
         """
         return self._unary("ApprovalService/Reject", messages.RejectResponse, {
             "approval_id": approval_id,

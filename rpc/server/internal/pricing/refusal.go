@@ -25,6 +25,7 @@ var messages = map[cofferv1.RefusalReason]string{
 // These messages replace that of a reason where the shopper may learn more.
 const (
 	alreadyUsed      = "You have already used this code, or it is in another of your carts."
+	limitAlreadyUsed = "You have already used this code or one that shares its limit, in this cart or another."
 	saleAlreadyUsed  = "You have already had this discount, or it is in another of your carts."
 	notForCustomer   = "This code is for other customers, and cannot be used with your account."
 	cardIsHeld       = "Another cart holds the balance of this gift card. It is available again soon, unless that cart is paid."
@@ -40,6 +41,8 @@ type refusal struct {
 	why string
 	// lost is what an automatic campaign would have given.
 	lost int64
+	// besideCoupon is set if another coupon applies to the cart, and so may have taken the use of a limit.
+	besideCoupon bool
 }
 
 // Refused is a code or an automatic campaign that a cart has left out, as support staff may see it.
@@ -110,10 +113,12 @@ func (p *Priced) refusals() []refusal { return p.knownRefusals.get(p.findRefusal
 
 // findRefusals lists the benefits that the cart has asked for and that do not apply, and then the sales that it has lost.
 func (p *Priced) findRefusals() (all []refusal) {
+	hasCoupon := slices.ContainsFunc(p.applied, func(b *Benefit) bool { return b.Code != "" && b.terms != nil })
+
 	for _, b := range p.draft.benefits {
 		if !b.automatic && !slices.Contains(p.applied, b) {
 			reason, why := p.whyRefused(b)
-			all = append(all, refusal{Benefit: b, reason: reason, why: why})
+			all = append(all, refusal{Benefit: b, reason: reason, why: why, besideCoupon: hasCoupon})
 		}
 	}
 	return append(all, p.lostSales()...)
@@ -199,6 +204,8 @@ func (r *refusal) sentence() string {
 		return notForCustomer
 	case r.automatic && r.isUsedByCustomer():
 		return saleAlreadyUsed
+	case r.Code != "" && r.besideCoupon && r.cause.Code == ledger.LimitReachedCode && r.isUsedByCustomer():
+		return limitAlreadyUsed
 	case r.Code != "" && r.isUsedByCustomer():
 		return alreadyUsed
 	case ledger.IsAnonymousGuess(r.cause):

@@ -106,7 +106,9 @@ type ApprovalServiceClient interface {
 	// same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve
 	// voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
-	// Reject rejects a request. Proposers may reject their own request.
+	// Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+	//
+	// A proposer who rejects their own request withdraws it, also after its rejection, and can then send the command again.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)
 }
 
@@ -132,7 +134,9 @@ type ApprovalServiceHandler interface {
 	// same limit replaces the open request. The same command reopens an expired request. A request is rejected if Resolve
 	// voids its command, or if at its last approval the budget is closed, the order archived or the benefit spent.
 	Approve(context.Context, *v1.ApproveRequest) (*v1.ApproveResponse, error)
-	// Reject rejects a request. Proposers may reject their own request.
+	// Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+	//
+	// A proposer who rejects their own request withdraws it, also after its rejection, and can then send the command again.
 	Reject(context.Context, *v1.RejectRequest) (*v1.RejectResponse, error)
 }
 

@@ -931,7 +931,9 @@ export const ApprovalService: GenService<{
     output: typeof ApproveResponseSchema;
   },
   /**
-   * Reject rejects a request. Proposers may reject their own request.
+   * Reject rejects a request. The same command then gets APPROVAL_REJECTED until the request expires.
+   *
+   * A proposer who rejects their own request withdraws it, also after its rejection, and can then send the command again.
    *
    * @generated from rpc coffer.v1.ApprovalService.Reject
    */
