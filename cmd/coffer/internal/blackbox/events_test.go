@@ -120,18 +120,19 @@ func TestWebhookSecret(t *testing.T) {
 	hook := "http://" + nowhere() + "/hook"
 	first := secret(true, "events", "sinks", "create", "shop", "--webhook", hook)
 	again := []string{"events", "sinks", "create", "shop", "--webhook", hook, "--server", s.url}
-	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+`" sets this URL and generates a new secret`, again...)
+	fails(t, exitFailed, `IDEMPOTENCY_CONFLICT: sink shop exists; "coffer events sinks update shop --webhook `+hook+` --new-secret" sets this URL and generates a new secret`, again...)
 	fails(t, exitFailed, `sink shop exists with different values for types, which an update cannot change; "coffer events sinks update`, append(again, "--type", "coffer.job.*")...)
 	_, out, _ := coffer(t, append(again, "--json")...)
 	if e := decode[cliError](t, out).Error; e.Detail.Reason != "IDEMPOTENCY_CONFLICT" || !slices.Equal(e.Detail.DifferingFields, []string{"config"}) {
 		t.Errorf("%s", out)
 	}
-	if second := secret(true, "events", "sinks", "update", "shop", "--webhook", hook); second == first {
+	if second := secret(true, "events", "sinks", "update", "shop", "--webhook", hook, "--new-secret"); second == first {
 		t.Errorf("the update gave the secret %s again", first)
 	}
 	// With --json the secret is part of the output, because scripts read only stdout.
-	for _, verb := range []string{"create", "update"} {
-		_, out, errs := coffer(t, "events", "sinks", verb, "json", "--webhook", hook, "--json", "--server", s.url)
+	for _, step := range [][2]string{{"create", "--webhook=" + hook}, {"update", "--new-secret"}} {
+		verb := step[0]
+		_, out, errs := coffer(t, "events", "sinks", verb, "json", step[1], "--json", "--server", s.url)
 		made := decode[struct {
 			Name       string
 			Sink       struct{ Name string }

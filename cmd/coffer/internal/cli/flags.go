@@ -74,3 +74,10 @@ func OptionalTime(t time.Time) *timestamppb.Timestamp {
 	}
 	return timestamppb.New(t)
 }
+
+// SetIf sets a field to the value of a flag, if that was given.
+func SetIf[T any](given bool, field *T, value T) {
+	if given {
+		*field = value
+	}
+}

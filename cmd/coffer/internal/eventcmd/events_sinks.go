@@ -1,7 +1,6 @@
 package eventcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,12 +16,11 @@ import (
 	"github.com/coffer-ledger/coffer/internal/paste"
 	"github.com/coffer-ledger/coffer/ledger/store/outbox"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
-	"github.com/coffer-ledger/coffer/rpc/receiver"
 )
 
 type eventsSinks struct {
 	Create sinkCreate `cmd:"" help:"Add a sink."`
-	Update sinkUpdate `cmd:"" help:"Replace a sink's configuration."`
+	Update sinkUpdate `cmd:"" help:"Change a sink's URL, secret or configuration."`
 	List   sinkList   `cmd:"" help:"List the sinks."`
 	Get    sinkGet    `cmd:"" help:"Show a sink and its delivery progress."`
 	Pause  sinkPause  `cmd:"" help:"Pause delivery. Undelivered events are retained."`
@@ -53,24 +51,29 @@ func (*sinkSettings) Check(given map[string]bool) error {
 
 // config returns the sink's configuration. With --webhook it also returns the generated secret, for display.
 func (s *sinkSettings) config() (config *cofferv1.SinkConfig, secret string, err error) {
-	switch {
-	case s.Webhook != "":
-		secret = receiver.NewSecret()
-		return &cofferv1.SinkConfig{Receiver: &cofferv1.SinkConfig_Webhook{Webhook: &cofferv1.WebhookSink{
-			Url: s.Webhook, Insecure: strings.HasPrefix(s.Webhook, "http:"), Keys: []*cofferv1.WebhookKey{{Id: cli.WebhookKeyID, Secret: secret}},
-		}}}, secret, nil
-	case s.Config == "":
-		return nil, "", nil
+	if s.Webhook != "" {
+		config, secret = changeWebhook(nil, s.Webhook, true)
+		return config, secret, nil
 	}
-	b, err := cli.ReadText(s.Config, outbox.MaxSinkConfig)
+	config, err = readSinkConfig(s.Config)
+	return config, "", err
+}
+
+// readSinkConfig returns the configuration in a file, or nil if no file is named.
+func readSinkConfig(file string) (*cofferv1.SinkConfig, error) {
+	if file == "" {
+		return nil, nil
+	}
+
+	b, err := cli.ReadText(file, outbox.MaxSinkConfig)
 	if err != nil {
-		return nil, "", fmt.Errorf("read configuration: %w", err)
+		return nil, fmt.Errorf("read configuration: %w", err)
 	}
-	config = new(cofferv1.SinkConfig)
+	config := new(cofferv1.SinkConfig)
 	if err := protojson.Unmarshal(b, config); err != nil {
-		return nil, "", fmt.Errorf("the configuration in %s cannot be read: %w", s.Config, paste.Explain(err, b))
+		return nil, fmt.Errorf("the configuration in %s cannot be read: %w", file, paste.Explain(err, b))
 	}
-	return config, "", nil
+	return config, nil
 }
 
 type sinkCreate struct {
@@ -121,55 +124,6 @@ func (k *sinkCreate) Run(c *cli.Context) error {
 		}
 	}
 	return showSink(c, res, res.GetSink(), secret)
-}
-
-type sinkUpdate struct {
-	sinkArg      `embed:""`
-	sinkSettings `embed:""`
-	Version      uint64 `help:"Update only if the sink is still at this version; 0 skips the check." default:"0" range:"0 or more"`
-	Attributes   bool   `help:"Add the attributes of each order or charge to the events." xor:"attributes"`
-	NoAttributes bool   `help:"Stop adding attributes." xor:"attributes"`
-}
-
-// Check requires something to update.
-func (k *sinkUpdate) Check(given map[string]bool) error {
-	if k.Attributes || k.NoAttributes {
-		return nil
-	}
-	return k.sinkSettings.Check(given)
-}
-
-func (sinkUpdate) Help() string {
-	return `A secret given as "***" is left unchanged, so you can edit and resubmit the output of "sinks
-get --json". Passwords and tokens must be given again when the servers or the URL change.
---webhook generates a new secret, which replaces the old one.
-
-Examples:
-  coffer events sinks update shop --config shop.json
-  coffer events sinks update shop --webhook https://example.com/hook`
-}
-
-func (k *sinkUpdate) Run(c *cli.Context) error {
-	config, secret, err := k.config()
-	if err != nil {
-		return err
-	}
-	sink, err := cli.OnServer(c, func(ctx context.Context, s *cli.Server) (*cofferv1.Sink, error) {
-		req := &cofferv1.UpdateSinkRequest{Name: k.Sink, Config: config, Version: k.Version}
-		if k.Attributes || k.NoAttributes {
-			old, err := s.GetSink(ctx, k.Sink)
-			if err != nil {
-				return nil, err
-			}
-			req.Filter, req.Version = old.GetSink().GetFilter(), cmp.Or(k.Version, old.GetSink().GetVersion())
-			req.Filter.Attributes = k.Attributes
-		}
-		return s.UpdateSink(ctx, req)
-	})
-	if err != nil {
-		return err
-	}
-	return showSink(c, sink, sink, secret)
 }
 
 type sinkList struct {

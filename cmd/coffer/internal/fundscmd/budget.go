@@ -317,10 +317,6 @@ func printBudgetResult(c *cli.Context, action string, b *cofferv1.Budget, replay
 	}
 	c.Printf("\n")
 	display.BudgetTable(c, []*cofferv1.Budget{b})
-
-	if action == "updated" && b.GetDiscount() != nil {
-		c.Printf("\n%s\n", display.DiscountText(b))
-	}
 }
 
 // replayNotice returns the notice for a replayed response.

@@ -81,27 +81,27 @@ func (f *discountFlags) applyTo(current *cofferv1.Discount, currency string) (*c
 		d.Buy, d.Get, d.GiftTags = 0, 0, nil
 	}
 
-	setIf(f.given["amount-off"], &d.AmountMinor, minor("--amount-off", f.AmountOff))
-	setIf(f.given["per-unit"], &d.PerUnit, f.PerUnit)
+	cli.SetIf(f.given["amount-off"], &d.AmountMinor, minor("--amount-off", f.AmountOff))
+	cli.SetIf(f.given["per-unit"], &d.PerUnit, f.PerUnit)
 	if isFixedAmount := d.GetAmountMinor() != 0 && !d.GetPerUnit(); isFixedAmount || f.given["cap"] {
 		d.CapMinor = minor("--cap", f.Cap) // a fixed amount loses the cap of the discount that it replaces
 	}
 
-	setIf(f.given["percent"], &d.Percent, f.Percent)
-	setIf(f.given["buy"], &d.Buy, f.Buy)
-	setIf(f.given["get"], &d.Get, f.Get)
-	setIf(f.given["minimum"], &d.MinimumMinor, minor("--minimum", f.Minimum))
-	setIf(f.given["free-shipping"], &d.FreeShipping, f.FreeShipping)
-	setIf(f.given["only"], &d.Only, discount.CleanTags(f.Only))
-	setIf(f.given["except"], &d.Except, discount.CleanTags(f.Except))
-	setIf(f.given["requires"], &d.Requires, discount.CleanTags(f.Requires))
-	setIf(f.given["combines"], &d.Combines, f.Combines)
-	setIf(f.given["automatic"], &d.Automatic, f.Automatic)
-	setIf(f.given["gift-tag"], &d.GiftTags, discount.CleanTags(f.GiftTag))
-	setIf(discount.IsGift(d) && d.GetGet() == 0 && !f.given["get"], &d.Get, 1)
+	cli.SetIf(f.given["percent"], &d.Percent, f.Percent)
+	cli.SetIf(f.given["buy"], &d.Buy, f.Buy)
+	cli.SetIf(f.given["get"], &d.Get, f.Get)
+	cli.SetIf(f.given["minimum"], &d.MinimumMinor, minor("--minimum", f.Minimum))
+	cli.SetIf(f.given["free-shipping"], &d.FreeShipping, f.FreeShipping)
+	cli.SetIf(f.given["only"], &d.Only, discount.CleanTags(f.Only))
+	cli.SetIf(f.given["except"], &d.Except, discount.CleanTags(f.Except))
+	cli.SetIf(f.given["requires"], &d.Requires, discount.CleanTags(f.Requires))
+	cli.SetIf(f.given["combines"], &d.Combines, f.Combines)
+	cli.SetIf(f.given["automatic"], &d.Automatic, f.Automatic)
+	cli.SetIf(f.given["gift-tag"], &d.GiftTags, discount.CleanTags(f.GiftTag))
+	cli.SetIf(discount.IsGift(d) && d.GetGet() == 0 && !f.given["get"], &d.Get, 1)
 
 	tiers, tiersErr := parseTiers(f.Tier, currency)
-	setIf(f.given["tier"], &d.Tiers, tiers)
+	cli.SetIf(f.given["tier"], &d.Tiers, tiers)
 
 	if err := cmp.Or(invalid, tiersErr, launch.CheckDiscount(d)); err != nil {
 		return nil, cli.Usage(err)
@@ -146,12 +146,6 @@ func parseTiers(steps []string, currency string) (tiers []*cofferv1.DiscountTier
 		tiers = append(tiers, tier)
 	}
 	return tiers, nil
-}
-
-func setIf[T any](given bool, field *T, value T) {
-	if given {
-		*field = value
-	}
 }
 
 // clearPayloadsAlone gives the shared codes the discount that their campaign has. req is what the other flags ask for.

@@ -1,6 +1,7 @@
 package fundscmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -56,8 +57,7 @@ type budgetUpdate struct {
 	MaxLifetime     time.Duration  `help:"Maximum lifetime of a reservation, including extensions." placeholder:"168h" range:"1s to 9600h"`
 	Retention       *time.Duration `help:"How long to keep entries and settled orders before archiving them; 0s uses the server's archive.retention." placeholder:"9600h" range:"0s to 876000h"`
 	Region          string         `help:"Name of this region, to share the campaign with other regions. Cannot be changed later." placeholder:"REGION"`
-	Limit           []string       `help:"Limit that applies to the campaign's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
-	NoLimits        bool           `help:"Remove all limits from the campaign." xor:"limits"`
+	limitListFlags  `embed:""`
 	budgetSettings  `embed:""`
 	Version         uint64 `help:"Update only if the campaign is still at this version (see: coffer campaign get)." placeholder:"N" range:"1 or more"`
 	cli.KeyFlag     `embed:""`
@@ -74,11 +74,13 @@ only in this region.
 A discount keeps the terms that you do not name, except that a percentage, an amount and a bundle
 replace each other. In a bundle, --percent stays that of its free units; end the bundle with
 --buy 0 --get 0. Remove other terms with a value such as --minimum 0, --except "" or
---automatic=false. A cart gets the new discount the next time that it is held, and a code with
-its own payload keeps that payload.
+--automatic=false. A list, such as --only or --tier, is replaced whole, and the output shows the
+discount before and after. A cart gets the new discount the next time that it is held, and a
+code with its own payload keeps that payload.
 
 Examples:
   coffer campaign update SPRING --percent 15 --except sale
+  coffer campaign update SPRING --limit daily --remove-limit SPRING-total
   coffer campaign update SPRING --late-commit reclaim --ends 2026-12-31T23:59:59Z
   coffer campaign update SPRING --alert-spent 80 --alert-dry 2h`
 }
@@ -93,7 +95,7 @@ func (b *budgetUpdate) Check(given map[string]bool) error {
 	case b.NoDiscount && b.ClearPayloads:
 		return errors.New("--no-discount cannot be combined with --clear-payloads, because the codes would give nothing")
 	}
-	return nil
+	return b.checkLimits()
 }
 
 func (b *budgetUpdate) Run(c *cli.Context) error {
@@ -112,9 +114,6 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if b.Name != "" {
 			req.DisplayName = &b.Name
 		}
-		if b.NoLimits || len(b.Limit) > 0 {
-			req.Limits = &cofferv1.BudgetLimits{Names: b.Limit}
-		}
 		if b.MaxLifetime != 0 {
 			req.Policy.MaxLifetime = durationpb.New(b.MaxLifetime)
 		}
@@ -124,7 +123,8 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		if b.NoDiscount {
 			req.Discount = &cofferv1.Discount{}
 		}
-		if err := b.mergeCurrent(ctx, c, s, req); err != nil {
+		before, err := b.mergeCurrent(ctx, c, s, req)
+		if err != nil {
 			return err
 		}
 
@@ -144,6 +144,9 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 		}
 
 		err = printBudgetChange(c, s, b.KeyFlag, "updated", res, err)
+		if err == nil && !c.JSON {
+			b.printLists(c, before, res)
+		}
 		if err == nil && b.isGiven() {
 			err = b.reviewPayloads(ctx, c, s)
 		}
@@ -151,33 +154,53 @@ func (b *budgetUpdate) Run(c *cli.Context) error {
 	})
 }
 
-// mergeCurrent fills in the discount, the alerts and the over-commit policy. The API replaces each as a whole, so fields
-// without a flag are copied from the current budget.
-func (b *budgetUpdate) mergeCurrent(ctx context.Context, c *cli.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) error {
-	if b.OverPercent == nil && b.OverAmount == "" && b.AlertSpent == nil && b.AlertDry == nil && !b.isGiven() {
-		return nil
+// mergeCurrent fills in the discount, the limits, the alerts and the over-commit policy. The API replaces each as a whole, so
+// what no flag names is copied from the current budget. It returns that budget, or nil if the flags need none.
+func (b *budgetUpdate) mergeCurrent(ctx context.Context, c *cli.Context, s *cli.Server, req *cofferv1.UpdateBudgetRequest) (*cofferv1.Budget, error) {
+	changesOverCommit, changesAlerts := b.OverPercent != nil || b.OverAmount != "", b.AlertSpent != nil || b.AlertDry != nil
+	if !changesOverCommit && !changesAlerts && !b.changesDiscount() && !b.changesLimits() {
+		return nil, nil
 	}
+
 	got, err := s.GetBudget(ctx, b.Budget)
 	if err != nil {
-		return s.ExplainUnsent(display.Noun(c)+" "+b.Budget, err)
+		return nil, s.ExplainUnsent(display.Noun(c)+" "+b.Budget, err)
 	}
+	current := got.GetBudget()
+
+	var badDiscount, badLimits, badBound error
 	if b.isGiven() {
-		if req.Discount, err = b.applyTo(got.GetBudget().GetDiscount(), got.GetBudget().GetCurrency()); err != nil {
-			return err
-		}
+		req.Discount, badDiscount = b.applyTo(current.GetDiscount(), current.GetCurrency())
 	}
-	req.Alerts = b.alerts(got.GetBudget().GetAlerts())
-	over := got.GetBudget().GetPolicy().GetOverCommit()
-	if b.OverPercent != nil {
-		over.Percent, req.Policy.OverCommit = *b.OverPercent, over
+	req.Limits, badLimits = b.limitsFrom(current.GetLimits(), b.given["key"])
+	req.Alerts = b.alerts(current.GetAlerts())
+	req.Policy.OverCommit, badBound = overCommitOf(current.GetPolicy().GetOverCommit(), b.OverPercent, b.OverAmount, current.GetCurrency())
+	return current, cmp.Or(badDiscount, badLimits, badBound)
+}
+
+func (b *budgetUpdate) changesDiscount() bool { return b.NoDiscount || b.isGiven() }
+
+// printLists prints the discount, with the one that it has replaced, and the limits if they have changed.
+func (b *budgetUpdate) printLists(c *cli.Context, before *cofferv1.Budget, res *cofferv1.UpdateBudgetResponse) {
+	after := res.GetBudget()
+
+	switch {
+	case b.changesDiscount() && !res.GetReplayed():
+		c.Printf("\nbefore: %s\nafter:  %s\n", discountOrNone(before), discountOrNone(after))
+	case after.GetDiscount() != nil:
+		c.Printf("\n%s\n", display.DiscountText(after))
 	}
-	if b.OverAmount != "" {
-		if over.AmountMinor, err = terminal.ParseMajor("--over-amount", b.OverAmount, got.GetBudget().GetCurrency()); err != nil {
-			return cli.Usage(err)
-		}
-		req.Policy.OverCommit = over
+
+	if b.changesLimits() {
+		c.Printf("\n%s\n", limitsText(after.GetLimits()))
 	}
-	return nil
+}
+
+func discountOrNone(b *cofferv1.Budget) string {
+	if b.GetDiscount() == nil {
+		return "no discount"
+	}
+	return display.DiscountText(b)
 }
 
 type budgetHistory struct {

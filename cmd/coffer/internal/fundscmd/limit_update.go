@@ -35,9 +35,9 @@ they exceed a lowered maximum. If a shared budget uses the limit, the change app
 of its regions, and a global maximum is their total. Each region has its own alerts.
 
 A limit can have any number of exceptions. Each also applies in later periods, until its
---ends. An exception with * gives each subject that matches the same maximum. A subject's own
-exception comes first, and then the lowest with *. Moving part of a limit between regions
-voids its pending approvals.
+--ends. A new maximum keeps that end, and --ends 1970-01-01T00:00:00Z removes it. An exception
+with * gives each subject that matches the same maximum. A subject's own exception comes first,
+and then the lowest with *. Moving part of a limit between regions voids its pending approvals.
 
 Examples:
   coffer limit update once --uses 2
@@ -71,6 +71,9 @@ func (l *limitUpdate) Check(given map[string]bool) error {
 func (l *limitUpdate) Run(c *cli.Context) error {
 	lowered := false
 	err := changeLimit(c, l.Limit, l.ConfirmFlag, func(current *cofferv1.Limit) (*cofferv1.UpdateLimitRequest, error) {
+		if l.Uses != nil && current.GetCurrency() != "" {
+			return nil, cli.Usagef("--uses %d is a number of uses, but the limit counts %s; pass --amount", *l.Uses, current.GetCurrency())
+		}
 		maxValue, err := l.value(current.GetCurrency())
 		if err != nil {
 			return nil, err

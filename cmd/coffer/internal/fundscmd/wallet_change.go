@@ -127,22 +127,29 @@ func (w *walletExtend) Run(c *cli.Context) error {
 }
 
 type walletUpdate struct {
-	Wallet      string         `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
-	Overdraft   string         `help:"How far below zero new charges and holds may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
-	DebtCap     string         `help:"How far below zero the cost of finished work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more" xor:"cap"`
-	OverPercent *int32         `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000"`
-	OverAmount  string         `help:"Amount by which a settlement may exceed its hold, in major units." type:"decimal" placeholder:"5" range:"0 or more"`
-	LateSettle  string         `help:"How to handle a settlement after the hold expires: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
-	Limit       []string       `help:"Limit that applies to the wallet's spending from now on; repeatable. Replaces the current list." placeholder:"NAME" xor:"limits"`
-	NoLimits    bool           `help:"Remove all limits from the wallet." xor:"limits"`
-	MaxLifetime time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
-	RefundGrace *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
-	AlertBelow  []string       `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times, and replaces the current amounts; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
+	Wallet         string `arg:"" help:"Name of the wallet: KEY or FUNDER/KEY."`
+	Overdraft      string `help:"How far below zero new charges and holds may go, in major units." type:"decimal" placeholder:"10" range:"0 or more"`
+	DebtCap        string `help:"How far below zero the cost of finished work may go, in major units." type:"decimal" placeholder:"100" range:"0 or more" xor:"cap"`
+	OverPercent    *int32 `help:"Percent by which a settlement may exceed its hold." placeholder:"10" range:"0 to 1000"`
+	OverAmount     string `help:"Amount by which a settlement may exceed its hold, in major units." type:"decimal" placeholder:"5" range:"0 or more"`
+	LateSettle     string `help:"How to handle a settlement after the hold expires: reject, reclaim or case." enum:",reject,reclaim,case" default:"" placeholder:"POLICY"`
+	limitListFlags `embed:""`
+	MaxLifetime    time.Duration  `help:"Maximum lifetime of a hold, including extensions." placeholder:"168h" range:"1s to 9600h"`
+	RefundGrace    *time.Duration `help:"How long credits refunded to an expired grant remain spendable." placeholder:"72h" range:"0s to 9600h"`
+	AlertBelow     []string       `help:"Emit an event when spending takes the balance below this amount, in major units. Repeatable, up to 4 times, and replaces the current amounts; 0 for none." sep:"none" placeholder:"20" range:"0 or more"`
 
 	ClearDebtCap   bool  `help:"Restore the default debt cap: the overdraft in a currency, and none in a custom unit." xor:"cap"`
 	SettleIntoDebt *bool `help:"Let a settlement above its hold go down to the debt cap. With --settle-into-debt=false, it must fit the overdraft." placeholder:"false"`
 
 	changeFlags `embed:""`
+
+	hasKey bool
+}
+
+// Check rejects flags that contradict each other.
+func (w *walletUpdate) Check(given map[string]bool) error {
+	w.hasKey = given["key"]
+	return w.checkLimits()
 }
 
 func (walletUpdate) Help() string {
@@ -164,7 +171,11 @@ func (w *walletUpdate) Run(c *cli.Context) error {
 			return err
 		}
 		return sendChange(ctx, c, s, &w.changeFlags, s.UpdateWallet, req, func(res *cofferv1.UpdateWalletResponse) string {
-			return "wallet " + w.Wallet + " updated: " + walletPolicyText(res.GetWallet())
+			heading := "wallet " + w.Wallet + " updated: " + walletPolicyText(res.GetWallet())
+			if w.changesLimits() {
+				heading += "\n" + limitsText(res.GetWallet().GetLimits())
+			}
+			return heading
 		})
 	})
 }
@@ -176,20 +187,18 @@ func (w *walletUpdate) request(current *cofferv1.Wallet) (req *cofferv1.UpdateWa
 	}
 
 	currency := current.GetCurrency()
-	var badOverdraft, badCap, badBound error
+	var badOverdraft, badCap, badBound, badLimits error
 	req.OverdraftMinor, badOverdraft = optionalAmount("--overdraft", w.Overdraft, currency)
 	req.DebtCapMinor, badCap = optionalAmount("--debt-cap", w.DebtCap, currency)
 	req.OverCommit, badBound = overCommitOf(current.GetPolicy().GetOverCommit(), w.OverPercent, w.OverAmount, currency)
 	lowest, more, badAlert := thresholdsOf(w.AlertBelow, currency)
-	if err := cmp.Or(badOverdraft, badCap, badBound, badAlert); err != nil {
+	req.Limits, badLimits = w.limitsFrom(current.GetLimits(), w.hasKey)
+	if err := cmp.Or(badOverdraft, badCap, badBound, badAlert, badLimits); err != nil {
 		return nil, err
 	}
 
 	if len(w.AlertBelow) > 0 {
 		req.AlertBelowMinor, req.MoreAlerts = &lowest, &cofferv1.WalletAlerts{BelowMinor: more}
-	}
-	if w.NoLimits || len(w.Limit) > 0 {
-		req.Limits = &cofferv1.BudgetLimits{Names: w.Limit}
 	}
 	if w.MaxLifetime != 0 {
 		req.MaxLifetime = durationpb.New(w.MaxLifetime)

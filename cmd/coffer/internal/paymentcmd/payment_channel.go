@@ -1,6 +1,7 @@
 package paymentcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/cli"
 	"github.com/coffer-ledger/coffer/cmd/coffer/internal/terminal"
 	"github.com/coffer-ledger/coffer/internal/redact"
+	"github.com/coffer-ledger/coffer/ledger"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
 	"github.com/coffer-ledger/coffer/rpc/client"
 	"github.com/coffer-ledger/coffer/rpc/receiver"
@@ -36,17 +38,28 @@ type channelSet struct {
 	Ladder         []time.Duration `help:"Schedule for querying a payment with no result; daily after the last step (default: 30s,1m,5m,30m,4h)." placeholder:"30s,5m" range:"1s to 9600h"`
 	NotFoundWindow time.Duration   `help:"How long after a payment starts a not-found result is inconclusive (default: always)." placeholder:"24h" range:"0s to 9600h"`
 	NotPaidAfter   time.Duration   `help:"How long until an unknown payment is shown to the customer as not paid (default: never)." placeholder:"10m" range:"0s to 9600h"`
-	Within         time.Duration   `help:"Maximum time from the start of a payment until it appears in the channel's statements." default:"168h" range:"1m to 9600h"`
+	Within         time.Duration   `help:"Maximum time from the start of a payment until it appears in the channel's statements (default: 168h)." placeholder:"168h" range:"1m to 9600h"`
 	TakeLate       bool            `help:"Accept a success reported after a failure, instead of opening a case."`
 	Paused         bool            `help:"Suspend queries, for example during channel maintenance."`
 	URL            string          `help:"Endpoint that receives payment queries." name:"url" xor:"target" placeholder:"URL"`
 	NewSecret      bool            `help:"Sign queries with a new secret."`
 	Queue          string          `help:"Queue that receives payment queries as tasks." xor:"target" placeholder:"QUEUE"`
-	Rate           uint32          `help:"Maximum queries per second." default:"10" range:"1 to 1000"`
+	NoQueries      bool            `help:"Remove the URL or the queue." xor:"target"`
+	Rate           uint32          `help:"Maximum queries per second (default: 10)." placeholder:"10" range:"1 to 1000"`
+
+	// given has the names of the flags that were given.
+	given map[string]bool
+}
+
+// Check records the flags that were given.
+func (p *channelSet) Check(given map[string]bool) error {
+	p.given = given
+	return nil
 }
 
 func (channelSet) Help() string {
-	return `Replaces the whole configuration: omitted flags revert to their defaults.
+	return `A channel keeps what you do not name, and the defaults are those of a new channel. Turn a
+setting off with a value such as --paused=false or --not-paid-after 0s.
 
 Queries go either to your URL, as JSON signed like a webhook, or to a queue whose workers
 respond with "coffer payment report". A channel error never changes a payment. A new URL
@@ -55,27 +68,54 @@ gets a new secret, which is shown once and kept until the URL changes.
 Examples:
   coffer payment channel set acme --idempotent --queue ask-acme --not-paid-after 10m
   coffer payment channel set acme --url https://shop.example/acme --not-found-window 24h
-  coffer payment channel set acme --queue ask-acme --paused`
+  coffer payment channel set acme --paused`
+}
+
+// applyTo sets what the flags name, except for the secret.
+func (p *channelSet) applyTo(m *cofferv1.Channel) {
+	cli.SetIf(p.given["idempotent"], &m.Idempotent, p.Idempotent)
+	cli.SetIf(p.given["statements"], &m.Statements, p.Statements)
+	cli.SetIf(p.given["take-late"], &m.TakeLateSuccess, p.TakeLate)
+	cli.SetIf(p.given["paused"], &m.Paused, p.Paused)
+	cli.SetIf(p.given["rate"], &m.QuestionsPerSecond, p.Rate)
+	cli.SetIf(p.given["not-found-window"], &m.NotFoundWindow, durationpb.New(p.NotFoundWindow))
+	cli.SetIf(p.given["not-paid-after"], &m.NotPaidAfter, durationpb.New(p.NotPaidAfter))
+	cli.SetIf(p.given["within"], &m.InStatementsWithin, durationpb.New(p.Within))
+
+	var ladder []*durationpb.Duration
+	for _, d := range p.Ladder {
+		ladder = append(ladder, durationpb.New(d))
+	}
+	cli.SetIf(p.given["ladder"], &m.Ladder, ladder)
+
+	// A URL and a queue replace each other.
+	switch {
+	case p.URL != "":
+		m.Url, m.Insecure, m.Queue = p.URL, strings.HasPrefix(p.URL, "http:"), ""
+		m.KeyId = cmp.Or(m.GetKeyId(), cli.WebhookKeyID)
+	case p.Queue != "" || p.NoQueries:
+		m.Url, m.Insecure, m.KeyId, m.Queue = "", false, "", p.Queue
+	}
 }
 
 func (p *channelSet) Run(c *cli.Context) error {
-	m := &cofferv1.Channel{
-		Channel: p.Channel, Idempotent: p.Idempotent, Statements: p.Statements, TakeLateSuccess: p.TakeLate, Paused: p.Paused, Queue: p.Queue,
-		NotFoundWindow: durationpb.New(p.NotFoundWindow), NotPaidAfter: durationpb.New(p.NotPaidAfter), QuestionsPerSecond: p.Rate,
-		InStatementsWithin: durationpb.New(p.Within),
-	}
-	for _, d := range p.Ladder {
-		m.Ladder = append(m.Ladder, durationpb.New(d))
-	}
 	return c.WithServer(func(ctx context.Context, s *cli.Server) error {
-		if m.Url = p.URL; p.URL != "" {
-			m.Insecure, m.KeyId = strings.HasPrefix(p.URL, "http:"), cli.WebhookKeyID
-			if current, err := s.GetChannel(ctx, p.Channel); err != nil || p.NewSecret || current.GetConfig().GetUrl() != redact.Endpoint(p.URL) {
-				m.Secret = receiver.NewSecret()
-			}
-		} else if p.NewSecret {
-			return cli.UnusedFlagError("new-secret", "with --url")
+		current, err := s.GetChannel(ctx, p.Channel)
+		if err != nil && client.ReasonOf(err) != ledger.ChannelNotFound {
+			return s.ExplainError(err)
 		}
+
+		m := cmp.Or(current.GetConfig(), &cofferv1.Channel{Channel: p.Channel})
+		hasNewURL := p.URL != "" && m.GetUrl() != redact.Endpoint(p.URL)
+		p.applyTo(m)
+
+		switch {
+		case p.NewSecret && m.GetUrl() == "":
+			return cli.UnusedFlagError("new-secret", "with --url")
+		case p.NewSecret || hasNewURL:
+			m.Secret = receiver.NewSecret()
+		}
+
 		got, err := s.SetChannel(ctx, m)
 		if m.GetSecret() == "" && needsSecret(err) { // only the server can tell that the hidden path has changed
 			m.Secret = receiver.NewSecret()

@@ -17,7 +17,7 @@ import (
 
 type approvalPolicyCmd struct {
 	Get    policyGet    `cmd:"" help:"List the rules."`
-	Set    policySet    `cmd:"" help:"Create or replace rules."`
+	Set    policySet    `cmd:"" help:"Create or change rules."`
 	Remove policyRemove `cmd:"" help:"Remove rules."`
 }
 
@@ -79,18 +79,19 @@ type operationArgs struct {
 type policySet struct {
 	operationArgs `embed:""`
 	Above         string        `help:"Largest amount that requires no approval, in major units. An order's refunds, write-offs and accepted shortfalls are added together." type:"decimal" placeholder:"100.00" range:"0 or more"`
-	DailyCap      string        `help:"For fund: the most that one person may create without approval in 24 hours, over all budgets and wallets. It is the default of --above." type:"decimal" placeholder:"500.00" range:"0 or more"`
+	DailyCap      string        `help:"For fund: the most that one person may create without approval in 24 hours, over all budgets and wallets. In a new rule, it is the default of --above." type:"decimal" placeholder:"500.00" range:"0 or more"`
 	Ceiling       string        `help:"For fund: reject a command that creates more, whoever would approve it." type:"decimal" placeholder:"10000.00" range:"0 or more"`
 	Currency      string        `help:"Currency that the rules apply to (default: any)." placeholder:"BRL"`
-	People        uint32        `help:"Number of approvals required." default:"1" range:"1 to 8"`
-	Valid         time.Duration `help:"How long a request and its approvals remain valid." default:"72h" range:"1m to 2160h"`
+	People        uint32        `help:"Number of approvals required (default: 1)." placeholder:"N" range:"1 to 8"`
+	Valid         time.Duration `help:"How long a request and its approvals remain valid (default: 72h)." placeholder:"72h" range:"1m to 2160h"`
 	Role          []string      `help:"Role that may approve: approver or operator (default: both)." placeholder:"ROLE"`
 }
 
 func (policySet) Help() string {
-	return `A rule replaces the existing rule for the same operation and currency. Once any rule exists,
-changing the policy also requires approval, from as many people as the strictest rule
-requires.
+	return `An existing rule for the same operation and currency keeps what you do not name, and the
+defaults are those of a new rule. Remove a threshold, cap or ceiling with the value 0. Once any
+rule exists, changing the policy also requires approval, from as many people as the strictest
+rule requires.
 
 The rule defund also covers void-grant, and close covers a merge of wallets. One
 person's funding of one budget is added up over the --valid period, as is their defunding. A
@@ -138,21 +139,24 @@ func (p *policySet) Run(c *cli.Context) error {
 			return cli.Usage(err)
 		}
 	}
-	if p.Above == "" {
-		above = min(daily, cmp.Or(ceiling, daily))
-	}
+
 	return changePolicy(c, func(rules []*cofferv1.ApprovalRule) []*cofferv1.ApprovalRule {
 		for _, op := range p.operations() {
-			r := &cofferv1.ApprovalRule{Operation: op, AboveMinor: above, Currency: p.Currency, People: p.People, Valid: durationpb.New(p.Valid), Roles: p.Role}
-			r.DailyCapMinor, r.CeilingMinor = daily, ceiling
 			at := slices.IndexFunc(rules, func(old *cofferv1.ApprovalRule) bool {
 				return old.GetOperation() == op && old.GetCurrency() == p.Currency
 			})
 			if at < 0 {
-				rules = append(rules, r)
-			} else {
-				rules[at] = r
+				fresh := &cofferv1.ApprovalRule{Operation: op, Currency: p.Currency, AboveMinor: min(daily, cmp.Or(ceiling, daily))}
+				at, rules = len(rules), append(rules, fresh)
 			}
+
+			r := rules[at]
+			cli.SetIf(p.Above != "", &r.AboveMinor, above)
+			cli.SetIf(p.DailyCap != "", &r.DailyCapMinor, daily)
+			cli.SetIf(p.Ceiling != "", &r.CeilingMinor, ceiling)
+			cli.SetIf(p.People != 0, &r.People, p.People)
+			cli.SetIf(p.Valid != 0, &r.Valid, durationpb.New(p.Valid))
+			cli.SetIf(len(p.Role) > 0, &r.Roles, p.Role)
 		}
 		return rules
 	})
