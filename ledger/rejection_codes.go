@@ -267,7 +267,7 @@ var codeTable = []CodeInfo{
 	{ErasureNotFound, ClassNotFound, false, "check the erasure's id and the tenant"},
 	{SagaIllegalState, ClassState, false, "check the saga's state (coffer saga get)"},
 	{ApprovalRequired, ClassState, false, "have another person review and approve the request (coffer approval list); it then takes effect immediately"},
-	{ApprovalRejected, ClassState, false, "contact the reviewer who rejected it, or submit a different request"},
+	{ApprovalRejected, ClassState, false, "have its proposer withdraw the request (coffer approval reject) and ask again, or submit a different request"},
 	{ApprovalNotFound, ClassNotFound, false, "check the request's id and the tenant (coffer approval list)"},
 	{ApprovalChanged, ClassState, false, "review the request again and approve its current version (coffer approval get)"},
 	{ApprovalIllegalState, ClassState, false, "check the request's state (coffer approval get)"},

@@ -21,9 +21,9 @@ func pairWithUsers(t *testing.T) (nodes []*components, as func(id string, node i
 	t.Helper()
 	tokens, list := map[string]string{}, "tokens:\n"
 	for _, e := range []access.Entry{
-		{ID: "ana", Roles: access.Operator},
+		{ID: "ana", Person: "ana", Roles: access.Operator},
 		{ID: "ana-phone", Person: "ana", Roles: access.Approver},
-		{ID: "ben", Roles: access.Approver},
+		{ID: "ben", Person: "ben", Roles: access.Approver},
 		{ID: "assistant", Roles: access.Proposer},
 	} {
 		token, sum, err := access.New(e.ID)

@@ -1,6 +1,7 @@
 package approval
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/internal/seeded"
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
 var t0 = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
@@ -244,5 +246,45 @@ func TestRequestsAreBounded(t *testing.T) {
 	}
 	if len(q.Story) != MaxStory || len(q.Proposers) != MaxProposers {
 		t.Errorf("%d lines, %d proposers", len(q.Story), len(q.Proposers))
+	}
+}
+
+// Ben rejects Ana's request. Only a person's own act asks again.
+func TestAskAgain(t *testing.T) {
+	p := Policy{Rules: []Rule{{Op: ledger.OpReverse}}}.Normalize()
+	repair := func(person string) Request {
+		r := refund(person, 20, 1)
+		r.Command.Correlation, r.Command.ID = "REFUND_NOT_REVERSED/o/b", casefile.RepairPrefix+"REFUND_NOT_REVERSED/o/b"
+		return r
+	}
+	keyed := func(person string) Request { return refund(person, 20, 1) }
+
+	for _, c := range []struct {
+		name            string
+		request         func(person string) Request
+		rejects, sender string
+		want            ledger.Code
+	}{
+		{"a retry", repair, "ben", "ana", ledger.ApprovalRejected},
+		{"a second approver's rejection", repair, "cy", "ana", ledger.ApprovalRejected},
+		{"a withdrawal", repair, "ana", "ana", ledger.ApprovalRequired},
+		{"another person", repair, "ben", "cy", ledger.ApprovalRequired},
+		{"an API key", repair, "ben", "cy/nightly", ledger.ApprovalRejected},
+		{"an unknown sender", repair, "ben", "", ledger.ApprovalRejected},
+		{"another sender of a refund", keyed, "ben", "cy", ledger.ApprovalRejected},
+		{"a withdrawn refund", keyed, "ana", "ana", ledger.ApprovalRequired},
+	} {
+		q, _ := Admit(t0, &p, nil, c.request("ana"))
+		for _, person := range []string{"ben", c.rejects} {
+			next, r := q.Vote(t0, &Vote{Person: person, Roles: approverRoles, Version: 1, Rejects: true})
+			if r != nil {
+				t.Fatal(r)
+			}
+			q = cmp.Or(next, q)
+		}
+
+		if _, r := Admit(t0.Add(time.Hour), &p, q, c.request(c.sender)); r.Code != c.want {
+			t.Errorf("%s: %v, want %s", c.name, r, c.want)
+		}
 	}
 }

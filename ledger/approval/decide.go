@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/coffer-ledger/coffer/ledger"
+	"github.com/coffer-ledger/coffer/ledger/casefile"
 )
 
 // Admit decides whether the requested action may take effect now, and returns a rejection if not.
@@ -49,12 +50,25 @@ func AdmitValue(now time.Time, p *Policy, cur *Request, incoming Request, v Valu
 		case Open:
 			return nil, cur.approvalRequired()
 		case Rejected:
-			if cur.Expires.After(now) {
+			if cur.Expires.After(now) && !cur.isAskedAnew(incoming.Command.By.Person) {
 				return nil, cur.approvalRejected()
 			}
 		}
 	}
 	return incoming.submit(now, cur)
+}
+
+// isAskedAnew reports whether a sender who repeats the rejected request r asks again, rather than retries. That is a person
+// who has not proposed it, and who could not have chosen another key.
+func (r *Request) isAskedAnew(sender string) bool {
+	isPerson := sender != "" && !strings.Contains(sender, "/") // an API key acts as PERSON/KEY
+	return isPerson && !slices.Contains(r.Proposers, sender) && r.hasDerivedKey()
+}
+
+// hasDerivedKey reports whether Coffer has chosen the key of the request, as for a repair, a write-off or an import's row.
+func (r *Request) hasDerivedKey() bool {
+	c := &r.Command
+	return r.Policy != nil || c.Op.Administrative() || casefile.IsRepair(c) || ledger.IsOpeningKey(c.ID)
 }
 
 // isForeignTo reports whether somebody else has used the key of c for another budget. A tenant's brands share its keys.
@@ -146,10 +160,17 @@ func (r *Request) approvalRequired() *ledger.Rejection {
 // approvalRejected returns the rejection for a command whose request was rejected.
 func (r *Request) approvalRejected() *ledger.Rejection {
 	last := r.Story[len(r.Story)-1]
-	return &ledger.Rejection{
+	rejection := &ledger.Rejection{
 		Code: ledger.ApprovalRejected, Approval: r.ID, State: Rejected.String(),
 		Message: fmt.Sprintf("request %s was rejected by %s: %s", r.ID, last.Person, last.Text),
 	}
+
+	if len(r.Proposers) > 0 {
+		person, _, _ := strings.Cut(r.Proposers[len(r.Proposers)-1], "/")
+		const advice = "to ask again, have %s withdraw the request (coffer approval reject %s --seen %d --reason TEXT), and then repeat this"
+		rejection.Instead = fmt.Sprintf(advice, person, r.ID, r.Version)
+	}
+	return rejection
 }
 
 // Moved returns the rejection for a request whose subject, such as a reservation or budget, has changed since the
@@ -183,10 +204,12 @@ func (r *Request) Vote(now time.Time, v *Vote) (next *Request, rejection *ledger
 	isProposer := v.Aliases.among(v.Person, r.Proposers)
 	countedTwice := v.Aliases.countedTwice(r)
 	status := r.Status(now)
+	liftsRejection := withdraws && status == Rejected && v.Version == r.Version && r.Expires.After(now)
 
 	switch {
 	case v.Person == "":
 		return nil, AnonymousCaller()
+	case liftsRejection:
 	case status == Done && !v.Rejects:
 		return nil, nil
 	case status == Rejected && v.Rejects && v.Version == r.Version:

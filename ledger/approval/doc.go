@@ -10,7 +10,8 @@
 // The command takes effect when the request becomes DONE. If the amount or the subject of an open request changes,
 // its approvals are void.
 //
-// A rejected request can be resubmitted immediately with changes, or unchanged once it has expired.
+// A rejected request can be resubmitted immediately with changes, or unchanged once it has expired or its proposer has
+// withdrawn it.
 //
 // The store calls [Admit] in the transaction that would write a command, after the ledger has accepted the command.
 // Every path to the ledger therefore gets the same check, and requesting, approving and executing cannot race.
@@ -22,6 +23,8 @@
 //   - A rejection is remembered, so that retries of the command do not ask the approvers again. It applies only to
 //     the rejected version of the request. Blocking other versions would not help, since the same action can be
 //     requested under another key.
+//   - A token does not say whether a program or a person repeats a command, so a proposer asks again by withdrawing the
+//     rejected request. Another person need not do that where Coffer derives the key.
 //   - An approval covers a digest of the command, the version of its subject (the reservation or the budget's
 //     definition) and the rule. Balances are excluded, because they change constantly on a busy budget.
 //   - Approvers refer to a request by its version number rather than its digest. A full digest is too long to type,

@@ -154,7 +154,7 @@ func TestAccessMatrix(t *testing.T) {
 		for kind, scope := range map[string]string{"global": access.EveryTenant, "token": tenant} {
 			token, sum, _ := access.New(role + kind)
 			w.tokens[role+kind] = token
-			file += (&access.Entry{ID: role + kind, Tenant: scope, Roles: roles, Sum: sum}).YAML(2)
+			file += (&access.Entry{ID: role + kind, Person: role + kind, Tenant: scope, Roles: roles, Sum: sum}).YAML(2)
 			visitors = append(visitors, visitor{role, kind, tenant}, visitor{role, kind, "other"})
 		}
 		for kind, only := range map[string][2][]string{"key": {}, "restricted": {{"SPRING", "WELCOME", "acme"}, {"brand"}}} {

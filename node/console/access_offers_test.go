@@ -36,7 +36,7 @@ func TestOffersArePermitted(t *testing.T) {
 
 			token, sum, _ := access.New("visitor")
 			o.tokens["visitor"] = token
-			o.load([]byte("tokens:\n" + (&access.Entry{ID: "visitor", Tenant: tenant, Roles: role, Sum: sum}).YAML(2)))
+			o.load([]byte("tokens:\n" + (&access.Entry{ID: "visitor", Person: "visitor", Tenant: tenant, Roles: role, Sum: sum}).YAML(2)))
 			b := o.browserOf(t, "visitor")
 
 			for range 2 { // the second round finds the visitor's own requests for approval

@@ -149,7 +149,7 @@ func TestEverySetOfRolesIsTheirUnion(t *testing.T) {
 	outcomes := func(roles access.Roles) (all []int) {
 		token, sum, _ := access.New("set")
 		o.tokens["set"] = token
-		o.load([]byte("tokens:\n" + (&access.Entry{ID: "set", Tenant: tenant, Roles: roles, Sum: sum}).YAML(2)))
+		o.load([]byte("tokens:\n" + (&access.Entry{ID: "set", Person: "set", Tenant: tenant, Roles: roles, Sum: sum}).YAML(2)))
 
 		for _, probe := range roleProbes {
 			response, bits := o.try("set", probe), 0
@@ -270,7 +270,7 @@ func TestRetriesSurviveRotations(t *testing.T) {
 	for _, person := range []string{"operator", "ben", "cy"} {
 		token, sum, _ := access.New(person)
 		o.tokens[person] = token
-		file += (&access.Entry{ID: person, Tenant: tenant, Roles: access.Operator, Sum: sum}).YAML(2)
+		file += (&access.Entry{ID: person, Person: person, Tenant: tenant, Roles: access.Operator, Sum: sum}).YAML(2)
 	}
 	o.load([]byte(file))
 

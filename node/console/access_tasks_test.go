@@ -145,4 +145,10 @@ func TestTasksThatOperatorsShare(t *testing.T) {
 	approver.perform(request, "approve")
 	id := o.valueOf("approval_id", o.try("both", `BudgetService/CloseBudget {"budget":"WELCOME","idempotency_key":"k"}`))
 	approver.perform("approval?id="+id, "reject")
+	o.wantHidden("the approver's page", approver.open("approval?id="+id).body, "Withdraw…")
+
+	// The proposer withdraws the rejected request, and can ask again.
+	o.browserOf(t, "operator").perform("approval?id="+id, "withdraw")
+	o.valueOf("approval_id", o.try("both", `BudgetService/CloseBudget {"budget":"WELCOME","idempotency_key":"k"}`))
+	approver.open("approval?id="+id).has(t, "Approve…")
 }

@@ -136,8 +136,9 @@ var actions = map[string]action{
 	"resume-saga":     {cofferv1connect.SagaServiceResumeSagaProcedure, (*visit).confirmResumeSaga, (*visit).resumeSaga, "The saga has resumed."},
 	"settle-saga":     {cofferv1connect.SagaServiceSettleSagaStepProcedure, (*visit).confirmSettleSaga, (*visit).settleSaga, "The step is settled."},
 
-	"approve": {cofferv1connect.ApprovalServiceApproveProcedure, (*visit).confirmApprove, (*visit).approve, "You approved the request."},
-	"reject":  {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmReject, (*visit).reject, "You rejected the request."},
+	"approve":  {cofferv1connect.ApprovalServiceApproveProcedure, (*visit).confirmApprove, (*visit).approve, "You approved the request."},
+	"reject":   {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmReject, (*visit).reject, "You rejected the request."},
+	"withdraw": {cofferv1connect.ApprovalServiceRejectProcedure, (*visit).confirmWithdraw, (*visit).reject, "You withdrew the request, and can ask again."},
 
 	"create-key": {cofferv1connect.KeyServiceCreateKeyProcedure, (*visit).confirmCreateKey, (*visit).createKey, ""},
 	"rotate-key": {cofferv1connect.KeyServiceRotateKeyProcedure, (*visit).confirmRotateKey, (*visit).rotateKey, ""},

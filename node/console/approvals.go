@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/coffer-ledger/coffer/ledger/money"
 	cofferv1 "github.com/coffer-ledger/coffer/proto/gen/coffer/v1"
+	"github.com/coffer-ledger/coffer/rpc/server/auth"
 )
 
 // approvalStates lists the state filters. The filter for open requests also matches approved ones.
@@ -46,6 +48,8 @@ type approvalData struct {
 	approvalRow
 	// MayApprove and MayReject consider both the user's roles and the request's rule.
 	MayApprove, MayReject bool
+	// MayWithdraw is set if the user has proposed a request whose rejection still holds.
+	MayWithdraw bool
 	// Customer is whom the request concerns, if that is known and the user may see customers.
 	Customer string
 	// Terms lists the request's details.
@@ -74,6 +78,7 @@ func (v *visit) approval() (*page, error) {
 
 	d.MayApprove = v.Can("approve") && !res.GetApproveDenied()
 	d.MayReject = v.Can("reject") && !res.GetRejectDenied()
+	d.MayWithdraw = d.MayReject && v.blocksProposer(r)
 	if r.GetTotalMinor() != r.GetAmountMinor() {
 		d.Terms = append(d.Terms, labeledText{"Including earlier amounts", money.Text(r.GetTotalMinor(), r.GetCurrency())})
 	}
@@ -186,6 +191,26 @@ func (v *visit) confirmApprove() (*confirmation, error) {
 func (v *visit) approve() (string, error) {
 	res, err := v.approvals.Approve(v.ctx, &cofferv1.ApproveRequest{ApprovalId: v.arg("id"), Version: v.reviewedVersion(), Reason: v.arg("reason")})
 	return v.successURL(err, "approval", "id", v.arg("id"), "unconfirmed", unconfirmed(res.GetRegions()))
+}
+
+// blocksProposer reports whether the user must withdraw a rejected request in order to ask again.
+func (v *visit) blocksProposer(r *cofferv1.Approval) bool {
+	isUser := func(proposer string) bool {
+		person, _, _ := strings.Cut(proposer, "/") // an API key proposes as PERSON/KEY
+		return person == auth.HolderIn(v.ctx)
+	}
+
+	isRejected := r.GetState() == cofferv1.ApprovalState_APPROVAL_STATE_REJECTED
+	return isRejected && r.GetExpireTime().AsTime().After(v.now) && slices.ContainsFunc(r.GetProposers(), isUser)
+}
+
+func (v *visit) confirmWithdraw() (*confirmation, error) {
+	form, _, err := v.approvalForm("Withdraw")
+	if err == nil {
+		form.Text += " Once it is withdrawn, you can ask for the same again."
+		form.Fields = []field{reasonField(v, "Saved with the request")}
+	}
+	return form, err
 }
 
 func (v *visit) confirmReject() (*confirmation, error) {

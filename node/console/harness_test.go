@@ -74,7 +74,7 @@ func newWorld(t *testing.T, roles ...access.Roles) *world {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if raw, err = access.Append(raw, access.Entry{ID: role.String(), Tenant: access.EveryTenant, Roles: role, Sum: sum}); err != nil {
+		if raw, err = access.Append(raw, access.Entry{ID: role.String(), Person: role.String(), Tenant: access.EveryTenant, Roles: role, Sum: sum}); err != nil {
 			t.Fatal(err)
 		}
 		w.tokens[role.String()] = token

@@ -89,7 +89,7 @@ func (g *gate) interceptor(next connect.ServerFunc) connect.ServerFunc {
 		if p.Roles&^(access.Proposer|jobRoles) == operatorOnly {
 			g.log.Info().Str("procedure", spec.Procedure).Str("token", c.ID).Str("tenant", tenant).Msg("operator calls")
 		}
-		by := &caller{tenant: tenant, roles: c.RolesIn(tenant), key: c.Key}
+		by := &caller{tenant: tenant, roles: c.RolesIn(tenant), key: c.Key, unnamed: c.NamesNobody()}
 		by.Person, by.Proposes = c.Holder(), p.OnlyProposes(by.roles)
 		ctx = withCaller(ctx, by)
 		if spec.StreamType == connect.StreamTypeUnary && c.Key == nil {

@@ -48,7 +48,7 @@ func (r *tokenStore) add(id, tenant string, roles access.Roles, notAfter time.Ti
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.entries = append(r.entries, access.Entry{ID: id, Tenant: tenant, Roles: roles, Sum: sum, NotAfter: notAfter})
+	r.entries = append(r.entries, access.Entry{ID: id, Person: id, Tenant: tenant, Roles: roles, Sum: sum, NotAfter: notAfter})
 	r.load()
 	return token
 }

@@ -97,7 +97,7 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 	others := map[string]bool{}
 	for _, e := range s.tokens().Entries() {
 		holder := approval.FoldPerson(e.Holder())
-		if holder != person && mayApprove(e.Tenant, e.Roles) && !e.Expired(time.Now()) {
+		if e.Person != "" && holder != person && mayApprove(e.Tenant, e.Roles) && !e.Expired(time.Now()) {
 			others[holder] = true
 		}
 	}
@@ -105,8 +105,8 @@ func (s *approvalService) checkEnoughApprovers(by *caller, p approval.Policy) *l
 		return nil
 	}
 	r := invalidArgument("rules", fmt.Sprintf("%d people", rule.People), "require more approvers than exist",
-		fmt.Sprintf("%d, the number of other people who have a token with role %s", len(others), strings.Join(rule.Approvers(), " or ")))
-	r.Instead = "create tokens for them first (coffer token new), or require fewer approvers"
+		fmt.Sprintf("%d, the number of other people who have a token with their name and role %s", len(others), strings.Join(rule.Approvers(), " or ")))
+	r.Instead = "create tokens for them first (coffer token new --person), or require fewer approvers"
 	return r
 }
 
@@ -167,7 +167,7 @@ func (s *approvalService) GetApproval(ctx context.Context, m *cofferv1.GetApprov
 		_, refusal := r.Vote(now, &approval.Vote{Version: r.Version, Person: by.Person, Roles: by.roles.Names(), Rejects: rejects})
 		return refusal != nil && refusal.Code == ledger.PermissionDenied
 	}
-	res := &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: denies(false), RejectDenied: denies(true)}
+	res := &cofferv1.GetApprovalResponse{Approval: convert.ApprovalOf(now, r), ApproveDenied: by.unnamed || denies(false), RejectDenied: denies(true)}
 	return res, s.addReason(ctx, &r.Command, res.GetApproval())
 }
 
@@ -193,9 +193,24 @@ func (s *approvalService) vote(ctx context.Context, id string, v approval.Vote) 
 	return s.store.Approvals.Vote(ctx, by.tenant, id, &v)
 }
 
+// checkNamed rejects an approver who may be anybody. The tokens ana-laptop and ana-phone must not pass for two people.
+func checkNamed(by *caller) *ledger.Rejection {
+	if !by.unnamed {
+		return nil
+	}
+	return &ledger.Rejection{
+		Code: ledger.PermissionDenied, Field: "token", Value: by.Person, Message: "names no person, so it cannot approve",
+		Instead: `in the token file, add the same "person: NAME" to each token that its holder has`,
+	}
+}
+
 // Approve records an approval and, once the request has enough approvals, runs its command. The command is idempotent,
 // so concurrent or later approvers get the first result.
 func (s *approvalService) Approve(ctx context.Context, m *cofferv1.ApproveRequest) (*cofferv1.ApproveResponse, error) {
+	if r := checkNamed(callerFrom(ctx)); r != nil {
+		return nil, r
+	}
+
 	r, err := s.vote(ctx, m.GetApprovalId(), approval.Vote{Version: m.GetVersion(), Reason: m.GetReason()})
 	if err != nil {
 		return nil, err

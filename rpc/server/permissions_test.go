@@ -207,7 +207,7 @@ finance LimitService GetLimit ListLimits ListLimitExceptions GetLimitUsage
 finance CouponService FindGiftCards
 finance CouponService GetCodeRedemptions
 finance CouponService GetCode ListCodes GetCodeStock GetCodeBatch ListCodeBatches ListCustomerCodes
-finance ApprovalService GetApprovalPolicy ListApprovals GetApproval
+finance ApprovalService GetApprovalPolicy ListApprovals GetApproval Reject
 finance LedgerService ListRefusals ExplainOrder ListEntries Replay VerifyChain ListCases
 finance LedgerService Reconcile
 finance ReservationService GetOrder ListOrders ListOwingOrders ListOrdersToCollect GetReservation ListReservations FindReservations Preview Execute

@@ -21,6 +21,8 @@ type caller struct {
 	ledger.Caller
 	roles access.Roles
 	key   *apikeys.Key // nil for other credentials
+	// unnamed is set for a token without a person. Person is then its ID.
+	unnamed bool
 	// recorded is set once the call has its own row in the activity log, and partlyDenied if an item of it was denied.
 	recorded, partlyDenied bool
 	// waitsForLive is set if the call may not spend from a restored store in standby.

@@ -2,6 +2,7 @@ package blackbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -59,7 +60,7 @@ func openOffice(t *testing.T) *office {
 		if err != nil {
 			t.Fatal(err)
 		}
-		e := access.Entry{ID: id, Person: p.person, Tenant: "*", Roles: p.roles, Sum: sum}
+		e := access.Entry{ID: id, Person: cmp.Or(p.person, id), Tenant: "*", Roles: p.roles, Sum: sum}
 		o.tokens[id], file = token, file+e.YAML(2)
 	}
 	set, err := access.Parse([]byte(file))

@@ -70,7 +70,7 @@ func newKeyring(t *testing.T) *keyring {
 			t.Fatal(err)
 		}
 		k.tokens[id] = token
-		list += (&access.Entry{ID: id, Tenant: "*", Roles: roles, Sum: sum}).YAML(2)
+		list += (&access.Entry{ID: id, Person: id, Tenant: "*", Roles: roles, Sum: sum}).YAML(2)
 	}
 	for name, content := range map[string]string{"tokens.yaml": list, "eu": k.tokens[roleRegion], "us": k.tokens[roleRegion], "asia": k.tokens[roleRegion]} {
 		if err := os.WriteFile(filepath.Join(k.dir, name), []byte(content), 0o600); err != nil {

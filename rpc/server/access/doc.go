@@ -12,7 +12,7 @@
 //   - A token covers one tenant, or all tenants ("*"), in which case a header selects the tenant. A client of two
 //     tenants uses two tokens, so that neither token grants more access than it needs to.
 //   - A token may name its owner. For approvals, all tokens of one person count as that person, and a token without
-//     an owner counts as a separate person.
+//     an owner cannot approve.
 //   - One invalid entry rejects the whole file, so a partial list never takes effect.
 //   - Errors never echo a value that could be a misplaced secret.
 package access

@@ -37,6 +37,9 @@ type Credential struct {
 	session *callSession
 }
 
+// NamesNobody reports whether the caller has a token of the file that does not say who holds it.
+func (c Credential) NamesNobody() bool { return c.Person == "" && c.tenants == nil }
+
 // RolesIn returns the caller's roles in a tenant, which may be access.EveryTenant.
 func (c Credential) RolesIn(tenant string) access.Roles {
 	if c.Everywhere() || c.Tenant == tenant {

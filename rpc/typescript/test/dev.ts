@@ -73,7 +73,7 @@ export class Dev {
     const coffer = binary(folder);
     const tokens = join(folder, "tokens.yaml");
     const token = (role: string, tenant: string): string => {
-      const flags = ["--id", role, "--role", role, "--tenant", tenant, "--file", tokens];
+      const flags = ["--id", role, "--person", role, "--role", role, "--tenant", tenant, "--file", tokens];
       return execFileSync(coffer, ["token", "new", ...flags], { encoding: "utf8", stdio: "pipe" }).trim();
     };
     const [operator, checkout] = [token("operator", "*"), token("checkout", "default")];

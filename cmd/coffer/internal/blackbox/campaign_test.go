@@ -113,7 +113,7 @@ func TestCampaignWaitsForApproval(t *testing.T) {
 	}
 	const ana, ben = " --token-file ana.token", " --token-file ben.token"
 	run("token new --id ana --tenant shop --role operator --file tokens.yaml >ana.token")
-	run("token new --id ben --tenant shop --role approver --file tokens.yaml >ben.token")
+	run("token new --id ben --person ben --tenant shop --role approver --file tokens.yaml >ben.token")
 	run("approval policy set fund --above 100.00 --currency BRL" + ana)
 
 	waiting := run(launchSpring + ana)

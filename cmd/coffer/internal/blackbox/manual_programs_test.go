@@ -108,7 +108,7 @@ func TestPythonMeter(t *testing.T) {
 	args := []string{"env", "PYTHONPATH=python"}
 	for _, role := range []string{"operator", "service", "approver"} {
 		var token, problem strings.Builder
-		create := []string{"coffer", "token", "new", "--id", role, "--role", role, "--tenant", "*", "--file", tokens}
+		create := []string{"coffer", "token", "new", "--id", role, "--person", role, "--role", role, "--tenant", "*", "--file", tokens}
 		if run(t.Context(), create, &token, &problem, nil) != 0 {
 			t.Fatal(problem.String())
 		}

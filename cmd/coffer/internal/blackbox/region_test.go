@@ -61,7 +61,7 @@ func TestRegions(t *testing.T) {
 	}
 	names := []string{"eu", "us", "ap"}
 	for id, role := range map[string]string{"ops": "operator", "other-regions": "region"} {
-		token := must(t, "token", "new", "--id", id, "--tenant", "*", "--role", role, "--file", filepath.Join(secrets, "tokens.yaml"))
+		token := must(t, "token", "new", "--id", id, "--person", id, "--tenant", "*", "--role", role, "--file", filepath.Join(secrets, "tokens.yaml"))
 		files := []string{"ops.token"}
 		if role == "region" {
 			files = []string{"regions/eu", "regions/us", "regions/ap"}

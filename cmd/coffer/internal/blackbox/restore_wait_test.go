@@ -17,7 +17,7 @@ func TestRestoredStoreWaits(t *testing.T) {
 	for id, roles := range map[string]string{
 		"ops": "operator", "shop": "service", "again": "service,resender", "ana": "proposer", "ben": "approver",
 	} {
-		tokens[id] = strings.TrimSpace(must(t, "token", "new", "--id", id, "--tenant", "*", "--role", roles, "--file", file))
+		tokens[id] = strings.TrimSpace(must(t, "token", "new", "--id", id, "--person", id, "--tenant", "*", "--role", roles, "--file", file))
 	}
 
 	dir := filepath.Join(t.TempDir(), "store")

@@ -11,7 +11,7 @@ func serveRoles(t *testing.T, store string, roles ...string) (*served, func(role
 	t.Helper()
 	file, tokens := filepath.Join(t.TempDir(), "tokens.yaml"), map[string]string{}
 	for _, role := range roles {
-		tokens[role] = strings.TrimSpace(must(t, "token", "new", "--id", role, "--tenant", "*", "--role", role, "--file", file))
+		tokens[role] = strings.TrimSpace(must(t, "token", "new", "--id", role, "--person", role, "--tenant", "*", "--role", role, "--file", file))
 	}
 	s := serveEnv(t, store, []string{"COFFER_TOKENS=" + file})
 	return s, func(role, line string) string {

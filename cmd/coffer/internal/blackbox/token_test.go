@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,9 +14,12 @@ import (
 	"github.com/coffer-ledger/coffer/rpc/server/access"
 )
 
-// newToken creates a token in file and returns it.
+// newToken creates a token in file and returns it. Its person is its ID, unless more names another.
 func newToken(t *testing.T, file, id, tenant, roles string, more ...string) string {
 	t.Helper()
+	if !slices.Contains(more, "--person") {
+		more = append(more, "--person", id)
+	}
 	return strings.TrimSpace(must(t, append([]string{"token", "new", "--id", id, "--tenant", tenant, "--role", roles, "--file", file}, more...)...))
 }
 

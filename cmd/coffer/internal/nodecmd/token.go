@@ -23,7 +23,7 @@ type tokenNew struct {
 	ID      string        `help:"Token name, used in logs and in the token file: lower-case letters, digits and hyphens." name:"id" required:"" placeholder:"ID"`
 	Tenant  string        `help:"Tenant that the token is valid for, or '*' for all tenants." required:"" placeholder:"NAME"`
 	Role    []string      `help:"Comma-separated roles: checkout, marketing, support, finance, service, limiter, resender, operator, auditor, monitor, approver, proposer or region." required:"" placeholder:"ROLE"`
-	Person  string        `help:"Token holder (default: the ID); with single sign-on, their name at the provider. Holders cannot approve their own requests, even with another token." placeholder:"NAME"`
+	Person  string        `help:"Token holder; with single sign-on, their name at the provider. A token needs one to approve. Holders cannot approve their own requests, even with another token." placeholder:"NAME"`
 	Expires time.Duration `help:"Validity period, such as 90d or 12h (default: no expiry)." placeholder:"TIME" range:"1s or more"`
 	Comment string        `help:"Purpose of the token." placeholder:"TEXT"`
 	File    string        `help:"Append the entry to this token file instead of printing it." placeholder:"FILE"`
@@ -79,6 +79,9 @@ func (t *tokenNew) Run(c *cli.Context) error {
 		if err := addToken(t.File, e); err != nil {
 			return fmt.Errorf("tokens %s: %w", t.File, err)
 		}
+	}
+	if e.Roles&access.Approver != 0 && e.Person == "" {
+		c.Notef("warning: without --person, token %s can reject requests but not approve them\n", t.ID)
 	}
 	out := tokenJSON(&e, time.Now())
 	out["token"], out["sha256"] = token, hex.EncodeToString(e.Sum[:])

@@ -220,7 +220,10 @@ type approvalReject struct {
 
 func (approvalReject) Help() string {
 	return `The same command is rejected until the request expires. A different amount creates a new
-request. Requesters can use this command to withdraw their own requests.
+request.
+
+Requesters use this command to withdraw their own requests. To ask again after a rejection,
+withdraw the rejected request, and then repeat its command.
 
 Example:
   coffer approval reject 5f1c20b7a9e4d386 --seen 1 --reason 'there is no receipt'`

@@ -28,7 +28,7 @@ func openStaff(config server.Config, deps server.Deps) (*staff, error) {
 			return nil, err
 		}
 
-		entry := access.Entry{ID: name, Tenant: tenant, Roles: access.Operator | access.Approver, Sum: sum}
+		entry := access.Entry{ID: name, Person: name, Tenant: tenant, Roles: access.Operator | access.Approver, Sum: sum}
 		switch name {
 		case proposer:
 			entry.Roles = access.Proposer

@@ -198,7 +198,7 @@ var table = map[string]Row{
 	api.ApprovalServiceListApprovalsProcedure:     {Roles: Readers | Staff},
 	api.ApprovalServiceGetApprovalProcedure:       {Roles: Readers | Staff, Keys: AnyKey},
 	api.ApprovalServiceApproveProcedure:           {Roles: approver, Keys: NoKey, Logged: true},
-	api.ApprovalServiceRejectProcedure:            {Roles: approver | proposer | marketing | support, Logged: true},
+	api.ApprovalServiceRejectProcedure:            {Roles: approver | proposer | marketing | support | finance, Logged: true},
 
 	api.KeyServiceCreateKeyProcedure: {Roles: operatorOnly, Keys: NoKey, Logged: true},
 	api.KeyServiceListKeysProcedure:  {Roles: auditor},
