@@ -347,7 +347,6 @@ func TestFoldingLimit(t *testing.T) {
 			want   int
 		}{
 			{[]string{"freeSTUFF", "FREESTUFF ", "freestuff", "\u00a0ＦＲＥＥstuff", "free\u200bstuff"}, 1},
-			{[]string{"Ann@Example.com", "ann@example.com"}, 1},
 			{[]string{"Jos\u00e9 Stra\u00dfe", "JOSE\u0301 STRASSE"}, 1},
 			{[]string{"a" + long, "A" + long}, 1},
 			{[]string{"vip", "Vip", "VIP"}, 2},
@@ -355,6 +354,10 @@ func TestFoldingLimit(t *testing.T) {
 			if folded, plain := accepted(folding, row.values), accepted(exact, row.values); folded != row.want || plain != len(row.values) {
 				t.Errorf("%q: %d accepted with folding and %d without, want %d and all", row.values, folded, plain, row.want)
 			}
+		}
+		addresses := []string{"Ann@Example.com", "ann@example.com"}
+		if folded, plain := accepted(folding, addresses), accepted(exact, addresses); folded != 1 || plain != 1 {
+			t.Errorf("%d addresses accepted with folding and %d without, want 1 each", folded, plain)
 		}
 		w.ok(w.client.Release(ctx, &cofferv1.ReleaseRequest{OrderId: "foldingfreeSTUFF0", BenefitKey: "coupon:A"}))
 		if _, err := w.client.UpdateLimit(ctx, &cofferv1.UpdateLimitRequest{Limit: "folded", Exceptions: []*cofferv1.LimitException{{Attributes: map[string]string{"id": "vIP"}, Max: new(int64(5))}}}); err != nil {
