@@ -26,7 +26,8 @@ func TestErasureSaysWhetherItFoundSomebody(t *testing.T) {
 func TestErasureReachesTheCountersOfAnAddressInAnyCase(t *testing.T) {
 	long.Test(t)
 	t.Parallel()
-	s := serve(t, t.TempDir())
+	// A limit from before format 11 has a counter for each spelling.
+	s := serveEnv(t, t.TempDir(), []string{"COFFER_EXPIRY_INTERVAL=250ms", "COFFER_CLUSTER_MAX_FORMAT=10"})
 	for _, args := range []string{
 		"limit create mail --by email --uses 1", "wallet create acme --currency CREDIT --limit mail", "wallet grant acme --amount 9 --key pack",
 		"charge create j-1 --wallet acme --amount 1 --attribute email=Ann@X.com",

@@ -95,7 +95,7 @@ func TestEventCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	contains(t, s.cli(t, "events", "sinks", "update", "shop", "--config", file), "shop", "webhook")
-	fails(t, exitFailed, "SINK_CHANGED: version 1", "events", "sinks", "update", "shop", "--webhook", hook.URL, "--version", "1", "--server", s.url)
+	fails(t, exitFailed, "SINK_CHANGED: version 1", "events", "sinks", "update", "shop", "--webhook", hook.URL+"/moved", "--version", "1", "--server", s.url)
 	hook.Close()
 	fails(t, exitFailed, "the receiver of sink shop cannot be reached", "events", "sinks", "ping", "shop", "--server", s.url)
 	contains(t, s.cli(t, "events", "sinks", "delete", "shop"), "sink shop is deleted")
