@@ -110,6 +110,19 @@ func (n *Numbers) Hundredths(s, currency string) (minor int64, err error) {
 	return scaled / 100, nil
 }
 
+// Percent parses a percentage such as 12.5, "12,5 %" or (12.5). The caller must prefix errors with the field name and value.
+func Percent(s string) (float64, error) {
+	text, negative, signErr := stripAffixes(strings.Replace(normalizeWidth(s), "%", "", 1), "")
+	percent, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	switch {
+	case signErr != nil, err != nil:
+		return 0, errors.New("is not a percentage (allowed: digits with a decimal point or comma, such as 12.5)")
+	case negative:
+		return -percent, nil
+	}
+	return percent, nil
+}
+
 // splitDecimal returns the digits before and after the decimal mark.
 func (n *Numbers) splitDecimal(s, currency string, currencyDecimals int) (whole, decimals string, negative bool, err error) {
 	text, negative, err := stripAffixes(normalizeWidth(s), currency)
@@ -140,13 +153,21 @@ func (n *Numbers) splitDecimal(s, currency string, currencyDecimals int) (whole,
 var (
 	errNotAmount = errors.New("is not an amount (allowed: digits with a decimal point or comma, such as 12.34)")
 	errExponent  = errors.New("is in exponent notation, which a spreadsheet may have rounded; export the column with fixed decimals")
+	errDash      = errors.New("ends in a dash, which may be a minus sign or stand for no cents; write it as 50.00 or -50.00")
 )
+
+// minusSigns replaces the minus sign and the dash that spreadsheets and word processors write for a hyphen.
+var minusSigns = strings.NewReplacer("\u2212", "-", "\u2013", "-")
 
 // stripAffixes removes the sign and the currency from an amount.
 func stripAffixes(s, currency string) (text string, negative bool, err error) {
+	s = minusSigns.Replace(s)
 	from, to := strings.IndexAny(s, "0123456789"), strings.LastIndexAny(s, "0123456789")+1
 	if from < 0 {
 		return "", false, errNotAmount
+	}
+	if strings.HasPrefix(s[to:], ".-") || strings.HasPrefix(s[to:], ",-") {
+		return "", false, errDash
 	}
 	if from > 0 && (s[from-1] == '.' || s[from-1] == ',') {
 		from--
@@ -158,7 +179,7 @@ func stripAffixes(s, currency string) (text string, negative bool, err error) {
 		}
 		return "", false, errNotAmount
 	}
-	for _, sign := range [][2]string{{"-", ""}, {"", "-"}, {"\u2212", ""}, {"(", ")"}, {"+", ""}, {"", "+"}} {
+	for _, sign := range [][2]string{{"-", ""}, {"", "-"}, {"(", ")"}, {"+", ""}, {"", "+"}} {
 		if affixes != "" && strings.HasPrefix(affixes, sign[0]) && strings.HasSuffix(affixes, sign[1]) {
 			negative, affixes = sign[0]+sign[1] != "+", affixes[len(sign[0]):len(affixes)-len(sign[1])]
 			break

@@ -128,6 +128,26 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	}
 }
 
+func TestNoteOfManyLines(t *testing.T) {
+	t.Parallel()
+	withNote := func(line string, lines int) string {
+		return "order_id,amount,note\na,1,\"" + strings.Repeat(line+"\n", lines-1) + "end\"\nb,2,\n"
+	}
+
+	for _, lines := range []int{300, 1000} {
+		if got, _, err := rows(Format{}, withNote(`x,9,""y""`, lines)); err != nil || got != "a=1 b=2" {
+			t.Errorf("a note of %d lines: %q, %v", lines, got, err)
+		}
+	}
+
+	const want = "line 2: a quoted field does not end within 1000 lines or 1048576 bytes"
+	for _, content := range []string{withNote("x", 1001), withNote(strings.Repeat("x", 4096), 300)} {
+		if _, _, err := rows(Format{}, content); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a note of %d bytes: %v, want %q", len(content), err, want)
+		}
+	}
+}
+
 func TestHasMoreLines(t *testing.T) {
 	for _, text := range []string{"a\nb\nc\n", "a\r\nb\r\nc", "a\r\rc\r"} {
 		if !HasMoreLines(strings.NewReader(text), 2) {

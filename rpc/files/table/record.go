@@ -13,11 +13,12 @@ import (
 )
 
 // maxRecordLines limits the lines of a record whose quoted fields contain line breaks.
-const maxRecordLines = 256
+const maxRecordLines = 1000
 
 // Syntax errors in a record, as defined by RFC 4180.
 var (
 	errOpenQuote  = errors.New("a quoted field is unterminated; add the closing quote")
+	errLongQuote  = fmt.Errorf("a quoted field does not end within %d lines or %d bytes; shorten it, or add the closing quote", maxRecordLines, MaxLineBytes)
 	errBareQuote  = errors.New("an unquoted field contains a quote; quote the field and double the quote")
 	errAfterQuote = errors.New("text follows a closing quote; double quotes inside a quoted field")
 )
@@ -58,7 +59,12 @@ func (s syntax) read(lines *lineReader) (record, error) {
 	}
 
 	rec.err = s.split(first.text, &rec)
-	for errors.Is(rec.err, errOpenQuote) && len(rec.continuation) < maxRecordLines && len(text) < MaxLineBytes {
+	for errors.Is(rec.err, errOpenQuote) {
+		if 1+len(rec.continuation) == maxRecordLines || len(text) >= MaxLineBytes {
+			rec.err = errLongQuote
+			break
+		}
+
 		l, err := lines.next()
 		if errors.Is(err, io.EOF) {
 			break
